@@ -31,10 +31,13 @@
     <module>ha-testkit</module>
     <module>dcs-zookeeper</module>
     <module>dcs-etcd</module>
+    <module>dcs-consul</module>
+    <module>dcs-kubernetes</module>
     <module>ha-postgres</module>
     <module>ha-datasource</module>
     <module>ha-agent</module>
     <module>ha-micrometer</module>
+    <module>ha-spring-boot-starter</module>
     <module>ha-cli</module>
     <module>examples/embedded-election</module>
     <module>examples/embedded-postgres</module>
@@ -132,6 +135,16 @@
       </dependency>
       <dependency>
         <groupId>io.matriarch</groupId>
+        <artifactId>dcs-consul</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.matriarch</groupId>
+        <artifactId>dcs-kubernetes</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.matriarch</groupId>
         <artifactId>ha-postgres</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -148,6 +161,11 @@
       <dependency>
         <groupId>io.matriarch</groupId>
         <artifactId>ha-micrometer</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.matriarch</groupId>
+        <artifactId>ha-spring-boot-starter</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -52,6 +52,16 @@
       </dependency>
       <dependency>
         <groupId>io.matriarch</groupId>
+        <artifactId>dcs-consul</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.matriarch</groupId>
+        <artifactId>dcs-kubernetes</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.matriarch</groupId>
         <artifactId>ha-postgres</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -68,6 +78,11 @@
       <dependency>
         <groupId>io.matriarch</groupId>
         <artifactId>ha-micrometer</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.matriarch</groupId>
+        <artifactId>ha-spring-boot-starter</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -54,6 +54,18 @@
       <optional>true</optional>
     </dependency>
     <dependency>
+      <groupId>io.matriarch</groupId>
+      <artifactId>dcs-consul</artifactId>
+      <scope>runtime</scope>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.matriarch</groupId>
+      <artifactId>dcs-kubernetes</artifactId>
+      <scope>runtime</scope>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>
       <scope>runtime</scope>

@@ -37,6 +37,14 @@
       <groupId>io.matriarch</groupId>
       <artifactId>dcs-etcd</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.matriarch</groupId>
+      <artifactId>dcs-consul</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.matriarch</groupId>
+      <artifactId>dcs-kubernetes</artifactId>
+    </dependency>
     <!-- The command line lies beside the node; neither uses the other's classes. -->
     <dependency>
       <groupId>io.matriarch</groupId>

@@ -1,0 +1,26 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.matriarch</groupId>
+    <artifactId>matriarch-parent</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+  </parent>
+
+  <artifactId>ha-spring-boot-starter</artifactId>
+  <name>Matriarch :: Spring Boot starter</name>
+  <description>Leader election in a Spring Boot application.</description>
+
+  <properties>
+    <module.name>io.matriarch.spring</module.name>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.matriarch</groupId>
+      <artifactId>ha-core</artifactId>
+    </dependency>
+  </dependencies>
+</project>
