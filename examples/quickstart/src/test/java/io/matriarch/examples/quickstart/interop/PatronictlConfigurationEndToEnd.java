@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.matriarch.examples.quickstart.cluster.DemoNode;
 import io.matriarch.examples.quickstart.cluster.Wait;
 import java.time.Duration;
+import java.util.Comparator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -80,7 +81,7 @@ class PatronictlConfigurationEndToEnd extends CommandLines {
   @ValueSource(strings = {OURS, Neighbours.CURRENT})
   void aParameterThatNeedsARestartIsPendingUntilThatIsDone(String generation) throws Exception {
     use(generation);
-    String reserved = generation.equals(Neighbours.CURRENT) ? "4" : "5";
+    int reserved = Integer.parseInt(mixed.setting(leader(), "superuser_reserved_connections")) + 1;
 
     says(
         "Configuration changed",
@@ -89,7 +90,9 @@ class PatronictlConfigurationEndToEnd extends CommandLines {
         "-p",
         "superuser_reserved_connections=" + reserved);
     eventually(output -> rows(output, " \\* ") == 3, "list");
-    for (DemoNode node : cluster.nodes()) {
+    // The leader comes last: its restart gives the replicas a task, and they would refuse theirs.
+    Comparator<DemoNode> leaderLast = Comparator.comparing(leader()::equals);
+    for (DemoNode node : cluster.nodes().stream().sorted(leaderLast).toList()) {
       says(
           "Success: restart on member " + node.name(),
           "restart",
