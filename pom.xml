@@ -89,6 +89,7 @@
 
     <!-- They wait for servers and leases most of the time. -->
     <test.classes.at.once>4</test.classes.at.once>
+    <test.compiler.level>1</test.compiler.level>
 
     <!-- Packages of a module that are not for its users and stand in no Javadoc; see VERSIONING.md. -->
     <internal.packages/>
@@ -442,7 +443,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xshare:auto</argLine>
+            <argLine>-XX:TieredStopAtLevel=${test.compiler.level} -XX:+UseSerialGC -Xshare:auto</argLine>
             <forkCount>1</forkCount>
             <reuseForks>true</reuseForks>
             <trimStackTrace>false</trimStackTrace>

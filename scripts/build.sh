@@ -11,17 +11,17 @@ changed_source() {
   fi
 }
 
-# What is changed while it goes on must be built again.
+# build_everything MAVEN-ARGUMENT...: what is changed while it goes on must be built again.
 build_everything() {
   mkdir -p target && touch target/build-begun
-  mvn -B -T2 -Dmaven.test.skip=true -Dspotless.check.skip=true package && cp -p target/build-begun "$built"
+  mvn -B -T2 "$@" && cp -p target/build-begun "$built"
 }
 
 # ensure_built LOG
 ensure_built() {
   [ -n "$(changed_source)" ] || return 0
-  quietly "$1" "Building (the first time Maven fetches its libraries, which takes a while)" build_everything ||
-    die "the build failed; see $1"
+  quietly "$1" "Building (the first time Maven fetches its libraries, which takes a while)" \
+    build_everything -Dmaven.test.skip=true package || die "the build failed; see $1"
 }
 
 # The class path of a built module beside those that it shares with the nodes.

@@ -1,12 +1,10 @@
-# ./verify --quick, and Error Prone for both runs. To be sourced after reports.sh, in the project's directory.
+# ./verify --quick, and Error Prone for both runs. To be sourced after tests.sh, in the project's directory.
 # shellcheck disable=SC2046,SC2086 # names of modules have no spaces
 
 # In files that came after this commit, Error Prone's warnings are failures like its errors.
 strict_since=1b6affc
 # Not what goes against the habits of this code, or asks for Guava.
 unwanted="-Xep:FutureReturnValueIgnored:OFF -Xep:MissingSummary:OFF -Xep:OperatorPrecedence:OFF -Xep:StringSplitter:OFF"
-
-modules() { sed -n 's|.*<module>\(.*\)</module>.*|\1|p' pom.xml | grep -vx ha-bom; }
 
 # Those that are looked at.
 chosen=$(modules)
@@ -49,23 +47,18 @@ tests_with_servers() {
 
 # Formatting, lints, and all tests but those with servers or the tag "slow".
 quick_tests() {
-  local left_out=$logs/left-out servers
+  local servers
   servers=$(tests_with_servers)
-  {
-    say "$servers"
-    { modules | grep -vxF "$chosen" || true; } | xargs -I{} find {} -path '*/src/test/*Test.java'
-  } | sed 's|.*/src/test/java/||' | sort -u >"$left_out"
   note about "no test that starts servers or processes: $(wc -l <<<"$servers") classes are left to ./verify"
-  if run_tests -T2 -Denforcer.skip -Dsim.seconds=20 -DexcludedGroups=slow -Dsurefire.excludesFile="$PWD/$left_out" \
-    -pl "$(paste -s -d , - <<<"$chosen")" -am spotless:check test; then
+  remove_old_reports
+  if run_tests quick -T2 -Dsim.seconds=20 -DexcludedGroups=slow -pl "$(paste -s -d , - <<<"$chosen")" -am \
+    spotless:check test "${class_path_goal[@]}" < <(find $chosen -path '*/src/test/*Test.java' | grep -vxF "$servers"); then
     pass "formatting and compiler lints"
+    note_test_results
   else
     summary || exit 1
   fi
 }
-
-# Has Maven write each module's class path to where class_path_of_all reads it.
-class_path_goal=(dependency:build-classpath -Dmdep.outputFile=target/class-path)
 
 class_path_of_all() {
   {

@@ -38,13 +38,16 @@ tests_with() {
     }'
 }
 
-# times_of_modules MAVEN-LOG: "module minutes:seconds", as the summary of the build has them.
+# times_of_modules RUN MAVEN-LOG MODULE...: "run: module minutes:seconds", as Maven's summary has them.
 times_of_modules() {
-  sed -nE 's/^\[INFO\] Matriarch :: (.*[^ .]) \.+ [A-Z]+ \[ *([0-9:.]+ (s|min))\]$/\1|\2/p' "$1" |
-    awk -F '|' '{ time = $2; sub(/ min$/, "", time)
-      if (sub(/ s$/, "", time)) time = sprintf("0:%02d", time + 0.5)
-      sub(/^0/, "", time); if (time ~ /^:/) time = "0" time
-      printf "  %-30s %s\n", $1, time }'
+  local module
+  for module in "${@:3}"; do
+    awk -v label="$1: ${module##*/}" -v name="$(sed -n 's|^  <name>\(.*\)</name>|\1|p' "$module/pom.xml")" '
+      index($0, "[INFO] " name " ") == 1 && sub(/^.* (SUCCESS|FAILURE) \[ */, "") {
+        seconds = split($1, time, ":") == 2 ? time[1] * 60 + time[2] : $1 + 0.5
+        printf "  %-38s %d:%02d\n", label, seconds / 60, seconds % 60
+      }' "$2"
+  done
 }
 
 # slowest_tests N: "seconds class.method".
