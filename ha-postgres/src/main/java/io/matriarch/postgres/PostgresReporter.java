@@ -205,7 +205,7 @@ final class PostgresReporter {
         OptionalInt.of(status.version()),
         Optional.of(status.startedAt()),
         attributes(status),
-        !tooLow.isEmpty(),
+        !tooLow.isEmpty() || status.streaming() && memberSlots.logical().needsRestart(),
         false,
         Optional.of(confirmations(status)));
   }
@@ -270,8 +270,8 @@ final class PostgresReporter {
   }
 
   /**
-   * Members' slots; other people's are nobody's business. Followers keep a slot for this node too,
-   * so that they are ready when it follows them.
+   * Members' and permanent slots; other people's are nobody's business. Followers keep a slot for
+   * this node too, so that they are ready when it follows them.
    */
   private SortedMap<String, Long> slots(ServerStatus status, long offset) {
     SortedMap<String, Long> slots = new TreeMap<>(status.slots());

@@ -41,6 +41,7 @@ import io.matriarch.postgres.tasks.StopTask;
 import io.matriarch.postgres.timeline.Comparison;
 import io.matriarch.postgres.timeline.LocalTimeline;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -117,7 +118,10 @@ public final class PostgresResource
   @Override
   public void restart(StartRequest request, TaskContext task)
       throws ResourceException, TaskCancelled {
-    interruptible(() -> new RestartTask(instance, stop, start).run(request, task));
+    interruptible(
+        () ->
+            new RestartTask(instance, stop, start)
+                .run(request, slots.logical()::installCopies, task));
   }
 
   @Override
@@ -170,7 +174,13 @@ public final class PostgresResource
 
   @Override
   public void retainFor(Set<Follower> followers, Call call) throws ResourceException {
-    slots.keepFor(followers, call);
+    retainFor(followers, Map.of(), call);
+  }
+
+  @Override
+  public void retainFor(Set<Follower> followers, Map<String, Long> leaderSlots, Call call)
+      throws ResourceException {
+    slots.keepFor(followers, leaderSlots, call);
   }
 
   @Override
@@ -239,6 +249,7 @@ public final class PostgresResource
 
   @Override
   public void close() {
+    slots.logical().close();
     exitWatch.close();
     senderWatch.close();
     checkpoints.close();

@@ -40,6 +40,7 @@ final class TestNode {
   final String name;
   final int port;
   final Path dataDir;
+  String cluster = CLUSTER;
   PostgresConfig config;
   PostgresResource resource;
 
@@ -111,7 +112,7 @@ final class TestNode {
     Files.createDirectories(folder);
     open(folder);
     long begin = System.nanoTime();
-    resource.bootstrap(permit(), CLUSTER, new TestTask());
+    resource.bootstrap(permit(), cluster, new TestTask());
     Figures.note("bootstrap", Figures.millisSince(begin));
     return this;
   }
@@ -144,20 +145,20 @@ final class TestNode {
   void rebuildFrom(TestNode source) throws Exception {
     Files.createDirectories(folder);
     open(folder);
-    resource.rebuild(new FollowRequest(source.asSource(), CLUSTER), new TestTask());
+    resource.rebuild(new FollowRequest(source.asSource(), cluster), new TestTask());
   }
 
   void startFollowing(TestNode source) throws Exception {
     long begin = System.nanoTime();
     resource.start(
-        new StartRequest(Optional.empty(), Optional.of(source.asSource()), CLUSTER),
+        new StartRequest(Optional.empty(), Optional.of(source.asSource()), cluster),
         new TestTask());
     Figures.note("start as replica", Figures.millisSince(begin));
   }
 
   void startAsPrimary() throws Exception {
     resource.start(
-        new StartRequest(Optional.of(permit()), Optional.empty(), CLUSTER), new TestTask());
+        new StartRequest(Optional.of(permit()), Optional.empty(), cluster), new TestTask());
   }
 
   void promote() throws Exception {

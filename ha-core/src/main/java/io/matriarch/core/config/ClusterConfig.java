@@ -1,6 +1,7 @@
 package io.matriarch.core.config;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -100,6 +101,18 @@ public record ClusterConfig(
    */
   public static ClusterConfig parse(String json, boolean mixed) {
     return ClusterConfigReader.read(json, mixed);
+  }
+
+  /** {@return the permanent replication slots by name, each as the document describes it} */
+  public Map<String, Object> permanentSlots() {
+    // Asked at every renewal, and most documents have none.
+    Map<String, Object> document =
+        text.contains("slots\"") ? Json.object(text).orElse(Map.of()) : Map.of();
+    return Stream.of("permanent_replication_slots", "permanent_slots", "slots")
+        .map(key -> Json.asObject(document.get(key)).orElse(Map.of()))
+        .filter(slots -> !slots.isEmpty())
+        .findFirst()
+        .orElse(Map.of());
   }
 
   /**

@@ -2,6 +2,7 @@ package io.matriarch.core.resource;
 
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ReplicationSource;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -96,4 +97,19 @@ public interface ReplicatedResource extends ManagedResource {
    * @throws ResourceException not, or not for all of them; it will be asked for again
    */
   default void retainFor(Set<Follower> followers, Call call) throws ResourceException {}
+
+  /**
+   * The same for a resource that also keeps history for consumers outside of the cluster. The node
+   * calls this method; by default it calls {@link #retainFor(Set, Call)}.
+   *
+   * @param followers all that there are
+   * @param leaderSlots the {@link ResourceReport#slots} that the leader has published; empty on a
+   *     node with the tag {@code nofailover} or {@code nostream}
+   * @param call until when
+   * @throws ResourceException not, or not for all of them; it will be asked for again
+   */
+  default void retainFor(Set<Follower> followers, Map<String, Long> leaderSlots, Call call)
+      throws ResourceException {
+    retainFor(followers, call);
+  }
 }

@@ -331,7 +331,7 @@ public final class ConfigurationFiles {
   }
 
   /** Whom the file that is there tells the server to follow, whoever wrote it. */
-  private Optional<ReplicationSource> writtenSource() throws ResourceException {
+  public synchronized Optional<ReplicationSource> writtenSource() throws ResourceException {
     return source(lines(main()));
   }
 

@@ -1,5 +1,6 @@
 package io.matriarch.postgres.parameters;
 
+import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.postgres.PostgresConfig;
 import io.matriarch.postgres.RoleVariants;
 import java.time.Duration;
@@ -86,7 +87,7 @@ public record EffectiveSettings(
         local.files().customConf().or(() -> postgresql.text("custom_conf")),
         local.useRewind().orElse(useRewind),
         useSlots,
-        SlotSettings.of(cluster),
+        SlotSettings.of(cluster, ClusterConfig.parse(clusterConfig).permanentSlots()),
         local
             .ownPgCtlTimeout()
             .or(() -> postgresql.time("pg_ctl_timeout"))
@@ -127,6 +128,10 @@ public record EffectiveSettings(
   Map<String, String> parameters(ServerRole role) {
     Map<String, String> all = new TreeMap<>(parameters);
     all.putAll(uncontrolled(variants.parameters().getOrDefault(role, Map.of())));
+    if (useSlots && !slots.logical().isEmpty()) {
+      // The primary must keep the catalog rows that the replicas' copies of these slots need.
+      all.put("hot_standby_feedback", "on");
+    }
     return all;
   }
 

@@ -5,6 +5,7 @@ import io.matriarch.core.config.Values;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -12,13 +13,16 @@ import java.util.TreeSet;
 /**
  * What the cluster says about replication slots that are no member's.
  *
- * @param permanent physical slots that a primary always has
+ * @param physical permanent physical slots
+ * @param logical permanent logical slots by name
  * @param ignored attributes, of which all must match, of slots that are not dropped
  * @param ttl how long the slot of a member that is gone is kept
  */
-public record SlotSettings(Set<String> permanent, List<Map<String, String>> ignored, Duration ttl) {
-  private static final List<String> KEYS =
-      List.of("permanent_replication_slots", "permanent_slots", "slots");
+public record SlotSettings(
+    Set<String> physical,
+    Map<String, Logical> logical,
+    List<Map<String, String>> ignored,
+    Duration ttl) {
   private static final Set<String> ATTRIBUTES = Set.of("name", "type", "database", "plugin");
   private static final String TTL = "member_slots_ttl";
   private static final String NAME = "[a-z0-9_]{1,63}";
@@ -26,27 +30,42 @@ public record SlotSettings(Set<String> permanent, List<Map<String, String>> igno
   /** In pause an operator may be at work: whatever keeps history goes on keeping it. */
   private static final List<Map<String, String>> EVERYTHING = List.of(Map.of());
 
+  /** What a logical slot decodes, and with which output plugin. */
+  public record Logical(String database, String plugin) {}
+
   /** Whether a physical slot of this name is to be left alone. */
   public boolean ignores(String slot) {
-    Map<String, String> attributes = Map.of("name", slot, "type", "physical");
+    return ignores(Map.of("name", slot, "type", "physical"));
+  }
+
+  /** Whether this logical slot is to be left alone. */
+  public boolean ignores(String slot, Logical kind) {
+    return ignores(
+        Map.of(
+            "name", slot, "type", "logical", "database", kind.database(), "plugin", kind.plugin()));
+  }
+
+  private boolean ignores(Map<String, String> attributes) {
     return ignored.stream()
         .anyMatch(matcher -> attributes.entrySet().containsAll(matcher.entrySet()));
   }
 
-  static SlotSettings of(ClusterSection cluster) {
+  static SlotSettings of(ClusterSection cluster, Map<String, Object> slots) {
     refuseUnusable(cluster);
     String place = cluster.get("standby_cluster") == null ? "primary" : "standby";
-    Map<String, Object> slots =
-        KEYS.stream()
-            .map(key -> Json.asObject(cluster.get(key)).orElse(Map.of()))
-            .filter(found -> !found.isEmpty())
-            .findFirst()
-            .orElse(Map.of());
-    Set<String> permanent = new TreeSet<>(slots.keySet());
-    permanent.removeIf(name -> !name.matches(NAME) || !isPhysical(slots.get(name), place));
+    Set<String> physical = new TreeSet<>(slots.keySet());
+    physical.removeIf(name -> !name.matches(NAME) || !isPhysical(slots.get(name), place));
+    Map<String, Logical> logical = new TreeMap<>();
+    slots.forEach(
+        (name, slot) -> {
+          if (name.matches(NAME) && place.equals("primary")) {
+            asLogical(slot).ifPresent(kind -> logical.put(name, kind));
+          }
+        });
     boolean paused = Values.bool(cluster.get("pause")).orElse(false);
     return new SlotSettings(
-        permanent,
+        physical,
+        logical,
         paused ? EVERYTHING : matchers(cluster.get("ignore_slots")),
         cluster.time(TTL).orElse(Duration.ofMinutes(30)));
   }
@@ -64,6 +83,8 @@ public record SlotSettings(Set<String> permanent, List<Map<String, String>> igno
               Object type = slot instanceof Map<?, ?> attributes ? attributes.get("type") : null;
               if (type != null && !type.equals("physical") && !type.equals("logical")) {
                 slots.refuse(name + ".type", type, "is not known; write physical or logical");
+              } else if ("logical".equals(type) && asLogical(slot).isEmpty()) {
+                slots.refuse(name, "is logical; name its database and its plugin");
               }
             });
     Object ignored = cluster.get("ignore_slots");
@@ -73,6 +94,14 @@ public record SlotSettings(Set<String> permanent, List<Map<String, String>> igno
     if (cluster.get(TTL) != null && cluster.time(TTL).isEmpty()) {
       cluster.refuse(TTL, cluster.get(TTL), "is not a time; write e.g. 30min");
     }
+  }
+
+  private static Optional<Logical> asLogical(Object slot) {
+    Map<String, String> attributes = attributes(Json.asObject(slot).orElse(Map.of()));
+    return attributes.getOrDefault("type", "logical").equals("logical")
+            && attributes.keySet().containsAll(Set.of("database", "plugin"))
+        ? Optional.of(new Logical(attributes.get("database"), attributes.get("plugin")))
+        : Optional.empty();
   }
 
   /** Nothing but a name is a physical slot, too. */

@@ -18,17 +18,18 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps one physical replication slot per follower, and on a primary those that the cluster always
- * wants. Only slots that it once kept are ever dropped, some time after nobody wants them any more,
- * and only while nobody uses them. On a replica nothing tells how far the users of the cluster's
- * permanent slots are, so it has none: they would keep WAL for ever.
+ * Keeps one physical replication slot per follower, and the cluster's permanent slots. A replica
+ * has a permanent slot only while the leader publishes it: otherwise the copy would keep WAL for
+ * ever. Only slots that this class once kept are dropped, some time after they were last wanted,
+ * and only while they are not in use.
  */
 public final class MemberSlots {
   private static final Logger LOG = LoggerFactory.getLogger(MemberSlots.class);
@@ -42,43 +43,68 @@ public final class MemberSlots {
            , (pg_control_checkpoint()).redo_lsn::text
            , current_setting('max_replication_slots')::int
                - (SELECT count(*) FROM pg_get_replication_slots())::int
-           , s.slot_name, s.active, pg_wal_lsn_diff(s.restart_lsn, '0/0')::bigint
-           , s.xmin IS NOT NULL, COALESCE(s.wal_status = 'lost', false)
+           , s.slot_name, s.active, s.restart_lsn::text
+           , COALESCE(s.xmin, s.catalog_xmin) IS NOT NULL, COALESCE(s.wal_status = 'lost', false)
         FROM (SELECT pg_is_in_recovery() AS recovery OFFSET 0) r
         LEFT JOIN pg_get_replication_slots() s ON s.slot_type = 'physical' AND NOT s.temporary
       """;
 
   private final Instance instance;
   private final MemberNames members;
+  private final LogicalSlots logical;
   private volatile String noRoom = "";
 
   public MemberSlots(Instance instance) {
     this.instance = instance;
     this.members = new MemberNames(instance.data(), instance.ticker());
+    this.logical = new LogicalSlots(instance);
   }
 
-  /** Slot names that are, or once were, a member's. Any thread. */
+  /** The part that keeps the logical slots. */
+  public LogicalSlots logical() {
+    return logical;
+  }
+
+  /** Slot names that are, or once were, a member's or permanent. Any thread. */
   public Set<String> names() {
     return members.all();
   }
 
   /** Does nothing if the cluster uses no slots. Repeating it is free. */
-  public void keepFor(Set<Follower> followers, Call call) throws ResourceException {
+  public void keepFor(Set<Follower> followers, Map<String, Long> leaderSlots, Call call)
+      throws ResourceException {
     if (!instance.memory().settings().useSlots()) {
       return;
     }
     Map<String, Need> wanted = new TreeMap<>();
     followers.forEach(
         f ->
-            wanted.merge(SlotNames.of(f.name()), new Need(f.position(), f.cascading()), Need::and));
+            wanted.merge(
+                SlotNames.of(f.name()),
+                new Need(f.position().stream().mapToObj(Lsn::new).findAny(), f.cascading()),
+                Need::and));
     EffectiveSettings settings = instance.memory().settings();
-    if (instance.role() == ServerRole.PRIMARY) {
-      settings.slots().permanent().forEach(name -> wanted.putIfAbsent(name, Need.UNKNOWN));
+    boolean primary = instance.role() == ServerRole.PRIMARY;
+    for (String name : settings.slots().physical()) {
+      Optional<Lsn> published = Optional.ofNullable(leaderSlots.get(name)).map(Lsn::new);
+      if (primary || published.isPresent()) {
+        wanted.putIfAbsent(name, new Need(published, false));
+      }
     }
-    wanted.remove(SlotNames.of(instance.config().name()));
+    String own = SlotNames.of(instance.config().name());
+    wanted.remove(own);
+    Set<String> decoding = new TreeSet<>(settings.slots().logical().keySet());
+    decoding.removeIf(
+        name ->
+            wanted.containsKey(name)
+                || name.equals(own)
+                || !primary && !leaderSlots.containsKey(name));
     try {
       members.want(wanted.keySet());
+      members.want(decoding);
       Set<String> droppable = members.unwantedFor(settings.slots().ttl());
+      droppable.removeAll(decoding);
+      logical.keep(decoding, Set.copyOf(droppable), leaderSlots.keySet());
       droppable.removeIf(settings.slots()::ignores);
       List<String> failures =
           instance
@@ -108,13 +134,11 @@ public final class MemberSlots {
                 Lsn.parse(row.getString(4)),
                 row.getInt(5));
         if (row.getString(6) != null) {
-          long from = row.getLong(8);
-          OptionalLong keptFrom = row.wasNull() ? OptionalLong.empty() : OptionalLong.of(from);
           slots.add(
               new PhysicalSlot(
                   row.getString(6),
                   row.getBoolean(7),
-                  keptFrom,
+                  Optional.ofNullable(row.getString(8)).map(Lsn::parse),
                   row.getBoolean(9),
                   row.getBoolean(10)));
         }
@@ -134,8 +158,8 @@ public final class MemberSlots {
       without.remove(step.slot());
       try (PreparedStatement statement = connection.prepareStatement(step.kind().sql())) {
         statement.setString(1, step.slot());
-        if (step.position().isPresent()) {
-          statement.setString(2, step.position().get().toString());
+        if (step.lsn().isPresent()) {
+          statement.setString(2, step.lsn().get().toString());
         }
         statement.execute();
       } catch (SQLException e) {

@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 
 /**
@@ -31,19 +30,16 @@ record SlotPlan(Server server, List<PhysicalSlot> slots) {
   /**
    * What a slot is for.
    *
-   * @param position how far its member is known to have come
+   * @param lsn how far its member is known to have come
    * @param cascading a replica serves the member
    */
-  record Need(OptionalLong position, boolean cascading) {
-    static final Need UNKNOWN = new Need(OptionalLong.empty(), false);
+  record Need(Optional<Lsn> lsn, boolean cascading) {
+    static final Need UNKNOWN = new Need(Optional.empty(), false);
 
     /** Two members may share a slot: it is kept for the one behind. */
     Need and(Need other) {
-      boolean known = position.isPresent() && other.position.isPresent();
       return new Need(
-          known
-              ? OptionalLong.of(Math.min(position.getAsLong(), other.position.getAsLong()))
-              : OptionalLong.empty(),
+          lsn.flatMap(own -> other.lsn.map(theirs -> earlier(own, theirs))),
           cascading && other.cascading);
     }
   }
@@ -74,12 +70,12 @@ record SlotPlan(Server server, List<PhysicalSlot> slots) {
       return List.of();
     }
     boolean copy = server.replica() || need.cascading();
-    if (slot.lost() || slot.keptFrom().isEmpty() || copy && blocksVacuum(slot) && !loses(need)) {
+    if (slot.lost() || slot.restartLsn().isEmpty() || copy && blocksVacuum(slot) && !loses(need)) {
       return List.of(SlotStep.drop(slot.name()), SlotStep.create(slot.name()));
     }
-    if (copy && need.position().isPresent()) {
-      long target = Math.min(need.position().getAsLong(), server.end().bytes());
-      if (target > slot.keptFrom().getAsLong()) {
+    if (copy && need.lsn().isPresent()) {
+      Lsn target = earlier(need.lsn().get(), server.end());
+      if (target.compareTo(slot.restartLsn().get()) > 0) {
         return List.of(SlotStep.advance(slot.name(), target));
       }
     }
@@ -96,7 +92,11 @@ record SlotPlan(Server server, List<PhysicalSlot> slots) {
 
   /** A slot made anew would not keep all that the member still needs. */
   private boolean loses(Need need) {
-    return need.position().isPresent() && need.position().getAsLong() < server.redo().bytes();
+    return need.lsn().filter(lsn -> lsn.compareTo(server.redo()) < 0).isPresent();
+  }
+
+  private static Lsn earlier(Lsn one, Lsn other) {
+    return one.compareTo(other) < 0 ? one : other;
   }
 
   private Optional<PhysicalSlot> find(String name) {

@@ -6,9 +6,9 @@ import java.util.Optional;
 /**
  * One change of one slot.
  *
- * @param position where to advance to
+ * @param lsn where to advance to
  */
-record SlotStep(Kind kind, String slot, Optional<Lsn> position) {
+record SlotStep(Kind kind, String slot, Optional<Lsn> lsn) {
 
   enum Kind {
     /** Keeps WAL from now on, before anybody streams. */
@@ -35,7 +35,7 @@ record SlotStep(Kind kind, String slot, Optional<Lsn> position) {
     return new SlotStep(Kind.DROP, slot, Optional.empty());
   }
 
-  static SlotStep advance(String slot, long position) {
-    return new SlotStep(Kind.ADVANCE, slot, Optional.of(new Lsn(position)));
+  static SlotStep advance(String slot, Lsn lsn) {
+    return new SlotStep(Kind.ADVANCE, slot, Optional.of(lsn));
   }
 }

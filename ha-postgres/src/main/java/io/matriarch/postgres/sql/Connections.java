@@ -4,6 +4,8 @@ import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.postgres.Credentials;
 import io.matriarch.postgres.PostgresConfig;
 import io.matriarch.postgres.process.PostmasterFile;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -15,9 +17,11 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.function.Supplier;
 import org.postgresql.Driver;
+import org.postgresql.PGProperty;
 
 /** Opens connections. Any thread; blocks at most for the given time. */
 public final class Connections {
+  private static final String DATABASE = PGProperty.PG_DBNAME.getName();
   private static final Duration LONGEST_CONNECT = Duration.ofSeconds(3);
 
   /** The driver's words for libpq's; it knows nothing of revocation lists. */
@@ -46,7 +50,13 @@ public final class Connections {
 
   /** To our own server, as superuser, so that reserved connections can be used. */
   public Connection local(String purpose, Duration within) throws SQLException {
+    return local(local.get().database(), purpose, within);
+  }
+
+  /** The same, to another database. */
+  public Connection local(String database, String purpose, Duration within) throws SQLException {
     Properties properties = statements(local.get().superuser(), purpose, within);
+    properties.setProperty(DATABASE, database);
     Connection connection = here(local.get().access().socket(), properties);
     try (Statement statement = connection.createStatement()) {
       // Nobody is waited for here. As an option of the connection it would hide the server's value.
@@ -157,7 +167,14 @@ public final class Connections {
 
   private Connection connect(String host, int port, Properties properties) throws SQLException {
     String literal = host.indexOf(':') >= 0 ? "[" + host + "]" : host;
-    String url = "jdbc:postgresql://" + literal + ":" + port + "/" + local.get().database();
+    String database = properties.getProperty(DATABASE, local.get().database());
+    String url =
+        "jdbc:postgresql://"
+            + literal
+            + ":"
+            + port
+            + "/"
+            + URLEncoder.encode(database, StandardCharsets.UTF_8);
     return new Driver().connect(url, properties);
   }
 }

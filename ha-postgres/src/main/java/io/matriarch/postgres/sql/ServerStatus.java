@@ -32,7 +32,7 @@ import java.util.stream.Stream;
  * @param primaryConnInfo whom it is set to follow
  * @param restoreCommand how it asks the archive
  * @param hintsLogged {@code pg_rewind} can work with this server's data
- * @param slots positions of physical replication slots by name
+ * @param slots by name: restart LSN of a physical slot, confirmed LSN of a logical one
  * @param senders processes that send WAL, with all that is known of them
  * @param standbyNames for whom commits wait: {@code synchronous_standby_names}
  * @param standbyNamesOf the member that has set these, by its slot's name; empty: none

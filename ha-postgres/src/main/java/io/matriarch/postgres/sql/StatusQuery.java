@@ -45,9 +45,11 @@ public final class StatusQuery {
            , current_setting('restore_command') AS restore_command
            , 'on' IN (current_setting('wal_log_hints'), current_setting('data_checksums'))
                AS hints
-           , (SELECT json_object_agg(slot_name, pg_wal_lsn_diff(restart_lsn, '0/0')::bigint)
+           , (SELECT json_object_agg(slot_name,
+                       pg_wal_lsn_diff(COALESCE(confirmed_flush_lsn, restart_lsn), '0/0')::bigint)
                 FROM pg_get_replication_slots()
-               WHERE slot_type = 'physical' AND NOT temporary AND restart_lsn IS NOT NULL
+               WHERE NOT temporary AND restart_lsn IS NOT NULL
+                 AND (slot_type = 'physical' OR confirmed_flush_lsn IS NOT NULL)
              )::text AS slots
            , (SELECT json_agg(r) FROM
                (SELECT usename, application_name, host(client_addr) AS client_addr, state

@@ -18,12 +18,13 @@ public final class RestartTask {
     this.start = start;
   }
 
-  public void run(StartRequest request, TaskContext task)
+  public void run(StartRequest request, Runnable whileStopped, TaskContext task)
       throws ResourceException, TaskCancelled, InterruptedException {
     // A fence during the stop ends the whole restart, not only the server that stops anyway.
     long fences = instance.postmaster().fences();
     stop.stop(StopMode.GRACEFUL, task);
     task.checkCancelled();
+    whileStopped.run();
     instance.callbacks().restarted(start.start(request, fences, task));
   }
 }

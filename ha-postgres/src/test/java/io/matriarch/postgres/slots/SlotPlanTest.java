@@ -7,7 +7,7 @@ import io.matriarch.postgres.slots.SlotPlan.Need;
 import io.matriarch.postgres.slots.SlotPlan.Server;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -19,11 +19,11 @@ class SlotPlanTest {
   }
 
   private static PhysicalSlot idle(String name, long keptFrom) {
-    return new PhysicalSlot(name, false, OptionalLong.of(keptFrom), false, false);
+    return new PhysicalSlot(name, false, Optional.of(new Lsn(keptFrom)), false, false);
   }
 
   private static Map<String, Need> b(long position, boolean cascading) {
-    return Map.of("b", new Need(OptionalLong.of(position), cascading));
+    return Map.of("b", new Need(Optional.of(new Lsn(position)), cascading));
   }
 
   private static List<SlotStep> onReplica(PhysicalSlot slot, long replayed) {
@@ -62,38 +62,39 @@ class SlotPlanTest {
   void onAPrimaryTheSlotOfACascadingMemberFollowsIt() {
     SlotPlan plan = new SlotPlan(server(false, false, 900), List.of(idle("b", 100)));
 
-    assertThat(plan.steps(b(500, true), Set.of())).containsExactly(SlotStep.advance("b", 500));
-    assertThat(plan.steps(Map.of("b", new Need(OptionalLong.empty(), true)), Set.of())).isEmpty();
+    assertThat(plan.steps(b(500, true), Set.of()))
+        .containsExactly(SlotStep.advance("b", new Lsn(500)));
+    assertThat(plan.steps(Map.of("b", new Need(Optional.empty(), true)), Set.of())).isEmpty();
   }
 
   @Test
   void onAReplicaACopyFollowsItsMemberUpToTheOwnReplay() {
-    assertThat(onReplica(idle("b", 100), 900)).containsExactly(SlotStep.advance("b", 500));
-    assertThat(onReplica(idle("b", 100), 400)).containsExactly(SlotStep.advance("b", 400));
+    assertThat(onReplica(idle("b", 100), 900)).containsExactly(SlotStep.advance("b", new Lsn(500)));
+    assertThat(onReplica(idle("b", 100), 400)).containsExactly(SlotStep.advance("b", new Lsn(400)));
     assertThat(onReplica(idle("b", 500), 900)).isEmpty();
   }
 
   @Test
   void aSlotThatKeepsNothingOrLostItIsMadeAnew() {
-    assertThat(onPrimary(new PhysicalSlot("b", false, OptionalLong.empty(), false, false)))
+    assertThat(onPrimary(new PhysicalSlot("b", false, Optional.empty(), false, false)))
         .isEqualTo(ANEW);
-    assertThat(onPrimary(new PhysicalSlot("b", false, OptionalLong.of(1), false, true)))
+    assertThat(onPrimary(new PhysicalSlot("b", false, Optional.of(new Lsn(1)), false, true)))
         .isEqualTo(ANEW);
   }
 
   @Test
   void aCopyThatHoldsOldRowVersionsIsMadeAnewOnceThatLosesNothing() {
-    PhysicalSlot holding = new PhysicalSlot("b", false, OptionalLong.of(100), true, false);
+    PhysicalSlot holding = new PhysicalSlot("b", false, Optional.of(new Lsn(100)), true, false);
     SlotPlan formerPrimary = new SlotPlan(server(true, false, 900), List.of(holding));
     SlotPlan replica = new SlotPlan(server(true, true, 900), List.of(holding));
     SlotPlan primary = new SlotPlan(server(false, false, 900), List.of(holding));
 
     assertThat(formerPrimary.steps(b(500, false), Set.of()))
         .as("nobody leads yet")
-        .containsExactly(SlotStep.advance("b", 500));
+        .containsExactly(SlotStep.advance("b", new Lsn(500)));
     assertThat(replica.steps(b(200, false), Set.of()))
         .as("a new slot keeps WAL from 300 on")
-        .containsExactly(SlotStep.advance("b", 200));
+        .containsExactly(SlotStep.advance("b", new Lsn(200)));
     assertThat(replica.steps(b(500, false), Set.of())).isEqualTo(ANEW);
     assertThat(primary.steps(b(500, false), Set.of())).isEmpty();
     assertThat(primary.steps(b(500, true), Set.of())).isEqualTo(ANEW);
@@ -103,7 +104,7 @@ class SlotPlanTest {
   void onlySlotsOfFormerMembersThatNobodyUsesAreDropped() {
     assertThat(onPrimary(idle("b", 1), idle("gone", 1), idle("stranger", 1)))
         .containsExactly(SlotStep.drop("gone"));
-    assertThat(onPrimary(new PhysicalSlot("gone", true, OptionalLong.of(1), false, false)))
+    assertThat(onPrimary(new PhysicalSlot("gone", true, Optional.of(new Lsn(1)), false, false)))
         .containsExactly(SlotStep.create("b"));
   }
 }

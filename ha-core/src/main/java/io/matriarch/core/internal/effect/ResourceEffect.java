@@ -4,6 +4,7 @@ import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.resource.Follower;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 
@@ -14,7 +15,8 @@ public sealed interface ResourceEffect extends Effect {
 
   record Compare(long id, ReplicationSource source, Call call) implements ResourceEffect {}
 
-  record Retain(long id, SortedSet<Follower> followers, Call call) implements ResourceEffect {}
+  record Retain(long id, SortedSet<Follower> followers, Map<String, Long> leaderSlots, Call call)
+      implements ResourceEffect {}
 
   /** Apply the configuration to the running resource. */
   record Configure(long id, String clusterConfig, boolean always, Call call)

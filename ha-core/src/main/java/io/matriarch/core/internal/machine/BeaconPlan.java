@@ -8,8 +8,10 @@ import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** What a leader publishes with its lease. */
 final class BeaconPlan {
@@ -31,9 +33,16 @@ final class BeaconPlan {
                         .map(
                             position ->
                                 new LeaderBeacon(
-                                    position.offset(), report.slots(), report.slots().keySet())))
+                                    position.offset(), report.slots(), memberSlots(draft, report))))
             .orElse(before);
     return beacon.withFailsafe(topology(draft));
+  }
+
+  /** Patroni makes a physical slot for each of these names, so no permanent slot is among them. */
+  private static Set<String> memberSlots(Draft draft, ResourceReport report) {
+    Set<String> names = new TreeSet<>(report.slots().keySet());
+    names.removeAll(draft.config.permanentSlots().keySet());
+    return names;
   }
 
   /**

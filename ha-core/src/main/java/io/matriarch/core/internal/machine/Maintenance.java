@@ -186,7 +186,9 @@ final class Maintenance {
         draft.resource.retaining(
             Optional.of(draft.inFlight(id, call)),
             draft.now.plus(draft.config.timing().loopWait()));
-    draft.emit(new ResourceEffect.Retain(id, followers, call));
+    draft.emit(
+        new ResourceEffect.Retain(
+            id, followers, FollowerPlanner.leaderSlots(draft.situation()), call));
   }
 
   /** When a planner may want something though nothing happens. */

@@ -4,8 +4,10 @@ import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.Upstream;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Tags;
 import io.matriarch.core.resource.Follower;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -28,6 +30,14 @@ public final class FollowerPlanner {
     }
     boolean due = s.now().hasReached(s.state().resource().retainAt());
     return due || changed(s) ? Optional.of(followers(s)) : Optional.empty();
+  }
+
+  /** The leader's slots, which this node needs only if it may take over with them. */
+  public static Map<String, Long> leaderSlots(Situation s) {
+    Tags tags = s.state().settings().tags();
+    return tags.nofailover() || tags.nostream()
+        ? Map.of()
+        : s.view().orElseThrow().status().slots();
   }
 
   private static boolean changed(Situation s) {

@@ -167,7 +167,7 @@ final class Dispatcher implements AutoCloseable {
       choreLane.submit(
           retain.call(),
           () -> {
-            replicated().retainFor(retain.followers(), retain.call());
+            replicated().retainFor(retain.followers(), retain.leaderSlots(), retain.call());
             return new ResourceEvent.Retained(retain.id());
           },
           failure -> new ResourceEvent.Retained(retain.id()));
