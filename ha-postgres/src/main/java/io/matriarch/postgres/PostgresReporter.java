@@ -1,6 +1,7 @@
 package io.matriarch.postgres;
 
 import io.matriarch.core.model.Call;
+import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.ParameterChange;
 import io.matriarch.core.model.Position;
@@ -33,6 +34,7 @@ import io.matriarch.postgres.timeline.LocalHistory;
 import io.matriarch.postgres.timeline.LocalTimeline;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -63,6 +65,7 @@ final class PostgresReporter {
   private final StreamWatch streamWatch;
   private final PendingRestarts pendingRestarts;
   private final CertificateWatch certificates;
+  private final UnconfirmedCommits unconfirmed;
   private String lastProblem = "";
 
   PostgresReporter(
@@ -83,6 +86,7 @@ final class PostgresReporter {
     this.senderWatch = senderWatch;
     this.streamWatch = new StreamWatch(instance.ticker());
     this.pendingRestarts = new PendingRestarts(instance.admin());
+    this.unconfirmed = new UnconfirmedCommits(instance);
     this.certificates = new CertificateWatch(instance.admin());
   }
 
@@ -171,7 +175,10 @@ final class PostgresReporter {
   private ResourceReport running(ServerStatus status, Call call) throws InterruptedException {
     boolean primary = !status.inRecovery();
     long epoch = timeline.of(status, call.remaining(instance.ticker().now()));
-    long offset = primary ? status.flushed() : Math.max(status.received(), status.replayed());
+    Lsn lsn =
+        primary
+            ? status.flushLsn()
+            : Collections.max(List.of(status.receiveLsn(), status.replayLsn()));
     boolean checkpointPending = primary && status.checkpointTimeline() != status.timeline();
     if (checkpointPending) {
       checkpoints.inBackground();
@@ -183,15 +190,18 @@ final class PostgresReporter {
     SortedMap<String, ParameterChange> pending =
         new TreeMap<>(pendingRestarts.find(status, deadline));
     pending.putAll(tooLow);
+    Confirmations confirmations = confirmations(status);
+    Map<String, Object> attributes = attributes(status);
+    attributes.putAll(unconfirmed.seen(status, confirmations));
     return new ResourceReport(
         DataState.PRESENT,
         Optional.empty(),
         Optional.of(status.systemId()),
         RunPhase.RUNNING,
         primary ? Role.PRIMARY : Role.REPLICA,
-        Optional.of(new Position(epoch, offset)),
-        primary ? OptionalLong.empty() : OptionalLong.of(status.received()),
-        primary ? OptionalLong.empty() : OptionalLong.of(status.replayed()),
+        Optional.of(new Position(epoch, lsn.bytes())),
+        primary ? OptionalLong.empty() : OptionalLong.of(status.receiveLsn().bytes()),
+        primary ? OptionalLong.empty() : OptionalLong.of(status.replayLsn().bytes()),
         false,
         primary ? Optional.empty() : ConnInfo.address(status.primaryConnInfo()),
         !primary && status.streaming(),
@@ -199,15 +209,15 @@ final class PostgresReporter {
         checkpointPending,
         rewindPossible(status.hintsLogged()),
         instance.workMark().forbidsUse(),
-        slots(status, offset),
+        slots(status, lsn),
         primary ? history.upTo(epoch) : List.of(),
         pending,
         OptionalInt.of(status.version()),
         Optional.of(status.startedAt()),
-        attributes(status),
+        attributes,
         !tooLow.isEmpty() || status.streaming() && memberSlots.logical().needsRestart(),
         false,
-        Optional.of(confirmations(status)));
+        Optional.of(confirmations));
   }
 
   private Confirmations confirmations(ServerStatus status) {
@@ -273,11 +283,11 @@ final class PostgresReporter {
    * Members' and permanent slots; other people's are nobody's business. Followers keep a slot for
    * this node too, so that they are ready when it follows them.
    */
-  private SortedMap<String, Long> slots(ServerStatus status, long offset) {
+  private SortedMap<String, Long> slots(ServerStatus status, Lsn lsn) {
     SortedMap<String, Long> slots = new TreeMap<>(status.slots());
     slots.keySet().retainAll(memberSlots.names());
     if (!status.inRecovery()) {
-      slots.put(SlotNames.of(instance.config().name()), offset);
+      slots.put(SlotNames.of(instance.config().name()), lsn.bytes());
     }
     return slots;
   }
@@ -289,8 +299,8 @@ final class PostgresReporter {
     if (status.inRecovery()) {
       status.replayedAt().ifPresent(at -> attributes.put("replayed_timestamp", at));
       attributes.put("replay_paused", status.replayPaused());
-      if (status.latestEnd() != 0) {
-        attributes.put("latest_end_lsn", status.latestEnd());
+      if (status.latestEndLsn().bytes() != 0) {
+        attributes.put("latest_end_lsn", status.latestEndLsn().bytes());
       }
     }
     if (!status.replication().isEmpty()) {
@@ -301,6 +311,9 @@ final class PostgresReporter {
 
   private ResourceReport fromControl(RunPhase phase, Optional<String> problem, MonoTime deadline)
       throws ResourceException, InterruptedException {
+    if (phase != RunPhase.UNRESPONSIVE) {
+      unconfirmed.stopped();
+    }
     ControlFile control;
     try {
       control = instance.control().read(deadline);

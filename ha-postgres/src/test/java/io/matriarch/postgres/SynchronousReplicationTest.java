@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.matriarch.core.config.Json;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.resource.Confirmations;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -196,6 +198,65 @@ class SynchronousReplicationTest {
     }
     waitFor(a, one("b"));
     assertThat(confirmations(a).standbys()).isEqualTo(one("b"));
+  }
+
+  @Test
+  void aNewStrictClusterWaitsAndHidesWhatIsUnconfirmedAfterACrash() throws Exception {
+    TestNode a = harness.node("a");
+    a.cluster = "{\"synchronous_mode\": true, \"synchronous_mode_strict\": true}";
+    a.bootstrap();
+    a.sql("SET synchronous_commit = local; CREATE ROLE app LOGIN PASSWORD 'secret'");
+    String rules = Files.readString(a.dataDir.resolve("pg_hba.conf"));
+    CompletableFuture<Void> write = write(a);
+    awaitOneWaiting(a, "*");
+    assertThat(figures(a)).containsEntry("unprotected_seconds", 0.0);
+    assertThat(write).isNotDone();
+
+    a.resource.fence();
+    a.startAsPrimary();
+    a.adopt().configure(a.cluster, true, TestNode.call());
+    TestNode b = harness.node("b").cloneFrom(a);
+    assertThat(figures(a)).containsEntry("hiding_unconfirmed", true);
+    assertThatThrownBy(() -> a.connect("app", "secret")).hasMessageContaining("rejects");
+    b.connect("app", "secret").close();
+
+    waitFor(a, one("b"));
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .ignoreExceptions()
+        .untilAsserted(
+            () -> {
+              assertThat(figures(a)).containsEntry("hiding_unconfirmed", false);
+              a.connect("app", "secret").close();
+            });
+    assertThat(a.dataDir.resolve("pg_hba.conf")).hasContent(rules);
+  }
+
+  @Test
+  void timeWithoutAStandbyAndCancelledWaitsAreCounted() throws Exception {
+    TestNode a = harness.node("a");
+    a.cluster = "{\"synchronous_mode\": true}";
+    a.primary().look();
+    waitFor(a, one("b"));
+    double alone = (Double) figures(a).get("unprotected_seconds");
+    assertThat(alone).isPositive();
+
+    CompletableFuture<Void> write = write(a);
+    awaitOneWaiting(a, "pg_cancel_backend(pid)");
+    write.get(30, TimeUnit.SECONDS);
+    a.look();
+    assertThat(figures(a))
+        .containsEntry("cancelled_waits", 1L)
+        .containsEntry("unprotected_seconds", alone);
+  }
+
+  private static void awaitOneWaiting(TestNode node, String each) {
+    String sql = "SELECT count(" + each + ") FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
+    await().atMost(Duration.ofSeconds(30)).until(() -> node.ask(sql), "1"::equals);
+  }
+
+  private static Map<String, Object> figures(TestNode node) {
+    return Json.asObject(node.look().attributes().get("synchronous")).orElseThrow();
   }
 
   private static void signal(String name, String pid) throws Exception {

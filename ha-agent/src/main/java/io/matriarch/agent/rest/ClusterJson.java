@@ -2,6 +2,7 @@ package io.matriarch.agent.rest;
 
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.LeaderRecord;
@@ -14,11 +15,13 @@ import io.matriarch.core.model.Versioned;
 import io.matriarch.core.wire.FailoverCodec;
 import io.matriarch.core.wire.RestartCodec;
 import io.matriarch.core.wire.StateNames;
+import io.matriarch.core.wire.SyncCodec;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 
 /** The cluster as its members see it, field by field in the order that readers are used to. */
 final class ClusterJson {
@@ -53,8 +56,26 @@ final class ClusterJson {
         .flatMap(FailoverCodec::decode)
         .filter(move -> move.scheduledAt().isPresent())
         .ifPresent(move -> json.put("scheduled_switchover", scheduled(move)));
+    if (view.leader().isEmpty() && config.synchronous().mode() != SynchronousReplication.Mode.OFF) {
+      view.sync()
+          .map(Versioned::value)
+          .flatMap(SyncCodec::decode)
+          .ifPresent(sync -> json.put("awaited", awaited(sync)));
+    }
     json.put("scope", scope);
     return json;
+  }
+
+  /** The former leader can lead again alone; of its standbys, so many have to answer. */
+  private static Map<String, Object> awaited(SyncCodec.Sync sync) {
+    return new TreeMap<>(
+        Map.of(
+            "former_leader",
+            sync.leader(),
+            "standbys",
+            sync.standbys(),
+            "standbys_needed",
+            sync.quorum() + 1));
   }
 
   private List<Map<String, Object>> members() {

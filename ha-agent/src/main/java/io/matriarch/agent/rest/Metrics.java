@@ -2,6 +2,7 @@ package io.matriarch.agent.rest;
 
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.api.StatusNow;
+import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Values;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Position;
@@ -16,6 +17,7 @@ import java.math.BigDecimal;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
@@ -53,6 +55,10 @@ final class Metrics {
     metrics.replication();
     metrics.cluster(lastView);
     metrics.node();
+    metrics
+        .attribute(StatusJson.SYNCHRONOUS)
+        .flatMap(Json::asObject)
+        .ifPresent(metrics::synchronous);
     return metrics.text.toString();
   }
 
@@ -151,6 +157,21 @@ final class Metrics {
     text.gauge("postgres_state", "State of the server as a number.", STATES, number(at.state()));
     text.gauge(
         "failover_priority", "How much this node is preferred as a leader; 0: never.", priority());
+  }
+
+  private void synchronous(Map<String, Object> figures) {
+    text.gauge(
+        "sync_unprotected_seconds",
+        "Time for which commits waited for no standby in synchronous mode, since the agent started.",
+        String.valueOf(figures.getOrDefault("unprotected_seconds", 0)));
+    text.gauge(
+        "sync_cancelled_waits",
+        "Commits whose wait for a standby was cancelled, since the agent started.",
+        String.valueOf(figures.getOrDefault("cancelled_waits", 0)));
+    text.flag(
+        "sync_hiding_unconfirmed",
+        "1 while applications are kept out until standbys have confirmed all commits.",
+        figures.getOrDefault("hiding_unconfirmed", false).equals(true));
   }
 
   private static String version() {

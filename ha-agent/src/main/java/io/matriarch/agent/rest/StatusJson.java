@@ -26,6 +26,7 @@ final class StatusJson {
   static final String SERVER_VERSION = "server_version";
   static final String REPLAYED_TIMESTAMP = "replayed_timestamp";
   static final String REPLAY_PAUSED = "replay_paused";
+  static final String SYNCHRONOUS = "synchronous";
   static final String REPLICATION = "replication";
   private static final String LATEST_END = "latest_end_lsn";
 
@@ -85,6 +86,7 @@ final class StatusJson {
     json.put(
         "timeline", report.position().map(Position::epoch).filter(epoch -> epoch > 0).orElse(null));
     report.replicationState().ifPresent(state -> json.put("replication_state", state));
+    value(report, SYNCHRONOUS).ifPresent(figures -> json.put(SYNCHRONOUS, figures));
     value(report, REPLICATION).ifPresent(peers -> json.put(REPLICATION, peers));
   }
 

@@ -165,6 +165,20 @@ class InformationRoutesTest {
         .contains("patroni_failover_priority{scope=\"batman\",name=\"b\"} 0\n");
   }
 
+  @Test
+  void aSynchronousClusterWithoutALeaderNamesWhoIsAwaited() throws Exception {
+    node(
+        s -> {
+          s.config = "{\"synchronous_mode\":\"quorum\"}";
+          s.sync = "{\"leader\":\"a\",\"quorum\":1,\"sync_standby\":\"b,c\"}";
+          s.leader = "";
+        });
+
+    assertThat(http.get("/cluster").body())
+        .contains(
+            "\"awaited\": {\"former_leader\": \"a\", \"standbys\": [\"b\", \"c\"], \"standbys_needed\": 2}");
+  }
+
   private void node(Consumer<Statuses> change) {
     node.status = Statuses.primary().with(change).build();
   }

@@ -15,6 +15,9 @@ import java.util.OptionalLong;
  * leader]}, the last two where they are known.
  */
 public final class HistoryCodec {
+  /** The reason of an entry whose new leader was named without proof that it had every commit. */
+  public static final String MAY_HAVE_LOST = "manual failover: acknowledged commits may be lost";
+
   private static final String NONE_YET = "[]";
   private static final int COMPLETE = 5;
 
@@ -104,6 +107,9 @@ public final class HistoryCodec {
           .filter(candidate -> isSame(candidate, entry))
           .findFirst()
           .ifPresent(same -> line.addAll(same.subList(3, Math.min(same.size(), COMPLETE))));
+    }
+    if (known.stream().anyMatch(same -> isSame(same, entry) && MAY_HAVE_LOST.equals(same.get(2)))) {
+      line.set(2, MAY_HAVE_LOST);
     }
     return line;
   }

@@ -34,6 +34,15 @@ public final class SyncCodec {
       return leader.equalsIgnoreCase(name.value())
           || standbys.stream().anyMatch(name.value()::equalsIgnoreCase);
     }
+
+    /**
+     * {@return whether the state alone proves that the member has every acknowledged commit}
+     *
+     * @param name a member
+     */
+    public boolean provesComplete(NodeName name) {
+      return quorum == 0 ? lists(name) : leader.equalsIgnoreCase(name.value());
+    }
   }
 
   /**

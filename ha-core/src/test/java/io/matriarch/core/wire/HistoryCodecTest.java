@@ -106,4 +106,14 @@ class HistoryCodecTest {
       String stored, long ownTimeline, int maxEntries, HistoryEntry... local) {
     return HistoryCodec.next(Optional.of(stored), ownTimeline, List.of(local), SELF, maxEntries);
   }
+
+  @Test
+  void theMarkOfAForcedFailoverOutlastsTheNextLeader() {
+    String marked = "[1,10,\"" + HistoryCodec.MAY_HAVE_LOST + "\",\"then\",\"b\"]";
+    List<HistoryEntry> local =
+        List.of(new HistoryEntry(1, 10, "x", ""), new HistoryEntry(2, 20, "x", "now"));
+
+    assertThat(HistoryCodec.next(Optional.of("[" + marked + "]"), 3, local, NodeName.of("c"), 0))
+        .contains("[" + marked + ",[2,20,\"x\",\"now\",\"c\"]]");
+  }
 }

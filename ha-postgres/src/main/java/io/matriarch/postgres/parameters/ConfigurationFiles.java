@@ -1,6 +1,5 @@
 package io.matriarch.postgres.parameters;
 
-import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.resource.ResourceException;
@@ -21,6 +20,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -133,8 +133,7 @@ public final class ConfigurationFiles {
     List<String> conf = lines(Files.exists(main()) ? main() : copyOf(main()));
     boolean ours =
         value(conf, STANDBY_NAMES_OF).equals(Optional.of(self()))
-            || conf.contains(BY_PATRONI)
-                && ClusterConfig.parse(settings.clusterConfig()).synchronous().mode() != Mode.OFF;
+            || conf.contains(BY_PATRONI) && settings.synchronous().mode() != Mode.OFF;
     return ours && !data.isUnusedBackup()
         ? value(conf, STANDBY_NAMES).or(() -> Optional.of(""))
         : Optional.empty();
@@ -199,7 +198,9 @@ public final class ConfigurationFiles {
       keepBase(settings);
       boolean changed = replace(main(), conf.text(major), always);
       if (conf.file("hba_file", "pg_hba.conf").equals(hba())) {
-        changed |= replace(hba(), settings.pgHba(role), always);
+        changed |=
+            writeHba(
+                settings.pgHba(role), role == ServerRole.PRIMARY && keepsApplicationsOut(), always);
       }
       if (conf.file("ident_file", "pg_ident.conf").equals(ident())) {
         changed |= replace(ident(), settings.pgIdent(role), always);
@@ -210,6 +211,48 @@ public final class ConfigurationFiles {
     } catch (IOException e) {
       throw new ResourceException("cannot write the server's configuration: " + Disk.reason(e), e);
     }
+  }
+
+  /** Whether {@code pg_hba.conf} has the temporary rules that keep applications out. */
+  public boolean keepsApplicationsOut() throws ResourceException {
+    return HbaGate.isClosed(lines(hba()));
+  }
+
+  /** Adds or removes those rules; a server that runs needs a reload. */
+  public synchronized void keepApplicationsOut(boolean out) throws ResourceException {
+    if (out
+        && !value(lines(main()), "hba_file")
+            .equals(Optional.of(DataDirectory.line(hba().toString())))) {
+      LOG.warn("unconfirmed commits are not hidden: hba_file names a file of your own");
+      return;
+    }
+    try {
+      writeHba(List.of(), out, false);
+    } catch (IOException e) {
+      throw new ResourceException("cannot write pg_hba.conf: " + Disk.reason(e), e);
+    }
+  }
+
+  private boolean writeHba(List<String> configured, boolean closed, boolean always)
+      throws IOException {
+    List<String> found = DataDirectory.lines(hba());
+    List<String> own =
+        configured.isEmpty()
+            ? found
+            : DataDirectory.line(ServerConf.HEADER + String.join("\n", configured))
+                .lines()
+                .toList();
+    List<String> agentRoles =
+        Stream.of(local.get().superuser(), local.get().rewind())
+            .map(role -> DataDirectory.line(role.user()))
+            .distinct()
+            .toList();
+    List<String> wanted = closed ? HbaGate.closed(own, agentRoles) : HbaGate.opened(own);
+    boolean differs = !wanted.equals(found);
+    if (differs || always && !configured.isEmpty()) {
+      data.writeForServer(hba(), DataDirectory.raw(wanted));
+    }
+    return differs;
   }
 
   private void keepBase(EffectiveSettings settings) throws IOException, ResourceException {

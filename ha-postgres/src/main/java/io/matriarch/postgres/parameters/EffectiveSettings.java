@@ -1,6 +1,7 @@
 package io.matriarch.postgres.parameters;
 
 import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.postgres.PostgresConfig;
 import io.matriarch.postgres.RoleVariants;
 import java.time.Duration;
@@ -30,6 +31,9 @@ import java.util.TreeMap;
  * @param useRewind whether {@code pg_rewind} may be used
  * @param useSlots whether members have replication slots
  * @param slots slots that are no member's
+ * @param synchronous when commits wait for replicas
+ * @param hideUnconfirmed a primary that starts keeps applications out until replicas have its
+ *     commits
  * @param pgCtlTimeout how long a start or a promotion may take
  */
 public record EffectiveSettings(
@@ -45,6 +49,8 @@ public record EffectiveSettings(
     boolean useRewind,
     boolean useSlots,
     SlotSettings slots,
+    SynchronousReplication synchronous,
+    boolean hideUnconfirmed,
     Duration pgCtlTimeout) {
 
   /** Those of recovery that may be configured; the others follow from the node's role. */
@@ -75,6 +81,7 @@ public record EffectiveSettings(
 
     List<String> pgHba = postgresql.lines("pg_hba");
     List<String> pgIdent = postgresql.lines("pg_ident");
+    ClusterConfig common = ClusterConfig.parse(clusterConfig);
     return new EffectiveSettings(
         clusterConfig,
         problems,
@@ -87,7 +94,10 @@ public record EffectiveSettings(
         local.files().customConf().or(() -> postgresql.text("custom_conf")),
         local.useRewind().orElse(useRewind),
         useSlots,
-        SlotSettings.of(cluster, ClusterConfig.parse(clusterConfig).permanentSlots()),
+        SlotSettings.of(cluster, common.permanentSlots()),
+        common.synchronous(),
+        cluster.flag("synchronous_hide_unconfirmed", common.synchronous().strict())
+            && common.synchronous().mode() != SynchronousReplication.Mode.OFF,
         local
             .ownPgCtlTimeout()
             .or(() -> postgresql.time("pg_ctl_timeout"))
@@ -131,6 +141,10 @@ public record EffectiveSettings(
     if (useSlots && !slots.logical().isEmpty()) {
       // The primary must keep the catalog rows that the replicas' copies of these slots need.
       all.put("hot_standby_feedback", "on");
+    }
+    if (hideUnconfirmed) {
+      // A server that recovers by itself would let applications in at once.
+      all.put("restart_after_crash", "off");
     }
     return all;
   }

@@ -267,4 +267,9 @@ public final class Postmaster {
       throws ResourceException, TaskCancelled, InterruptedException {
     return Poll.until(() -> !alive(), deadline, ticker);
   }
+
+  /** How many waits for a synchronous standby the server has logged as cancelled. */
+  public long cancelledWaits() {
+    return log.cancelledWaits();
+  }
 }

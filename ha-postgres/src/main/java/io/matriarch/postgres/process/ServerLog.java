@@ -14,6 +14,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -26,6 +27,9 @@ import org.slf4j.LoggerFactory;
 final class ServerLog {
   private static final Logger LOG = LoggerFactory.getLogger(ServerLog.class);
   private static final long ROTATE_AT = 16L << 20;
+  private static final int MOST_COUNTED_BYTES = 1 << 20;
+  private static final Pattern CANCELLED =
+      Pattern.compile("WARNING: .{0,9}canceling (the )?wait for synchronous replication");
   private static final int TAIL = 8 * 1024;
   private static final Pattern PREFIX =
       Pattern.compile("^.*?(?:LOG:  |(?=(?:FATAL|PANIC|ERROR|HINT|DETAIL|WARNING):  ))");
@@ -38,6 +42,9 @@ final class ServerLog {
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
   private final AtomicBoolean shortening = new AtomicBoolean();
   private long mark;
+  private Optional<Path> counted = Optional.empty();
+  private long countedBytes;
+  private long cancelledWaits;
 
   ServerLog(Path file, Path dataDir) {
     this.file = file;
@@ -108,7 +115,7 @@ final class ServerLog {
    */
   synchronized String complaint() {
     List<String> lines =
-        (tail(file, mark) + collected())
+        (tail(file, mark) + collected().map(path -> "\n" + tail(path, 0)).orElse(""))
             .lines()
             .map(line -> PREFIX.matcher(line).replaceFirst("").strip())
             .filter(line -> !line.isEmpty())
@@ -124,18 +131,44 @@ final class ServerLog {
         : String.join(" | ", lines.subList(Math.max(0, failure - 1), failure + 1));
   }
 
+  /**
+   * Counts the cancelled waits for a synchronous standby since the first call. The server tells of
+   * them only here. A lower bound: of a log that grows fast only the end is read.
+   */
+  synchronized long cancelledWaits() {
+    Path path = collected().orElse(file);
+    try (FileChannel log =
+        FileChannel.open(path, StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS)) {
+      long size = log.size();
+      if (!counted.equals(Optional.of(path)) || size < countedBytes) {
+        countedBytes = counted.isEmpty() ? size : 0;
+        counted = Optional.of(path);
+      }
+      long from = Math.max(countedBytes, size - MOST_COUNTED_BYTES);
+      ByteBuffer buffer = ByteBuffer.allocate((int) (size - from));
+      log.read(buffer, from);
+      String text = new String(buffer.array(), StandardCharsets.ISO_8859_1);
+      int wholeLines = text.lastIndexOf('\n') + 1;
+      cancelledWaits += CANCELLED.matcher(text).region(0, wholeLines).results().count();
+      countedBytes = from + wholeLines;
+    } catch (IOException e) {
+      LOG.debug("{}: {}", path, e.getMessage());
+    }
+    return cancelledWaits;
+  }
+
   /** With {@code logging_collector} the server goes on in a file of its own. */
-  private String collected() {
+  private Optional<Path> collected() {
     try {
       for (String line : DataDirectory.lines(dataDir.resolve("current_logfiles"))) {
         if (line.startsWith("stderr ")) {
-          return "\n" + tail(dataDir.resolve(line.substring(7).strip()), 0);
+          return Optional.of(dataDir.resolve(line.substring(7).strip()));
         }
       }
     } catch (IOException notCollected) {
-      return "";
+      return Optional.empty();
     }
-    return "";
+    return Optional.empty();
   }
 
   private static String tail(Path path, long from) {

@@ -1,5 +1,6 @@
 package io.matriarch.postgres.sql;
 
+import io.matriarch.core.model.Lsn;
 import io.matriarch.postgres.parameters.StandbyNames;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,15 +21,15 @@ import java.util.stream.Stream;
  * @param loadedAt when it last read its configuration files
  * @param systemId identity of the cluster
  * @param timeline a primary's timeline; 0 on a replica
- * @param flushed a primary's position; 0 on a replica
- * @param replayed a replica's position in replay
- * @param received the further of what a replica flushed and what it wrote
+ * @param flushLsn a primary's LSN; 0 on a replica
+ * @param replayLsn a replica's LSN in replay
+ * @param receiveLsn the further of what a replica flushed and what it wrote
  * @param receivedTimeline timeline that is being received; 0 if nothing is
  * @param checkpointTimeline timeline of the latest checkpoint
  * @param replayedAt commit time of the last replayed transaction
  * @param replayPaused replay stands still by request
  * @param receiverState the stream's state, empty if there is none
- * @param latestEnd the source's last reported position; 0 if unknown
+ * @param latestEndLsn the source's last reported LSN; 0 if unknown
  * @param primaryConnInfo whom it is set to follow
  * @param restoreCommand how it asks the archive
  * @param hintsLogged {@code pg_rewind} can work with this server's data
@@ -44,15 +45,15 @@ public record ServerStatus(
     String loadedAt,
     String systemId,
     long timeline,
-    long flushed,
-    long replayed,
-    long received,
+    Lsn flushLsn,
+    Lsn replayLsn,
+    Lsn receiveLsn,
     long receivedTimeline,
     long checkpointTimeline,
     Optional<String> replayedAt,
     boolean replayPaused,
     String receiverState,
-    long latestEnd,
+    Lsn latestEndLsn,
     String primaryConnInfo,
     String restoreCommand,
     boolean hintsLogged,

@@ -1,6 +1,7 @@
 package io.matriarch.postgres.sql;
 
 import io.matriarch.core.config.Json;
+import io.matriarch.core.model.Lsn;
 import io.matriarch.postgres.parameters.ConfigurationFiles;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -80,15 +81,15 @@ public final class StatusQuery {
           row.getString("loaded"),
           row.getString("system_id"),
           row.getLong("timeline"),
-          row.getLong("flushed"),
-          row.getLong("replayed"),
-          row.getLong("received"),
+          new Lsn(row.getLong("flushed")),
+          new Lsn(row.getLong("replayed")),
+          new Lsn(row.getLong("received")),
           row.getLong("received_tli"),
           row.getLong("checkpoint_tli"),
           Optional.ofNullable(row.getString("replayed_at")),
           row.getBoolean("paused"),
           row.getString("receiver"),
-          row.getLong("latest_end"),
+          new Lsn(row.getLong("latest_end")),
           row.getString("conninfo"),
           row.getString("restore_command"),
           row.getBoolean("hints"),

@@ -79,6 +79,12 @@ public final class StartTask {
 
     int major = instance.programs().major(task.deadline());
     instance.files().write(settings, ServerRole.of(asReplica), request.source(), major);
+    if (!asReplica
+        && settings.hideUnconfirmed()
+        && !instance.files().standbyNames(settings).orElse("").isEmpty()) {
+      // A stop of any kind ends the waits of commits that no replica has confirmed.
+      instance.files().keepApplicationsOut(true);
+    }
     signalFile(asReplica);
     Optional<Permit> permit = request.permit();
     if (permit.isPresent()) {

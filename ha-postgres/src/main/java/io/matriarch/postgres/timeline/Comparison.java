@@ -117,13 +117,13 @@ public final class Comparison {
         return new Side(
             Local.CRASHED_PRIMARY,
             status.systemId(),
-            new Position(status.timeline(), status.flushed()),
+            new Position(status.timeline(), status.flushLsn().bytes()),
             true);
       }
       return new Side(
           Local.REPLICA,
           status.systemId(),
-          new Position(localTimeline.of(status, left(deadline)), status.replayed()),
+          new Position(localTimeline.of(status, left(deadline)), status.replayLsn().bytes()),
           false);
     }
     ControlFile control = instance.control().read(deadline);

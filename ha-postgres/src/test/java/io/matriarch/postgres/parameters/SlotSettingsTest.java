@@ -2,13 +2,16 @@ package io.matriarch.postgres.parameters;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.matriarch.core.config.ClusterConfig;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
 class SlotSettingsTest {
 
   private static SlotSettings of(String cluster) {
-    return SlotSettings.of(ClusterSection.of(cluster, new ArrayList<>()));
+    return SlotSettings.of(
+        ClusterSection.of(cluster, new ArrayList<>()),
+        ClusterConfig.parse(cluster).permanentSlots());
   }
 
   @Test
@@ -20,11 +23,11 @@ class SlotSettingsTest {
                  "Not-a-name": null, "h": {"cluster_type": "standby"},
                  "i": {"cluster_type": "primary"}}}
                """)
-                .permanent())
+                .physical())
         .containsExactlyInAnyOrder("a", "b", "c", "d", "i");
     assertThat(
             of("{\"standby_cluster\": {}, \"slots\": {\"h\": {\"cluster_type\": \"standby\"}}}")
-                .permanent())
+                .physical())
         .containsExactly("h");
   }
 
@@ -35,7 +38,7 @@ class SlotSettingsTest {
                {"permanent_replication_slots": {}, "permanent_slots": {"a": null},
                 "slots": {"b": null}}
                """)
-                .permanent())
+                .physical())
         .containsExactly("a");
   }
 

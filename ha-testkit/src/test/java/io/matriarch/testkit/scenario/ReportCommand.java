@@ -7,7 +7,6 @@ import io.matriarch.core.resource.Confirmations;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.DataState;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -59,7 +58,14 @@ final class ReportCommand implements Command {
         words.has("realignable"),
         words.has("spoiled"),
         new TreeMap<>(),
-        List.of(),
+        words
+            .after("ended")
+            .map(
+                timeline ->
+                    new ResourceReport.HistoryEntry(
+                        Long.parseLong(timeline), offset.orElse(0), "promoted", "today"))
+            .stream()
+            .toList(),
         new TreeMap<>(),
         OptionalInt.empty(),
         Optional.empty(),

@@ -7,6 +7,7 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.peer.PeerStatus;
+import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +32,18 @@ public final class SyncMembers {
   /** This node must not take over, unless somebody decides that it does. */
   public static boolean excluded(Situation s) {
     return passedOver(s, s.self()) && !Moves.decidedFor(s, s.self());
+  }
+
+  /**
+   * The timeline that this node ends by an operator's order without proof that it has all; or 0.
+   */
+  public static long forcedTimeline(Situation s) {
+    boolean forced =
+        Moves.decidedFor(s, s.self())
+            && s.sync().filter(sync -> !sync.provesComplete(s.self())).isPresent();
+    return forced
+        ? s.report().flatMap(ResourceReport::position).map(Position::epoch).orElse(0L)
+        : 0;
   }
 
   /** A primary that runs: another node has begun to lead since, and may have been written to. */

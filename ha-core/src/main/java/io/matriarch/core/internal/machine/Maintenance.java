@@ -3,6 +3,7 @@ package io.matriarch.core.internal.machine;
 import io.matriarch.core.internal.effect.ResourceEffect;
 import io.matriarch.core.internal.effect.StoreEffect;
 import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.maintenance.ConfigPublisher;
 import io.matriarch.core.internal.maintenance.FailoverKeyJanitor;
 import io.matriarch.core.internal.maintenance.FollowerPlanner;
@@ -85,6 +86,10 @@ final class Maintenance {
     boolean seen = SyncPlanner.seesOwnSteps(s.state());
     Optional<SyncStep> step = seen || s.running(Role.REPLICA) ? planner.apply(s) : Optional.empty();
     if (step.isPresent() && step.get() instanceof SyncStep.Put put) {
+      if (SyncMembers.replaced(s)) {
+        // After this write the document no longer shows what the node may lack.
+        draft.sync = draft.sync.withForcedTimeline(SyncMembers.forcedTimeline(s));
+      }
       return Optional.of(new Write.Sync(put.text(), put.expected()));
     }
     if (step.isPresent()

@@ -57,6 +57,7 @@ final class MoveCommandHandler {
             draft.now.plus(patience(draft)),
             Stage.LOOKING,
             Optional.empty(),
+            false,
             SurveyState.NONE,
             0);
     draft.requests = draft.requests.with(replyId, moving);
@@ -86,7 +87,14 @@ final class MoveCommandHandler {
       return;
     }
     Optional<NodeName> leader = draft.situation().leader().map(LeaderRecord::holder);
-    Moving judged = moving.judged(leader);
+    boolean mayLose =
+        !moving.switchover()
+            && draft
+                .situation()
+                .sync()
+                .filter(sync -> moving.move().candidate().filter(sync::provesComplete).isEmpty())
+                .isPresent();
+    Moving judged = moving.judged(leader, mayLose);
     Optional<CommandResult> refusal = MoveRefusals.in(view.get(), judged);
     if (refusal.isPresent()) {
       draft.reply(replyId, refusal.get());
@@ -175,7 +183,11 @@ final class MoveCommandHandler {
     boolean another = leader.isPresent() && !leader.equals(moving.oldLeader());
     boolean requested = MoveRefusals.stands(view.get());
     if (another) {
-      draft.reply(replyId, CommandResult.done(success(moving, leader.get())));
+      String loss =
+          moving.mayLose() && leader.equals(moving.move().candidate())
+              ? "; acknowledged commits may be lost"
+              : "";
+      draft.reply(replyId, CommandResult.done(success(moving, leader.get()) + loss));
     } else if (!requested) {
       draft.reply(replyId, CommandResult.failed(MoveRefusals.title(moving) + " failed"));
     }

@@ -6,6 +6,7 @@ import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.ResourceReport.HistoryEntry;
 import io.matriarch.core.store.Expected;
 import io.matriarch.core.store.StoreDocument;
 import io.matriarch.core.wire.HistoryCodec;
@@ -29,9 +30,15 @@ public final class HistoryWriter implements WritePlanner {
     return HistoryCodec.next(
             view.get().history().map(Versioned::value),
             timeline,
-            primary.get().history(),
+            primary.get().history().stream().map(entry -> marked(entry, s)).toList(),
             s.self(),
             s.state().config().failover().maxTimelinesHistory())
         .map(text -> new Write.Document(new StoreDocument.History(text), Expected.ANY));
+  }
+
+  private static HistoryEntry marked(HistoryEntry entry, Situation s) {
+    return entry.epoch() == s.state().sync().forcedTimeline()
+        ? new HistoryEntry(entry.epoch(), entry.offset(), HistoryCodec.MAY_HAVE_LOST, entry.at())
+        : entry;
   }
 }

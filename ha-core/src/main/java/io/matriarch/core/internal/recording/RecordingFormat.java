@@ -12,7 +12,7 @@ import tools.jackson.databind.json.JsonMapper;
  */
 public final class RecordingFormat {
   public static final String NAME = "matriarch-recording";
-  public static final int VERSION = 3;
+  public static final int VERSION = 4;
 
   private static final JsonMapper MAPPER =
       JsonMapper.builder()

@@ -35,6 +35,8 @@ public sealed interface Pending {
    * @param askedAt only what is read later counts
    * @param stage how far it has come
    * @param oldLeader who led when it was judged
+   * @param mayLose the candidate of a failover may lack commits that synchronous replication
+   *     acknowledged
    * @param survey the candidates' answers
    * @param effectId of the write of the request
    */
@@ -45,6 +47,7 @@ public sealed interface Pending {
       MonoTime deadline,
       Stage stage,
       Optional<NodeName> oldLeader,
+      boolean mayLose,
       SurveyState survey,
       long effectId)
       implements Pending {
@@ -67,19 +70,21 @@ public sealed interface Pending {
     }
 
     public Moving at(Stage next) {
-      return new Moving(move, at, askedAt, deadline, next, oldLeader, survey, effectId);
+      return new Moving(move, at, askedAt, deadline, next, oldLeader, mayLose, survey, effectId);
     }
 
-    public Moving judged(Optional<NodeName> leader) {
-      return new Moving(move, at, askedAt, deadline, stage, leader, survey, effectId);
+    public Moving judged(Optional<NodeName> leader, boolean unproven) {
+      return new Moving(move, at, askedAt, deadline, stage, leader, unproven, survey, effectId);
     }
 
     public Moving asking(SurveyState round) {
-      return new Moving(move, at, askedAt, deadline, Stage.ASKING, oldLeader, round, effectId);
+      return new Moving(
+          move, at, askedAt, deadline, Stage.ASKING, oldLeader, mayLose, round, effectId);
     }
 
     public Moving writing(long effect) {
-      return new Moving(move, at, askedAt, deadline, Stage.WRITING, oldLeader, survey, effect);
+      return new Moving(
+          move, at, askedAt, deadline, Stage.WRITING, oldLeader, mayLose, survey, effect);
     }
   }
 

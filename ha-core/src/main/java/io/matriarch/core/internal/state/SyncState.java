@@ -28,6 +28,8 @@ import java.util.TreeMap;
  * @param openedAt since when the resource is seen as a primary
  * @param leavingSince this replica is to stop, and is waited for until others know
  * @param told what the others were last given a hint to look at
+ * @param forcedTimeline the timeline that this node ended by a manual failover that may have lost
+ *     commits; 0: none
  * @param ordering the order to the resource under way
  * @param orderedAt when the last one ended, well or not
  * @param orderAt not to be given again before this instant
@@ -39,6 +41,7 @@ public record SyncState(
     Optional<MonoTime> openedAt,
     Optional<MonoTime> leavingSince,
     String told,
+    long forcedTimeline,
     Optional<InFlight> ordering,
     MonoTime orderedAt,
     MonoTime orderAt)

@@ -8,6 +8,7 @@ import static io.matriarch.examples.quickstart.faults.Promise.ONE_WRITER;
 import static io.matriarch.examples.quickstart.faults.Promise.ONE_WRITER_WITH_LEASH;
 
 import io.matriarch.examples.quickstart.cluster.DemoNode;
+import io.matriarch.examples.quickstart.cluster.NodeRest;
 import io.matriarch.examples.quickstart.cluster.TrialException;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -62,6 +63,11 @@ final class ProcessFaults {
                 NOTHING_LOST,
                 context -> kill(context, context.primary().node().postmaster()))
             .tellsOn(ZOOKEEPER),
+        Fault.of(
+            "switchover",
+            "POST /switchover to the leader, which picks the candidate",
+            NOTHING_LOST,
+            ProcessFaults::switchOver),
         Fault.of(
             "postmaster-frozen",
             "SIGSTOP to the primary's postmaster for longer than the lease, then SIGCONT",
@@ -297,5 +303,19 @@ final class ProcessFaults {
 
   static List<ProcessHandle> alive(List<ProcessHandle> processes) {
     return processes.stream().filter(ProcessHandle::isAlive).toList();
+  }
+
+  private static void switchOver(FaultContext context) throws InterruptedException {
+    context.strike();
+    NodeRest.Answer answer =
+        context
+            .primary()
+            .node()
+            .rest()
+            .send(
+                "POST", "/switchover", "{\"leader\": \"%s\"}".formatted(context.primary().name()));
+    if (answer.code() != 200) {
+      throw new TrialException("the switchover failed: " + answer.body());
+    }
   }
 }
