@@ -1,0 +1,24 @@
+# Kubernetes' own programs, from conda-forge. To be sourced after fetch.sh.
+
+# from_conda_forge FOLDER PACKAGE...: with whichever client this machine has.
+from_conda_forge() {
+  local client folder=$1
+  shift
+  client=$(type -P micromamba mamba conda | head -n 1) || true
+  [ -n "$client" ] || { say "there is no micromamba, mamba or conda"; return 1; }
+  rm -rf "$folder" && "$client" create -y -p "$folder" --override-channels -c conda-forge "$@"
+}
+
+kube_apiserver() { say "${MATRIARCH_KUBE_APISERVER:-$(type -P kube-apiserver || say "$cache/kubernetes/bin/kube-apiserver")}"; }
+
+usable_kubernetes() { "$(kube_apiserver)" --version >/dev/null 2>&1; }
+
+# ensure_kubernetes LOG: fails, with the remedy, if there is no API server.
+ensure_kubernetes() {
+  usable_kubernetes || quietly "$1" "Fetching Kubernetes into $cache (nothing is installed or started)" \
+    from_conda_forge "$cache/kubernetes" kubernetes-server=1.34 || true
+  usable_kubernetes || {
+    say "no kube-apiserver: put it on the PATH, or install micromamba, with which it is fetched"
+    return 1
+  }
+}
