@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** What {@code docs/compatibility.md} claims is shown by tests that there are. */
+/** What {@code spec/patroni.md} claims is shown by tests that there are. */
 class CompatibilityListTest {
   private static final Path ROOT = Path.of("..");
   private static final int ALL = 185;
@@ -24,7 +24,7 @@ class CompatibilityListTest {
 
   @BeforeAll
   static void read() throws IOException {
-    page = Files.readString(ROOT.resolve("docs/compatibility.md"));
+    page = Files.readString(ROOT.resolve("ha-testkit/spec/patroni.md"));
     statements = Statement.allIn(page);
   }
 

@@ -13,12 +13,12 @@ import java.util.stream.Collectors;
 
 /** Prints the rule table for people, with the scenarios that show each row at work. */
 final class RulePages {
-  private static final String SCENARIOS = "../ha-testkit/src/test/resources/scenarios/";
+  private static final String SCENARIOS = "../src/test/resources/scenarios/";
   private static final String HEAD =
       """
       # Rules
 
-      <!-- Written by RulePagesTest; to write it anew: -Drules.rewrite=true -->
+      <!-- Written by RulePagesTest -->
 
       All facts of a node's situation are found first. The fencing rows are looked at in every
       situation. If none of them matches, the first section that is entered decides, by its first

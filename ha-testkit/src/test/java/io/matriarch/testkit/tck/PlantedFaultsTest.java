@@ -70,7 +70,7 @@ class PlantedFaultsTest {
 
   @Test
   void whatIsBrokenOnPurposeIsListed() throws IOException {
-    String page = Files.readString(Path.of("../docs/spec/cluster-store.md"));
+    String page = Files.readString(Path.of("spec/cluster-store.md"));
 
     assertThat(LISTED.matcher(page).results().map(row -> row.group(1) + " " + row.group(2)))
         .containsExactlyElementsOf(

@@ -41,7 +41,7 @@ class PlantedResourceFaultsTest {
 
   @Test
   void whatIsBrokenOnPurposeIsListed() throws IOException {
-    String page = Files.readString(Path.of("../docs/spec/managed-resource.md"));
+    String page = Files.readString(Path.of("spec/managed-resource.md"));
 
     assertThat(LISTED.matcher(page).results().map(row -> row.group(1) + " " + row.group(2)))
         .containsExactlyElementsOf(

@@ -7,14 +7,14 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * A rule of a page below {@code docs/spec}.
+ * A rule of a page below {@code ha-testkit/spec}.
  *
  * @param id its number
  * @param text what a store does
  * @param why what it is for, or why nobody can ask
  */
 record SpecifiedRule(String id, String text, String why) {
-  private static final Path PAGES = Path.of("../docs/spec");
+  private static final Path PAGES = Path.of("spec");
   private static final Pattern ROW =
       Pattern.compile("(?m)^\\| ([A-Z]\\d\\d) \\| (.*?) \\| (.*?) \\|$");
 
