@@ -26,30 +26,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Writes down what changed: one line per changed decision, and a heartbeat. */
-final class DecisionLog {
+final class DecisionLog implements StepLog {
   private static final Duration HEARTBEAT = Duration.ofSeconds(60);
 
-  private final Logger log;
-  private final boolean heartbeat;
+  private final Logger log = LoggerFactory.getLogger("io.matriarch.node");
   private Duration keptTtl = Duration.ZERO;
   private String last = "";
   private MonoTime lastAt = MonoTime.MIN;
 
-  private DecisionLog(String logger, boolean heartbeat) {
-    this.log = LoggerFactory.getLogger(logger);
-    this.heartbeat = heartbeat;
+  @Override
+  public void refused(String message) {
+    log.warn("{}", message);
   }
 
-  static DecisionLog ofNode() {
-    return new DecisionLog("io.matriarch.node", true);
-  }
-
-  /** There may be many in a program: each has a logger of its name, and says nothing but news. */
-  static DecisionLog ofElection(String scope) {
-    return new DecisionLog("io.matriarch.election." + scope, false);
-  }
-
-  void stepped(NodeState before, Event event, Step step) {
+  @Override
+  public void stepped(NodeState before, Event event, Step step) {
     NodeState after = step.next();
     failures(event);
     lease(before.lease(), after.lease());
@@ -96,7 +87,7 @@ final class DecisionLog {
       return;
     }
     String line = decision.plan().reason() + " [" + decision.rule().id() + "]";
-    boolean due = heartbeat && (!lastAt.isFinite() || at.hasReached(lastAt.plus(HEARTBEAT)));
+    boolean due = !lastAt.isFinite() || at.hasReached(lastAt.plus(HEARTBEAT));
     if (!line.equals(last) || due) {
       log.info("{}", line);
       last = line;
@@ -115,12 +106,13 @@ final class DecisionLog {
       } else {
         log.info("task done");
       }
-    } else if (event instanceof LeaseEvent.Failed failed) {
+    } else if (event instanceof LeaseEvent.Failed failed && !Refusals.isRefusal(failed.failure())) {
       log.warn(
           "lease request failed ({}): {}",
           failed.failure().knowledge(),
           failed.failure().message());
-    } else if (event instanceof StoreEvent.WriteFailed failed) {
+    } else if (event instanceof StoreEvent.WriteFailed failed
+        && !Refusals.isRefusal(failed.failure())) {
       log.warn(
           "write to the DCS failed ({}): {}",
           failed.failure().knowledge(),

@@ -33,12 +33,13 @@ final class JournalWriter {
   private String lastDecision = "";
   private Step step;
 
-  List<JournalEntry> entries(NodeState before, Event event, Step taken) {
+  List<JournalEntry> entries(NodeState before, Event event, Step taken, Optional<String> refusal) {
     entries.clear();
     step = taken;
     NodeState after = taken.next();
     command(event);
     task(before, event);
+    refusal.ifPresent(text -> add(Kind.VIEW, text));
     lease(before.lease(), after.lease());
     view(before, after);
     resource(before, after);

@@ -38,9 +38,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,7 +70,8 @@ public final class NodeRuntime implements HaNode {
   private final Duration longestClose;
   private final Counters counters = new Counters();
   private final Dispatcher dispatcher;
-  private final DecisionLog log;
+  private final StepLog log;
+  private final Refusals refusals = new Refusals();
   private final JournalWriter chronicler = new JournalWriter();
   private final Journal journal = new Journal();
 
@@ -89,6 +87,7 @@ public final class NodeRuntime implements HaNode {
   private final List<AutoCloseable> hints = new CopyOnWriteArrayList<>();
   private volatile NodeStatus status;
   private volatile NodeState state;
+  private volatile Optional<Thread> stopper = Optional.empty();
   private MonoTime wakeAt;
 
   /** Nothing runs before {@link #start}. */
@@ -145,9 +144,7 @@ public final class NodeRuntime implements HaNode {
     this.permits = permits;
     this.longestClose = longestClose;
     this.log =
-        election.isPresent()
-            ? DecisionLog.ofElection(settings.cluster().scope())
-            : DecisionLog.ofNode();
+        election.isPresent() ? new ElectionLog(settings.cluster().scope()) : new DecisionLog();
     this.recorder = election.isPresent() ? Optional.empty() : Optional.of(new FlightRecorder());
     this.plugins = plugins;
     this.ticker = plugins.ticker();
@@ -262,6 +259,11 @@ public final class NodeRuntime implements HaNode {
     return threads.thread(kind, work);
   }
 
+  /** Names the thread on which the application stops its work: an orderly end waits for it. */
+  public void stopsOn(Thread thread) {
+    stopper = Optional.of(thread);
+  }
+
   @Override
   public List<JournalEntry> journal() {
     return journal.entries();
@@ -335,13 +337,15 @@ public final class NodeRuntime implements HaNode {
     step.fence().ifPresent(guard::fence); // Before the orders, which may be to fence as well.
     guard.obey(step.guard());
     log.stepped(state, event, step);
+    Optional<String> refusal = refusals.news(state, event, step.next());
+    refusal.ifPresent(log::refused);
     recorder.ifPresent(kept -> kept.stepped(state, occurrence, step));
-    List<JournalEntry> news = chronicler.entries(state, event, step);
+    List<JournalEntry> news = chronicler.entries(state, event, step, refusal);
     journal.add(news);
     counters.stepped(state, event, step.next(), news);
     state = step.next();
     wakeAt = step.wakeAt();
-    publish(StatusBuilder.build(step), news);
+    publish(StatusBuilder.build(step, refusals.standing()), news);
     Optional<ExitReason> exit = Optional.empty();
     for (Effect effect : step.effects()) {
       if (effect instanceof NodeEffect.Exit end) {
@@ -471,27 +475,24 @@ public final class NodeRuntime implements HaNode {
     if (threads.present()) {
       return; // It would wait for itself. The node ends by itself from here on.
     }
-    try {
-      if (!endedWithin(patience)) {
-        LOG.error("node {} did not end in time, fencing", threads);
-        if (!finish(new ExitReason(1, "the node did not end in time"), true)) {
-          apart("fence", this::fenceIfWritable);
-        }
-        endedWithin(DRAIN.multipliedBy(2));
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    if (awaitEnd(patience)) {
+      pools.awaitThreadsOf(threads);
     }
   }
 
-  private boolean endedWithin(Duration patience) throws InterruptedException {
-    try {
-      ended.get(patience.toNanos(), TimeUnit.NANOSECONDS);
-      return true;
-    } catch (TimeoutException e) {
-      return false;
-    } catch (ExecutionException e) {
+  /** After {@link #shutdown}; ends the node by force if it takes longer. True if it has ended. */
+  boolean awaitEnd(Duration patience) {
+    if (Waits.forFuture(ended, patience, () -> stopper)) {
       return true;
     }
+    if (stopper.filter(Waits::isExiting).isPresent()) {
+      // The application's work stops only with the process, so the lease is left to expire.
+      return false;
+    }
+    LOG.error("node {} did not end in time, fencing", threads);
+    if (!finish(new ExitReason(1, "the node did not end in time"), true)) {
+      apart("fence", this::fenceIfWritable);
+    }
+    return Waits.forFuture(ended, DRAIN.multipliedBy(2), () -> stopper);
   }
 }

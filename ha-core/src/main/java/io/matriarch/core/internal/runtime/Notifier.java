@@ -108,14 +108,8 @@ final class Notifier {
 
   /** Lets it hear what is waiting, as long as given; then it is interrupted and hears no more. */
   synchronized void close(Duration patience) {
-    long until = System.nanoTime() + patience.toNanos();
-    try {
-      for (long left = patience.toNanos(); busy && left > 0; left = until - System.nanoTime()) {
-        TimeUnit.NANOSECONDS.timedWait(this, left);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    Waits.until(
+        () -> !busy, nanos -> TimeUnit.NANOSECONDS.timedWait(this, nanos), patience, () -> telling);
     closed = true;
     waiting.clear();
     telling.ifPresent(Thread::interrupt);

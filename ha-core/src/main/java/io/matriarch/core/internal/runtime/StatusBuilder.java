@@ -23,6 +23,11 @@ final class StatusBuilder {
   private StatusBuilder() {}
 
   static NodeStatus build(Step step) {
+    return build(step, Optional.empty());
+  }
+
+  /** With the store's refusal, which the rules do not tell from other failures. */
+  static NodeStatus build(Step step, Optional<String> refusal) {
     NodeState state = step.next();
     Situation situation = new Situation(state, state.now());
     FailsafeState failsafe = state.failsafe();
@@ -51,15 +56,20 @@ final class StatusBuilder {
         state.config(),
         agreed || state.now().isBefore(state.memory().failsafeUntil()),
         state.memory().scheduledRestart(),
-        explain(state, situation, step.wakeAt()));
+        explain(state, situation, step.wakeAt(), refusal));
   }
 
-  private static Explanation explain(NodeState state, Situation situation, MonoTime wakeAt) {
+  private static Explanation explain(
+      NodeState state, Situation situation, MonoTime wakeAt, Optional<String> refusal) {
     Optional<Decision> decision = state.decision();
+    String reason = decision.map(d -> d.plan().reason()).orElse("starting");
     return new Explanation(
         decision.map(d -> d.rule().id()).orElse("000.00"),
         decision.map(d -> d.rule().title()).orElse("Nothing has been decided yet"),
-        decision.map(d -> d.plan().reason()).orElse("starting"),
+        refusal
+            .filter(text -> !reason.contains(text))
+            .map(text -> reason + "; " + text)
+            .orElse(reason),
         decision.map(d -> d.facts().toList().stream().map(Enum::name).toList()).orElse(List.of()),
         decision.map(Decision::tried).orElse(List.of()),
         decision.map(Decision::verdict).orElse(List.of()),

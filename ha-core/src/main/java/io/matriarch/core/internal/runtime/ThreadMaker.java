@@ -1,12 +1,17 @@
 package io.matriarch.core.internal.runtime;
 
+import java.util.List;
+import java.util.Map;
+import java.util.WeakHashMap;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 
 /** Makes threads by the embedder's factory, and names them: a thread dump tells whose they are. */
 final class ThreadMaker {
   private final String prefix;
   private final ThreadFactory factory;
+  private final Map<Thread, String> owners = new WeakHashMap<>();
 
   /**
    * @param prefix what all names begin with
@@ -24,7 +29,19 @@ final class ThreadMaker {
       throw new IllegalStateException("the thread factory has made no thread for " + name);
     }
     thread.setName(name);
+    synchronized (owners) {
+      owners.put(thread, whose);
+    }
     return thread;
+  }
+
+  /** The living threads of these owners. */
+  List<Thread> alive(Predicate<String> whose) {
+    synchronized (owners) {
+      return owners.keySet().stream()
+          .filter(thread -> thread.isAlive() && whose.test(owners.get(thread)))
+          .toList();
+    }
   }
 
   /** For a pool that one node has for itself. */

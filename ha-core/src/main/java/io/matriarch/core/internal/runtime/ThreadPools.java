@@ -32,6 +32,9 @@ public final class ThreadPools implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ThreadPools.class);
   private static final long TICK_MILLIS = 1000;
 
+  /** Only a thread that is stuck in foreign code takes that long to end. */
+  private static final Duration THREADS_END = Duration.ofSeconds(2);
+
   private final ThreadMaker maker;
   private final boolean shared;
   private final ThreadPoolExecutor loops;
@@ -41,7 +44,10 @@ public final class ThreadPools implements AutoCloseable {
   private final Map<LaneKind, Workers> workers = new EnumMap<>(LaneKind.class);
   private final Workers callbackWorkers;
   private final Callbacks callbacks;
+
+  @SuppressWarnings("ThreadLocalUsage") // A thread is asked whether it works for these pools.
   private final ThreadLocal<NodeThreads> working = new ThreadLocal<>();
+
   private final Set<NodeRuntime> nodes = ConcurrentHashMap.newKeySet();
   private State state = State.NEW;
 
@@ -157,9 +163,20 @@ public final class ThreadPools implements AutoCloseable {
       return;
     }
     long until = System.nanoTime() + NodeRuntime.LONGEST_CLOSE.toNanos();
-    left.forEach(node -> node.close(Duration.ofNanos(until - System.nanoTime())));
+    left.forEach(node -> node.awaitEnd(Duration.ofNanos(until - System.nanoTime())));
     synchronized (this) {
       end();
+    }
+    Waits.forThreads(maker.alive(whose -> true), THREADS_END);
+  }
+
+  /** Waits for the threads that were made for one node, which has ended. */
+  void awaitThreadsOf(NodeThreads node) {
+    long begun = System.nanoTime();
+    // Twice: the thread that ends the node may make one more, for the last answers.
+    for (int i = 0; i < 2; i++) {
+      Waits.forThreads(
+          maker.alive(node.toString()::equals), THREADS_END.minusNanos(System.nanoTime() - begun));
     }
   }
 

@@ -102,14 +102,18 @@ public final class ElectionRun implements LeaderElection {
         election.scope(),
         permit,
         listener,
-        node()::thread,
+        this::thread,
         patience(),
         () -> failures.set(0),
         this::cannotLead);
   }
 
-  private NodeRuntime node() {
-    return node;
+  private Thread thread(String kind, Runnable call) {
+    Thread thread = node.thread(kind, call);
+    if (kind.equals(Leadership.REVOKED)) {
+      node.stopsOn(thread);
+    }
+    return thread;
   }
 
   private Duration patience() {

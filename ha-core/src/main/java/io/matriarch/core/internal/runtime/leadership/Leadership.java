@@ -2,10 +2,10 @@ package io.matriarch.core.internal.runtime.leadership;
 
 import io.matriarch.core.api.LeadershipListener;
 import io.matriarch.core.api.RevocationReason;
+import io.matriarch.core.internal.runtime.Waits;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,6 +15,9 @@ import org.slf4j.LoggerFactory;
  * another, each once; none of them if it ends before {@code elected} could begin. No method waits.
  */
 final class Leadership {
+  /** The kind of thread that calls {@code revoked}. */
+  static final String REVOKED = "revoked";
+
   private final Logger log;
   private final LivePermit permit;
   private final LeadershipListener listener;
@@ -133,7 +136,7 @@ final class Leadership {
   private void tell(RevocationReason reason) {
     Runnable call = () -> revoke(reason);
     try {
-      threads.apply("revoked", call).start();
+      threads.apply(REVOKED, call).start();
     } catch (RuntimeException | Error noThread) {
       log.error("no thread for revoked(): {}", noThread.toString());
       call.run();
@@ -152,10 +155,8 @@ final class Leadership {
     }
   }
 
-  private void awaitElected() throws InterruptedException {
-    try {
-      elected.get(patience.toNanos(), TimeUnit.NANOSECONDS);
-    } catch (TimeoutException | java.util.concurrent.ExecutionException stillRunning) {
+  private void awaitElected() {
+    if (!Waits.forFuture(elected, patience, () -> Optional.of(electedThread))) {
       log.warn(
           "elected() does not return although it was interrupted: calling revoked() meanwhile");
     }
