@@ -1,5 +1,6 @@
 package io.matriarch.dcs.etcd;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.NodeName;
@@ -78,12 +79,28 @@ final class EtcdConnection implements StoreConnection {
         return;
       }
     }
-    store.end(farewell());
+    despiteInterrupt(() -> store.end(farewell()));
+  }
+
+  /** Callers often close because they were interrupted; only a further interrupt ends the wait. */
+  private static void despiteInterrupt(Runnable closing) {
+    boolean interrupted = Thread.interrupted();
+    try {
+      closing.run();
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
   }
 
   /** The clients stay for as long as somebody may want to release a leader key. */
   @Override
   public void close() {
+    despiteInterrupt(this::end);
+  }
+
+  private void end() {
     List<EtcdStore> open;
     synchronized (this) {
       if (closed) {
@@ -100,6 +117,7 @@ final class EtcdConnection implements StoreConnection {
     }
     if (longest.isZero()) {
       shutDown();
+      Uninterruptibles.awaitTerminationUninterruptibly(timer, farewell.remaining(ticker.now()));
     } else {
       LOG.warn(
           "closed while leader keys are held: they go when they are released, or within {} s",

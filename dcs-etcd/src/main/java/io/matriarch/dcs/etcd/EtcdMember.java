@@ -27,10 +27,12 @@ final class EtcdMember {
 
   private final KeyLayout keys;
   private final Calls calls;
+  private final OwnRecord record;
   private Optional<Leases.Lease> lease = Optional.empty();
   private Optional<Written> last = Optional.empty();
 
-  EtcdMember(KeyLayout keys, Calls calls) {
+  EtcdMember(KeyLayout keys, Calls calls, OwnRecord record) {
+    this.record = record;
     this.keys = keys;
     this.calls = calls;
   }
@@ -70,10 +72,15 @@ final class EtcdMember {
       lease = Optional.of(Leases.grant(attempt, ttl));
     }
     Leases.Lease mine = lease.get();
-    if (!last.filter(it -> it.lease() == mine && it.says(key, text)).isPresent()
-        || revision(attempt, key) != last.get().revision()) {
+    boolean same = last.filter(it -> it.lease() == mine && it.says(key, text)).isPresent();
+    if (same && record.isUntouched()) {
+      return null;
+    }
+    long doubts = record.asking(key);
+    if (!same || revision(attempt, key) != last.get().revision()) {
       last = Optional.of(new Written(mine, key, text, put(attempt, key, text, mine)));
     }
+    record.stands(last.get().revision(), doubts);
     return null;
   }
 

@@ -31,12 +31,14 @@ final class EtcdReader {
 
   private final KeyLayout keys;
   private final Calls calls;
+  private final OwnRecord own;
   private final Supplier<OptionalLong> leaderLease;
 
   /**
    * @param leaderLease id of the lease of the live claim, if there is one
    */
-  EtcdReader(KeyLayout keys, Calls calls, Supplier<OptionalLong> leaderLease) {
+  EtcdReader(KeyLayout keys, Calls calls, Supplier<OptionalLong> leaderLease, OwnRecord own) {
+    this.own = own;
     this.keys = keys;
     this.calls = calls;
     this.leaderLease = leaderLease;
@@ -56,6 +58,7 @@ final class EtcdReader {
             });
     Map<String, KeyValue> byKey = new HashMap<>();
     read.answer().getKvs().forEach(one -> byKey.put(Bytes.text(one.getKey()), one));
+    own.read(byKey);
     return view(read.sentAt(), byKey);
   }
 

@@ -1,5 +1,6 @@
 package io.matriarch.dcs.etcd;
 
+import io.matriarch.core.config.UnknownSettings;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -10,6 +11,8 @@ import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * What the configuration section says.
@@ -19,6 +22,28 @@ import java.util.stream.Stream;
  */
 record EtcdSettings(Supplier<CompletableFuture<List<Address>>> addresses, Access access) {
   static final int DEFAULT_PORT = 2379;
+  private static final Logger LOG = LoggerFactory.getLogger(EtcdSettings.class);
+
+  /** {@code use_proxies} asks for what is always done: only the given addresses are used. */
+  private static final List<String> KNOWN =
+      List.of(
+          "host",
+          "hosts",
+          "port",
+          "url",
+          "proxy",
+          "use_proxies",
+          "srv",
+          "discovery_srv",
+          "srv_domain",
+          "srv_suffix",
+          "protocol",
+          "username",
+          "password",
+          "cacert",
+          "cert",
+          "key");
+
   private static final Pattern BARE_IPV6 =
       Pattern.compile("[0-9a-fA-F.]*:[0-9a-fA-F.]*:[0-9a-fA-F:.]*");
 
@@ -52,6 +77,7 @@ record EtcdSettings(Supplier<CompletableFuture<List<Address>>> addresses, Access
    * @throws IllegalArgumentException if a value is wrong or missing
    */
   static EtcdSettings parse(String name, Map<String, Object> section) {
+    unknown(name, section).forEach(LOG::warn);
     Given given = new Given(name, section);
     boolean tls = isHttps(given);
     Optional<Matcher> url =
@@ -79,6 +105,10 @@ record EtcdSettings(Supplier<CompletableFuture<List<Address>>> addresses, Access
           "hosts", " is missing: give a list such as [etcd1:2379, etcd2:2379, etcd3:2379]");
     }
     return fixed(List.copyOf(servers), access);
+  }
+
+  static List<String> unknown(String name, Map<String, Object> section) {
+    return UnknownSettings.of(name, section.keySet(), KNOWN);
   }
 
   private static EtcdSettings fixed(List<Address> servers, Access access) {

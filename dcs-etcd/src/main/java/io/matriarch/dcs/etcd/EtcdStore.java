@@ -53,10 +53,11 @@ public final class EtcdStore implements SynchronousStore, ClusterAdmin {
     this.connection = connection;
     calls = connection.calls();
     lease = new EtcdLease(keys, calls);
-    reader = new EtcdReader(keys, calls, lease::leaseId);
-    member = new EtcdMember(keys, calls);
+    OwnRecord record = new OwnRecord();
+    reader = new EtcdReader(keys, calls, lease::leaseId, record);
+    member = new EtcdMember(keys, calls, record);
     documents = new EtcdDocuments(keys, calls);
-    watch = new EtcdWatch(keys, connection.servers(), connection.timer());
+    watch = new EtcdWatch(keys, connection.servers(), connection.timer(), record);
   }
 
   /** With a connection of its own, which ends with it. */

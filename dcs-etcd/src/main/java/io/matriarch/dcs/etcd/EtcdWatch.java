@@ -27,13 +27,15 @@ final class EtcdWatch {
   private final String prefix;
   private final Set<String> telling;
   private final Servers servers;
+  private final OwnRecord record;
   private final ScheduledExecutorService timer;
   private final List<ChangeListener> listeners = new CopyOnWriteArrayList<>();
   private final Runnable moved = this::moved;
   private volatile Stream current;
   private boolean closed;
 
-  EtcdWatch(KeyLayout keys, Servers servers, ScheduledExecutorService timer) {
+  EtcdWatch(KeyLayout keys, Servers servers, ScheduledExecutorService timer, OwnRecord record) {
+    this.record = record;
     this.prefix = keys.base() + "/";
     this.telling =
         Set.of(keys.leader(), keys.config(), keys.failover(), keys.sync(), keys.initialize());
@@ -70,6 +72,7 @@ final class EtcdWatch {
     servers.forgetMove(moved);
     Stream last = current;
     current = null;
+    record.watched(false);
     if (last != null) {
       last.close();
     }
@@ -78,6 +81,7 @@ final class EtcdWatch {
   private synchronized void begin() {
     Stream next = new Stream();
     current = next;
+    record.watched(false);
     servers
         .current()
         .thenAcceptAsync(next::open, timer)
@@ -153,6 +157,12 @@ final class EtcdWatch {
     @Override
     public void onNext(WatchResponse response) {
       boolean begins = response.isCreatedNotify();
+      if (begins && isCurrent(this)) {
+        record.watched(true);
+      }
+      response
+          .getEvents()
+          .forEach(event -> record.changed(Bytes.text(event.getKeyValue().getKey())));
       boolean tells =
           response.getEvents().stream()
               .anyMatch(event -> telling.contains(Bytes.text(event.getKeyValue().getKey())));
@@ -175,6 +185,7 @@ final class EtcdWatch {
     /** The library would go on by itself, on the same server; a new watch takes its place. */
     private void broken() {
       if (isCurrent(this)) {
+        record.watched(false);
         timer.execute(this::close);
         timer.schedule(this::leave, AGAIN_MILLIS, TimeUnit.MILLISECONDS);
       }

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.etcd.jetcd.options.LeaseOption;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -74,6 +76,36 @@ class EtcdMemberTest {
     store.announce(member("a", 1), call(Duration.ofSeconds(5), Duration.ofMillis(2001)));
 
     assertThat(granted(lease())).isEqualTo(3);
+  }
+
+  @Test
+  void a_watched_record_that_somebody_changed_is_put_right() throws Exception {
+    Semaphore hints = new Semaphore(0);
+    store.watch(hints::release);
+    assertThat(hints.tryAcquire(1, TimeUnit.MINUTES)).isTrue();
+    for (int i = 0; i < 3; i++) {
+      store.announce(member("a", 1), Given.lasting());
+    }
+
+    server.write(base + "/members/a", "{}");
+    server.write(base + "/config", "{}"); // Its hint comes after the change before it.
+    assertThat(hints.tryAcquire(1, TimeUnit.MINUTES)).isTrue();
+    store.announce(member("a", 1), Given.lasting());
+
+    assertThat(server.text(base + "/members/a")).contains("xlog_location");
+  }
+
+  @Test
+  void an_interrupted_caller_closes_like_any_other() throws Exception {
+    store.announce(member("a", 1), Given.lasting());
+    store.acquire(Given.claim("a"), Given.lasting());
+
+    Thread.currentThread().interrupt();
+    store.close();
+
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(server.exists(base + "/members/a")).isFalse();
+    assertThat(server.exists(base + "/leader")).isFalse();
   }
 
   private long lease() {

@@ -59,6 +59,15 @@ class EtcdSettingsTest {
   }
 
   @Test
+  void a_typo_is_named_without_its_value() {
+    assertThat(
+            EtcdSettings.unknown("etcd3", Map.of("hosts", "a", "pasword", "secret", "colour", 1)))
+        .containsExactly(
+            "etcd3.colour is not known and is ignored: remove it",
+            "etcd3.pasword is not known and is ignored: did you mean password?");
+  }
+
+  @Test
   void credentials_come_from_their_keys_or_from_the_url() {
     Access.Credentials keys =
         access(Map.of("host", "e1", "username", "u", "password", "p")).credentials().orElseThrow();

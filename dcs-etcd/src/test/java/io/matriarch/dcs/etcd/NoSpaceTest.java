@@ -7,15 +7,22 @@ import static io.matriarch.dcs.etcd.Given.lasting;
 import static io.matriarch.dcs.etcd.Given.member;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import io.matriarch.core.api.LeaderElection;
+import io.matriarch.core.api.LeadershipListener;
+import io.matriarch.core.api.LeadershipPermit;
+import io.matriarch.core.api.RevocationReason;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.store.LeaseResult;
 import io.matriarch.core.store.StoreRejectedException;
 import io.matriarch.core.store.WriteResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -55,6 +62,35 @@ class NoSpaceTest {
 
   static Stream<Path> a_leader_keeps_its_lease_and_can_give_it_up() {
     return Stream.of(EtcdBinary.any(), EtcdBinary.older()).filter(Files::isExecutable).distinct();
+  }
+
+  @Test
+  void an_election_says_why_nobody_leads() throws Exception {
+    EtcdServer server = EtcdServer.alone(EtcdBinary.any(), "--quota-backend-bytes", "300000");
+    LeadershipListener idle =
+        new LeadershipListener() {
+          @Override
+          public void elected(LeadershipPermit permit) {}
+
+          @Override
+          public void revoked(RevocationReason reason) {}
+        };
+    try (EtcdConnection store = Given.connection(List.of(server.address()))) {
+      fill(server);
+      try (LeaderElection election =
+          LeaderElection.on(store).of("x").as("a").listener(idle).start()) {
+        await().atMost(Duration.ofMinutes(1)).until(() -> told(election, "claiming") >= 3);
+
+        assertThat(election.why().reason()).contains("space exceeded");
+        assertThat(told(election, "space exceeded")).isOne();
+      }
+    } finally {
+      server.stop();
+    }
+  }
+
+  private static long told(LeaderElection election, String text) {
+    return election.journal().stream().filter(entry -> entry.text().contains(text)).count();
   }
 
   private static void fill(EtcdServer server) {

@@ -73,6 +73,10 @@ final class CuratorSession implements ZookeeperFactory, ZooKeeperSession.Observe
     return ttl;
   }
 
+  ZooKeeperSession current() {
+    return current;
+  }
+
   ConnectionGate gate() {
     return gate;
   }

@@ -177,6 +177,10 @@ final class LeaseSession implements ZooKeeperSession.Observer {
     return hasBeenConnected;
   }
 
+  ZooKeeperSession session() {
+    return session;
+  }
+
   long id() {
     return session.id();
   }

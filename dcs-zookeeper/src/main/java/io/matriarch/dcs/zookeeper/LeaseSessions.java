@@ -87,6 +87,10 @@ final class LeaseSessions {
         open.stream().map(LeaseSession::ended).toArray(CompletableFuture<?>[]::new));
   }
 
+  synchronized List<ZooKeeperSession> sessions() {
+    return open.stream().map(LeaseSession::session).toList();
+  }
+
   synchronized boolean isClosed() {
     return closed;
   }

@@ -94,6 +94,10 @@ final class SharedSession {
     closeUnused();
   }
 
+  synchronized List<ZooKeeperSession> sessions() {
+    return open.values().stream().map(CuratorSession::current).toList();
+  }
+
   synchronized CompletableFuture<Void> close() {
     closed = true;
     List<CompletableFuture<Void>> closing = new ArrayList<>();

@@ -7,14 +7,14 @@ import io.matriarch.core.store.ClusterStore;
 import io.matriarch.core.store.StoreConnection;
 import io.matriarch.core.wire.KeyLayout;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 
 /**
  * One client for any number of clusters: a session for what is read, watched and announced, and one
@@ -103,21 +103,51 @@ final class ZooKeeperConnection implements StoreConnection {
 
   @Override
   public void close() {
+    long begun = System.nanoTime();
+    List<ZooKeeperSession> sessions = new ArrayList<>(shared.sessions());
+    sessions.addAll(leases.sessions());
+    if (endSessions()) {
+      despiteInterrupt(
+          () -> {
+            for (ZooKeeperSession session : sessions) {
+              Duration half = CLOSE_TIME.minusNanos(System.nanoTime() - begun).dividedBy(2);
+              if (half.toMillis() > 0) {
+                session.awaitThreads(half);
+              }
+            }
+          });
+    }
+  }
+
+  /** Closes without waiting for the clients' threads, which take 0.1 s more. True if in time. */
+  boolean endSessions() {
     synchronized (this) {
       closed = true;
     }
     CompletableFuture<Void> unused = leases.close();
     leases.allEnded().thenRun(timer::shutdownNow);
-    awaitEnd(unused, shared.close());
+    return awaitEnd(unused, shared.close());
   }
 
-  private static void awaitEnd(CompletableFuture<?>... ends) {
+  private static boolean awaitEnd(CompletableFuture<?>... ends) {
+    return despiteInterrupt(
+        () -> CompletableFuture.allOf(ends).get(CLOSE_TIME.toMillis(), TimeUnit.MILLISECONDS));
+  }
+
+  /** Callers often close because they were interrupted; only a further interrupt ends the wait. */
+  private static boolean despiteInterrupt(Closing.Action wait) {
+    boolean interrupted = Thread.interrupted();
     try {
-      CompletableFuture.allOf(ends).get(CLOSE_TIME.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
-    } catch (ExecutionException | TimeoutException goesOn) {
+      wait.run();
+      return true;
+    } catch (Exception goesOn) {
       // What is still to be taken away is tried again, or expires with its session.
+      interrupted |= goesOn instanceof InterruptedException;
+      return false;
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
     }
   }
 

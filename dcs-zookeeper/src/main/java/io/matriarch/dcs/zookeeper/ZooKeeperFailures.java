@@ -49,7 +49,15 @@ final class ZooKeeperFailures {
   }
 
   private static StoreException rejected(Code code, String path) {
-    return new StoreRejectedException("zookeeper refuses " + path, cause(code, path));
+    String why =
+        switch (code) {
+          case NOAUTH -> "its ACL gives this client no rights";
+          case AUTHFAILED, SESSIONCLOSEDREQUIRESASLAUTH -> "this client is not authenticated";
+          case QUOTAEXCEEDED -> "the quota is used up";
+          case NOTREADONLY -> "the server is read-only";
+          default -> code.name();
+        };
+    return new StoreRejectedException("zookeeper refuses " + path + ": " + why, cause(code, path));
   }
 
   private static StoreException unavailable(Code code, String path) {

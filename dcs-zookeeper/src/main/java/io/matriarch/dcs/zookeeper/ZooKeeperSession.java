@@ -237,6 +237,14 @@ final class ZooKeeperSession implements Watcher {
     return Closing.start(handle::close);
   }
 
+  /** Waits for the client's two threads, each as long as given, if the session has been closed. */
+  void awaitThreads(Duration patience) throws InterruptedException {
+    ZooKeeper closed = handle;
+    if (closed != null && !closed.getState().isAlive()) {
+      closed.close((int) patience.toMillis());
+    }
+  }
+
   private void pause(CompletableFuture<?> answer, MonoTime until) throws InterruptedException {
     try {
       answer.get(until.since(ticker.now()).toNanos(), TimeUnit.NANOSECONDS);

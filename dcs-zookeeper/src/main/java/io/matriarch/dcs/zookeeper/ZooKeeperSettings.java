@@ -1,5 +1,6 @@
 package io.matriarch.dcs.zookeeper;
 
+import io.matriarch.core.config.UnknownSettings;
 import io.matriarch.core.config.Values;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -10,6 +11,9 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * What the configuration section says.
@@ -19,6 +23,7 @@ import java.util.regex.Pattern;
  */
 record ZooKeeperSettings(List<InetSocketAddress> servers, ServerTicks ticks) {
   static final int DEFAULT_PORT = 2181;
+  private static final Logger LOG = LoggerFactory.getLogger(ZooKeeperSettings.class);
   private static final long SHORTEST_TICK = 100;
   private static final long LONGEST_TICK = 60_000;
   private static final Pattern BARE_IPV6 =
@@ -36,6 +41,7 @@ record ZooKeeperSettings(List<InetSocketAddress> servers, ServerTicks ticks) {
    * @throws IllegalArgumentException if a value is wrong, or a key promises what is not there yet
    */
   static ZooKeeperSettings parse(Map<String, Object> section) {
+    unknown(section).forEach(LOG::warn);
     for (String key : PROMISES) {
       if (section.containsKey(key) && !isOff(section.get(key))) {
         throw new IllegalArgumentException(
@@ -53,6 +59,11 @@ record ZooKeeperSettings(List<InetSocketAddress> servers, ServerTicks ticks) {
           "zookeeper.hosts is missing: give a list such as [zk1:2181, zk2:2181, zk3:2181]");
     }
     return new ZooKeeperSettings(List.copyOf(servers), ticks(section.get("tick_time")));
+  }
+
+  static List<String> unknown(Map<String, Object> section) {
+    List<String> known = Stream.concat(Stream.of("hosts", "tick_time"), PROMISES.stream()).toList();
+    return UnknownSettings.of("zookeeper", section.keySet(), known);
   }
 
   private static ServerTicks ticks(Object tick) {

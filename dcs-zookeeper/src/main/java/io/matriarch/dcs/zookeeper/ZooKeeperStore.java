@@ -171,7 +171,7 @@ public final class ZooKeeperStore implements SynchronousStore, ClusterAdmin {
     handles.forEach(WatchHandle::close);
     if (ownsConnection) {
       lease.close(); // It ends with its session, for which closing the connection waits.
-      connection.close();
+      connection.endSessions();
     } else {
       connection.leave(keys, lease, member);
     }

@@ -45,6 +45,29 @@ class ClosedTooEarlyTest {
     }
   }
 
+  @Test
+  void closedInTheRightOrderNoClientThreadIsLeft() throws Exception {
+    try (TestingServer server = new TestingServer(true)) {
+      try (StoreConnection store = connect(server);
+          LeaderElection election = begin(store, "tidy")) {
+        await("it leads").atMost(SOON).until(() -> election.permit().isPresent());
+        assertThat(threadsOf("tidy")).anyMatch(name -> name.contains("SendThread"));
+        Thread.currentThread().interrupt();
+      }
+
+      assertThat(Thread.interrupted()).isTrue();
+      assertThat(threadsOf("tidy")).isEmpty();
+    }
+  }
+
+  /** The client names its threads after the one that made it. */
+  private static List<String> threadsOf(String member) {
+    return Thread.getAllStackTraces().keySet().stream()
+        .map(Thread::getName)
+        .filter(name -> name.contains("jobs/" + member))
+        .toList();
+  }
+
   private LeaderElection secondTo(LeaderElection first, StoreConnection store) {
     await("the first leads").atMost(SOON).until(() -> first.permit().isPresent());
     return begin(store, "second");

@@ -15,6 +15,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ZooKeeperSettingsTest {
 
   @Test
+  void a_typo_is_named() {
+    assertThat(ZooKeeperSettings.unknown(Map.of("hosts", "a", "tickTime", 500)))
+        .containsExactly("zookeeper.tickTime is not known and is ignored: did you mean tick_time?");
+  }
+
+  @Test
   void hosts_come_as_a_list_or_as_one_text() {
     assertThat(servers(List.of("zk1:2182", "zk2", "[::1]:2183", "::1")))
         .isEqualTo("zk1:2182,zk2:2181,[::1]:2183,[::1]:2181");
