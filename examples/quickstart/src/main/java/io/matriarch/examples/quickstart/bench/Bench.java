@@ -3,103 +3,140 @@ package io.matriarch.examples.quickstart.bench;
 import io.matriarch.examples.quickstart.cluster.DemoCluster;
 import io.matriarch.examples.quickstart.cluster.DemoNode;
 import io.matriarch.examples.quickstart.cluster.ServerPrograms;
-import io.matriarch.examples.quickstart.cluster.StoreKind;
 import io.matriarch.examples.quickstart.cluster.Timing;
 import io.matriarch.examples.quickstart.cluster.TrialException;
 import io.matriarch.examples.quickstart.cluster.Wait;
 import io.matriarch.examples.quickstart.load.Writer;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Measures a cluster of three nodes on one store, and tells what it finds. For one thread. */
 final class Bench {
   private static final int NODES = 3;
   private static final Duration LONGEST = Duration.ofSeconds(90);
-  private static final Duration SETTLE = Duration.ofSeconds(60);
-  private static final Duration IDLE = Duration.ofSeconds(60);
+
+  /** Whole numbers of loops and of renewals fit into it. */
+  private static final Duration IDLE = Duration.ofSeconds(30);
+
+  private static final Duration LOOP = Duration.ofSeconds(Timing.DEFAULT.loopWait());
   private static final Duration LOAD = Duration.ofSeconds(5);
   private static final int CONNECTIONS = 8;
   private static final double MEBIBYTE = 1 << 20;
 
   private final DemoCluster cluster;
-  private final List<Series> results = new ArrayList<>();
+  private final boolean ours;
+  private final boolean brief;
+  private final Map<String, Series> results = new LinkedHashMap<>();
+  private final Series machineLoad = Series.of("load average of the machine", "");
 
-  private Bench(DemoCluster cluster) {
+  private Bench(DemoCluster cluster, boolean ours, boolean brief) {
     this.cluster = cluster;
+    this.ours = ours;
+    this.brief = brief;
   }
 
-  /** Blocks for several minutes; works below that directory. The same rows on every store. */
-  static List<Series> measure(Path directory, ServerPrograms programs, StoreKind store)
+  /** Blocks for minutes; works below that directory. */
+  static List<Series> measure(
+      Path directory, ServerPrograms programs, Subject subject, boolean brief)
       throws IOException, InterruptedException, SQLException {
-    DemoCluster cluster = DemoCluster.prepare(directory, programs, Timing.DEFAULT, NODES, store);
+    DemoCluster cluster =
+        DemoCluster.prepare(directory, programs, Timing.DEFAULT, NODES, subject.store());
     try {
-      Bench bench = new Bench(cluster);
-      bench.measure();
-      return bench.results;
+      subject.patroni().ifPresent(program -> cluster.nodes().forEach(node -> node.use(program)));
+      return new Bench(cluster, subject.patroni().isEmpty(), brief).measure();
     } finally {
       cluster.stop();
     }
   }
 
-  private void measure() throws InterruptedException, IOException, SQLException {
-    say("starting three nodes, one of them to make the class archive that a start reads");
+  private List<Series> measure() throws InterruptedException, IOException, SQLException {
     cluster.nodes().forEach(DemoNode::start);
     cluster.awaitHealthy(LONGEST);
-    makeClassArchive();
-    cluster.nodes().forEach(this::restart);
-    cluster.awaitHealthy(LONGEST);
+    if (ours && !brief) {
+      makeClassArchive();
+      cluster.nodes().forEach(this::restart);
+    }
+    idle(); // First: later the benchmark watches the store itself.
     try (Writer writer = Writer.start(cluster.database())) {
       recoveries(new Recoveries(cluster, writer));
       writer.finish();
     }
-    cluster.awaitHealthy(LONGEST);
-    idle();
-    starts();
-    requests();
+    if (!brief) {
+      starts();
+      if (ours) {
+        requests(); // Patroni closes the connection after each answer.
+      }
+    }
+    return Stream.concat(results.values().stream(), Stream.of(machineLoad)).toList();
   }
 
   private void recoveries(Recoveries recoveries) throws InterruptedException {
-    Series postmaster =
-        Series.of(
-            "`kill -9` of the postmaster, agent alive, to writable again",
-            "s",
-            "0.8 s",
-            "1.5 to 9.6 s");
-    Series handOver =
-        Series.of("SIGTERM of the leading agent to writable elsewhere", "s", "0.35 s", "1.4 s");
-    Series move =
-        Series.of("`POST /switchover`: the longest time without a write", "s", "0.25 s", "1.4 s");
-    Series node = Series.of("death of the whole node: lease expiry plus", "s", "0.3 s", "the same");
-    repeat(5, postmaster, recoveries::postmasterKilled);
-    repeat(5, handOver, recoveries::agentTerminated);
-    repeat(9, move, recoveries::switchedOver);
-    repeat(3, node, recoveries::nodeKilled);
+    repeat(brief ? 3 : 9, seconds("switchover: time without a write"), recoveries::switchedOver);
+    int kills = brief ? 3 : 5;
+    for (int i = 0; i < kills; i++) {
+      if (!ours) {
+        // Patroni looks once a loop; a kill right after its look would be its worst case each time.
+        Wait.pause(LOOP.multipliedBy(i).dividedBy(kills));
+      }
+      note(
+          seconds("`kill -9` of the postmaster: time to the next write"),
+          recoveries.postmasterKilled());
+    }
+    if (!brief) {
+      repeat(
+          5, seconds("SIGTERM to the leader: time to the next write"), recoveries::agentTerminated);
+    }
+    for (int i = 0; i < (brief ? 1 : 3); i++) {
+      Recoveries.Failover failover = recoveries.nodeKilled();
+      note(
+          seconds("failover: detection, from the kill to the end of the lease"),
+          failover.detection());
+      note(seconds("failover: election, to the new leader lock"), failover.election());
+      note(seconds("failover: promotion, to the next write"), failover.promotion());
+      if (!brief) {
+        failover.killed().start();
+        cluster.awaitHealthy(LONGEST);
+      }
+    }
   }
 
   private void idle() throws InterruptedException, IOException {
-    say("looking at idle agents for " + IDLE.toSeconds() + " s");
-    Series memory = Series.of("idle agent: resident memory", "MiB", "75 MiB", "62 MiB");
-    Series cpu = Series.of("idle agent: share of a core", "%", "0.1 %", "0.07 %");
-    Wait.pause(SETTLE);
+    Duration window = IDLE.multipliedBy(brief ? 1 : 2);
+    Wait.pause(brief ? LOOP.multipliedBy(2) : window);
     List<ProcessUse> before = use();
-    Wait.pause(IDLE);
+    long requests = cluster.server().received();
+    Wait.pause(window);
+    note(
+        Series.of("idle: requests a second to the store, three nodes", ""),
+        (cluster.server().received() - requests) / (double) window.toSeconds());
+    if (brief) {
+      return; // The agents have not settled yet.
+    }
     List<ProcessUse> after = use();
     for (int i = 0; i < after.size(); i++) {
       Duration spent = after.get(i).cpu().minus(before.get(i).cpu());
-      memory.add(after.get(i).residentBytes() / MEBIBYTE);
-      cpu.add(100.0 * spent.toMillis() / IDLE.toMillis());
+      note(
+          Series.of("idle agent: resident memory", "MiB"), after.get(i).residentBytes() / MEBIBYTE);
+      note(
+          Series.of("idle agent: share of a core", "%"),
+          100.0 * spent.toMillis() / window.toMillis());
     }
-    done(memory);
-    done(cpu);
+  }
+
+  private static Series seconds(String what) {
+    return Series.of(what, "s");
   }
 
   private void starts() throws InterruptedException {
-    Series start = Series.of("exec to the first REST answer", "s", "0.8 s", "0.74 s");
+    Series start = Series.of("exec to the first REST answer", "s");
     DemoNode primary = cluster.awaitPrimary(LONGEST);
     DemoNode replica =
         cluster.nodes().stream().filter(node -> !node.equals(primary)).findFirst().orElseThrow();
@@ -118,7 +155,7 @@ final class Bench {
   }
 
   private void requests() throws InterruptedException {
-    Series rate = Series.ofRate("`/primary` with 8 connections", "requests/s", "10,000", "1,460");
+    Series rate = Series.ofRate("`/primary` with 8 connections", "requests/s");
     RequestLoad load = new RequestLoad(cluster.awaitPrimary(LONGEST).spec().restPort(), "/primary");
     load.perSecond(CONNECTIONS, LOAD);
     repeat(3, rate, () -> load.perSecond(CONNECTIONS, LOAD));
@@ -133,17 +170,15 @@ final class Bench {
   private void repeat(int times, Series series, Measurement measurement)
       throws InterruptedException {
     for (int i = 1; i <= times; i++) {
-      series.add(measurement.take());
-      say(
-          "%s: %d of %d: %s"
-              .formatted(series.what(), i, times, series.text(series.values().get(i - 1))));
+      note(series, measurement.take());
     }
-    done(series);
   }
 
-  private void done(Series series) {
-    results.add(series);
-    say(series.summary());
+  /** Adds the value to the row of this name. */
+  private void note(Series row, double value) {
+    results.computeIfAbsent(row.what(), what -> row).add(value);
+    machineLoad.add(ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());
+    System.err.println("  " + row.what() + ": " + row.text(value));
   }
 
   private List<ProcessUse> use() throws IOException {
@@ -172,9 +207,5 @@ final class Bench {
       Thread.currentThread().interrupt();
       throw new TrialException("ended early", e);
     }
-  }
-
-  private static void say(String line) {
-    System.out.println(line);
   }
 }

@@ -11,7 +11,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.LocalDate;
-import java.util.EnumMap;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -49,31 +50,59 @@ public final class BenchMain {
     ServerPrograms programs =
         ServerPrograms.find()
             .orElseThrow(() -> new TrialException("no PostgreSQL 13 or newer found"));
-    Map<StoreKind, String> versions = new EnumMap<>(StoreKind.class);
-    for (StoreKind store : options.stores()) {
-      versions.put(store, store.version());
-    }
+    List<Subject> subjects = subjects(options);
     WorkDirectory work = WorkDirectory.create();
     System.setProperty("quickstart.log", work.path().resolve("store.log").toString());
     System.setProperty("logback.configurationFile", "quickstart-logback.xml");
+    Map<String, List<Series>> results = new LinkedHashMap<>();
     try {
-      Map<StoreKind, List<Series>> results = new EnumMap<>(StoreKind.class);
-      for (StoreKind store : options.stores()) {
-        System.out.println("on " + store.title() + " " + versions.get(store));
-        results.put(store, Bench.measure(work.path().resolve(store.option()), programs, store));
+      for (Subject subject : subjects) {
+        System.err.println(subject.title());
+        Path directory = work.path().resolve("cluster" + results.size());
+        try {
+          results.put(
+              subject.title(), Bench.measure(directory, programs, subject, options.brief()));
+        } catch (TrialException e) {
+          if (Thread.interrupted()) {
+            throw new InterruptedException();
+          }
+          System.err.println("bench: " + subject.title() + ": " + e.getMessage());
+          results.put(subject.title(), List.of()); // The other columns are worth having.
+        }
       }
-      List<String> fleet = FleetMain.measure(work.path(), options.stores());
-      BenchReport report = new BenchReport(options, versions, Machine.describe(programs));
-      write(options.report(), report.lines(LocalDate.now(), results, fleet));
+      List<String> lines =
+          new ArrayList<>(
+              new BenchReport(options, Machine.describe(programs)).lines(LocalDate.now(), results));
+      if (!options.brief()) {
+        lines.addAll(FleetMain.measure(work.path(), options.stores()));
+      }
+      lines.forEach(System.out::println);
+      write(options.report(), lines);
     } finally {
       work.delete();
     }
-    return 0;
+    return results.containsValue(List.of()) ? 1 : 0;
+  }
+
+  private static List<Subject> subjects(BenchOptions options) throws IOException {
+    List<Subject> subjects = new ArrayList<>();
+    for (StoreKind store : options.stores()) {
+      subjects.add(Subject.ours(store));
+      if (store == StoreKind.ETCD) {
+        Subject.findPatroni()
+            .ifPresentOrElse(
+                subjects::add,
+                () ->
+                    System.err.println(
+                        "bench: no Patroni 4.1 to compare with; ./verify fetches it"));
+      }
+    }
+    return subjects;
   }
 
   private static void write(Path report, List<String> lines) throws IOException {
     Files.createDirectories(report.toAbsolutePath().getParent());
     Files.write(report, lines);
-    System.out.println("written: " + report);
+    System.err.println("written: " + report);
   }
 }

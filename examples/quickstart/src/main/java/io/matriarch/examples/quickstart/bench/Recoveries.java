@@ -3,6 +3,7 @@ package io.matriarch.examples.quickstart.bench;
 import io.matriarch.examples.quickstart.cluster.DemoCluster;
 import io.matriarch.examples.quickstart.cluster.DemoNode;
 import io.matriarch.examples.quickstart.cluster.LeaderEvents;
+import io.matriarch.examples.quickstart.cluster.LogLine;
 import io.matriarch.examples.quickstart.cluster.NodeRest;
 import io.matriarch.examples.quickstart.cluster.TrialException;
 import io.matriarch.examples.quickstart.cluster.Wait;
@@ -10,12 +11,17 @@ import io.matriarch.examples.quickstart.load.Ledger;
 import io.matriarch.examples.quickstart.load.Writer;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** How long a steady writer has to wait, blow by blow. */
 final class Recoveries {
   private static final Duration LONGEST = Duration.ofSeconds(90);
   private static final int STEADY = 100;
   private static final int OK = 200;
+  private static final Pattern LOCK_ACQUIRED = Pattern.compile("acquir(ed|ing) session lock");
+  private static final Pattern LEADERLESS = Pattern.compile("[600.", Pattern.LITERAL);
 
   private final DemoCluster cluster;
   private final Ledger ledger;
@@ -40,18 +46,42 @@ final class Recoveries {
     return waited;
   }
 
-  /** SIGKILL to the whole node: seconds from the end of its lease to the first write. */
-  double nodeKilled() throws InterruptedException {
+  /** The phases of a failover, in seconds; together they are the time without a write. */
+  record Failover(DemoNode killed, double detection, double election, double promotion) {}
+
+  /** SIGKILL to the whole node, which stays down. */
+  Failover nodeKilled() throws InterruptedException {
     DemoNode primary = steadyPrimary();
     LeaderEvents leader = cluster.store().watchLeader();
     DemoNode.Blow blow = primary.kill();
     double waited = waited(blow);
-    primary.start();
+    Instant elected =
+        logged(LOCK_ACQUIRED, blow)
+            .min(Comparator.naturalOrder())
+            .orElseThrow(
+                () -> new TrialException("no node has logged that it took the leader lock"));
+    // Kubernetes deletes no key: there the lease is over when the first replica says so.
     Instant expired =
-        leader
-            .deletedAfter(blow.at())
+        Stream.concat(leader.deletedAfter(blow.at()).stream(), logged(LEADERLESS, blow))
+            .min(Comparator.naturalOrder())
             .orElseThrow(() -> new TrialException("the end of the lease was not seen"));
-    return waited - Duration.between(blow.at(), expired).toNanos() / 1e9;
+    return new Failover(
+        primary,
+        seconds(blow.at(), expired),
+        seconds(expired, elected),
+        waited - seconds(blow.at(), elected));
+  }
+
+  private Stream<Instant> logged(Pattern text, DemoNode.Blow blow) {
+    return cluster.nodes().stream()
+        .flatMap(node -> node.log().stream())
+        .filter(line -> text.matcher(line.text()).find())
+        .map(LogLine::at)
+        .filter(blow.at()::isBefore);
+  }
+
+  private static double seconds(Instant from, Instant to) {
+    return Duration.between(from, to).toNanos() / 1e9;
   }
 
   /** A switchover on request: seconds that the writer waits. */

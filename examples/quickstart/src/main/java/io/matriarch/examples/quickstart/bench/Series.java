@@ -9,24 +9,16 @@ import java.util.Locale;
  *
  * @param what the sentence for the report
  * @param unit of the values
- * @param aim what it should be, with its unit
- * @param other what the other implementation needs
  * @param higherIsBetter which end is the worst
  */
-record Series(
-    String what,
-    String unit,
-    String aim,
-    String other,
-    boolean higherIsBetter,
-    List<Double> values) {
+record Series(String what, String unit, boolean higherIsBetter, List<Double> values) {
 
-  static Series of(String what, String unit, String aim, String other) {
-    return new Series(what, unit, aim, other, false, new ArrayList<>());
+  static Series of(String what, String unit) {
+    return new Series(what, unit, false, new ArrayList<>());
   }
 
-  static Series ofRate(String what, String unit, String aim, String other) {
-    return new Series(what, unit, aim, other, true, new ArrayList<>());
+  static Series ofRate(String what, String unit) {
+    return new Series(what, unit, true, new ArrayList<>());
   }
 
   void add(double value) {
@@ -49,12 +41,12 @@ record Series(
 
   /** A value with as many digits as matter, and its unit. */
   String text(double value) {
-    String format = value >= 100 ? "%,.0f" : value >= 10 ? "%.1f" : value >= 1 ? "%.2f" : "%.3f";
-    return String.format(Locale.ROOT, format, value) + " " + unit;
+    String format = value >= 100 ? "%,.0f" : value >= 10 ? "%.1f" : "%.2f";
+    return (String.format(Locale.ROOT, format, value) + " " + unit).strip();
   }
 
-  /** For the terminal. */
+  /** The median and, if there are several values, the worst. */
   String summary() {
-    return "%s: median %s, worst %s; aim %s".formatted(what, text(median()), text(worst()), aim);
+    return text(median()) + (values.size() > 1 ? " (" + text(worst()) + ")" : "");
   }
 }

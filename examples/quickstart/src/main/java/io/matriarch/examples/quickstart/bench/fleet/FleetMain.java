@@ -39,7 +39,7 @@ public final class FleetMain {
         found.put(contestant, figures);
       }
     }
-    return Fleet.report(found);
+    return found.isEmpty() ? List.of() : Fleet.report(found);
   }
 
   private static int run(Collection<StoreKind> stores) {
