@@ -103,7 +103,11 @@ final class TaskRunner implements AutoCloseable {
       replicated().restore(restore.clusterConfig(), task);
     } else if (spec instanceof TaskSpec.Bootstrap bootstrap) {
       if (!(resource instanceof BootstrappableResource creatable)) {
-        throw new ResourceException("this resource cannot be created from nothing", null, true);
+        throw new ResourceException(
+            "the resource has no data and there is no member to copy from;"
+                + " implement BootstrappableResource, or start the first member with data",
+            null,
+            true);
       }
       creatable.bootstrap(bootstrap.permit(), bootstrap.clusterConfig(), task);
     }
