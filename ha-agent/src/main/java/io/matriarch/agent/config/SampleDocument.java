@@ -47,7 +47,6 @@ public final class SampleDocument {
         sync_priority: 1
         noloadbalance: false
         clonefrom: true
-        nosync: false
         nostream: false
       """;
 

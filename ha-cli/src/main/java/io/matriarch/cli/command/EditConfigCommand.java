@@ -1,5 +1,6 @@
 package io.matriarch.cli.command;
 
+import io.matriarch.agent.config.validate.Validation;
 import io.matriarch.cli.CtlException;
 import io.matriarch.cli.cluster.Cluster;
 import io.matriarch.cli.config.ConfigEdit;
@@ -90,6 +91,10 @@ final class EditConfigCommand implements Runnable {
     }
     String text = Json.compact(after);
     check(stored.value(), text, cluster.view());
+    List<String> unknownBefore = Validation.unknownDynamicKeys(before);
+    Validation.unknownDynamicKeys(after).stream()
+        .filter(line -> !unknownBefore.contains(line))
+        .forEach(line -> session.terminal().error("Warning: " + line));
     if (!force && !session.questions().confirm("Apply these changes?")) {
       return;
     }

@@ -10,6 +10,7 @@ import io.matriarch.cli.why.AccountText;
 import io.matriarch.cli.why.FailoverStory;
 import io.matriarch.cli.why.NodeAccount;
 import io.matriarch.core.model.MemberRecord;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +29,7 @@ final class WhyCommand implements Runnable {
       index = "0",
       arity = "0..1",
       paramLabel = "CLUSTER",
-      description = "By default the configured one.")
+      description = "By default the configured one; may be left out before members.")
   private Optional<String> scope = Optional.empty();
 
   @Parameters(index = "1..*", paramLabel = "MEMBER", description = "By default all.")
@@ -60,8 +61,17 @@ final class WhyCommand implements Runnable {
   @Override
   public void run() {
     Cluster cluster = session.read(session.scope(scope), group.orConfigured(session));
+    List<String> names = new ArrayList<>(members);
+    Optional<String> configured = session.config().scope();
+    if (cluster.members().isEmpty() && scope.isPresent() && configured.isPresent()) {
+      Cluster own = session.read(configured.get(), group.orConfigured(session));
+      if (own.member(scope.get()).isPresent()) {
+        cluster = own;
+        names.add(scope.get());
+      }
+    }
     AccountReader reader = new AccountReader(session.rest());
-    List<NodeAccount> accounts = chosen(cluster).stream().map(reader::read).toList();
+    List<NodeAccount> accounts = chosen(cluster, names).stream().map(reader::read).toList();
     String text =
         switch (format) {
           case JSON -> SpacedJson.text(document(cluster, accounts));
@@ -76,7 +86,7 @@ final class WhyCommand implements Runnable {
     session.terminal().line(text);
   }
 
-  private List<MemberRecord> chosen(Cluster cluster) {
+  private static List<MemberRecord> chosen(Cluster cluster, List<String> members) {
     List<MemberRecord> chosen =
         cluster.leaderFirst().stream()
             .filter(member -> members.isEmpty() || members.contains(member.name().value()))

@@ -57,6 +57,18 @@ class RecordedCommandsTest {
   }
 
   @Test
+  void edit_config_names_a_misspelt_key_once() {
+    FakeTerminal terminal = new FakeTerminal();
+
+    batman.run(terminal, "edit-config", "batman", "--force", "-s", "synchronus_mode=on");
+    batman.run(terminal, "edit-config", "batman", "--force", "-s", "failsafe_mode=on");
+
+    assertThat(terminal.errors())
+        .isEqualTo(
+            "Warning: synchronus_mode: is not known and has no effect; did you mean synchronous_mode?\n");
+  }
+
+  @Test
   void edit_config_shows_what_changes_and_writes_it() {
     same(Recording.of("edit-config --force -s ttl=25 -p work_mem=8MB"));
     same(

@@ -155,6 +155,13 @@ class WhyCommandTest {
   }
 
   @Test
+  void members_may_be_named_without_their_cluster() {
+    batman.run(terminal, "why", "pg1", "pg2");
+
+    assertThat(terminal.printed()).contains("pg1 is", "pg2 is").doesNotContain("pg0 is");
+  }
+
+  @Test
   void programs_get_everything() {
     batman.run(terminal, "why", "-f", "json");
 

@@ -32,7 +32,7 @@ class ArgumentsTest {
   void allProblemsAreLinesOnStandardError() throws Exception {
     node.start(
         "--validate-config",
-        node.write(node.yaml() + "bootstrap: {dcs: {ttl: 2, loop_wait: x}}\n"));
+        node.write(node.yaml() + "bootstrap: {dcs: {ttl: 2, loop_wait: x, tll: 5}}\n"));
 
     assertThat(node.exitCode()).isEqualTo(1);
     assertThat(node.lines())
@@ -42,7 +42,8 @@ class ArgumentsTest {
             "bootstrap.dcs.loop_wait x is not a number; use an integer",
             "postgresql.connect_address is missing",
             "zookeeper.hosts 127.0.0.1:%d cannot be reached; start that server, or correct the address"
-                .formatted(node.storePort));
+                .formatted(node.storePort),
+            "Warning: bootstrap.dcs.tll: is not known and has no effect; did you mean ttl?");
     assertThat(node.output()).isEmpty();
   }
 

@@ -27,6 +27,7 @@ interface ValueCheck {
   /** The check that the schema calls by this name. */
   static ValueCheck of(String name, List<String> arguments) {
     return switch (name) {
+      case "any" -> value -> Optional.empty();
       case "text" -> ValueCheck::text;
       case "flag" ->
           value -> unless(Values.bool(value).isPresent(), "is not a boolean; use true or false");
@@ -119,7 +120,10 @@ interface ValueCheck {
     HostPort address = HostPort.parse(text, 1);
     return unless(
         !ONLY_HERE.contains(address.host().toLowerCase(Locale.ROOT)),
-        "is no address that others can reach; name the one that they use");
+        "is no address that others can reach; name the one that they use"
+            + (address.everywhere()
+                ? ""
+                : " (a cluster on one machine starts with it all the same)"));
   }
 
   private static Optional<String> unless(boolean right, String message) {

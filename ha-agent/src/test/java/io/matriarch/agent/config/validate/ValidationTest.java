@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.matriarch.agent.config.ConfigException;
 import io.matriarch.agent.config.ConfigSource;
+import io.matriarch.agent.config.SampleDocument;
 import io.matriarch.core.api.Stores;
 import io.matriarch.testkit.host.LoopbackPorts;
 import java.io.IOException;
@@ -98,12 +99,12 @@ class ValidationTest {
           thread_stack_size: 512kB        | thread_stack_size: 65537      | thread_stack_size 65537 is not a multiple of 65536; use one, such as 512kB
           level: info                     | level: loud                   | log.level loud is not known here; use one of debug, info, warn, warning, error, fatal, critical
           mode: 0640                      | mode: 01000                   | log.mode 512 is not between 0 and 0777; write it like 0644
-          connect_address: 10.0.0.1:8008  | connect_address: localhost:8008 | restapi.connect_address localhost:8008 is no address that others can reach; name the one that they use
+          connect_address: 10.0.0.1:8008  | connect_address: localhost:8008 | restapi.connect_address localhost:8008 is no address that others can reach; name the one that they use (a cluster on one machine starts with it all the same)
           connect_address: 10.0.0.1:8008  | x: y                          | restapi.connect_address is missing
           connect_address: 10.0.0.1:8008  | connect_address: a:70000      | restapi.connect_address a:70000 has a port that is not between 1 and 65535; write it as host:port
           connect_address: 10.0.0.1:8008  | connect_address: a:1\\n  cafile: /nowhere | restapi.cafile /nowhere is not a file that can be read; name one
-          connect_address: 10.0.0.1:5432  | connect_address: '[::1]:5432' | postgresql.connect_address [::1]:5432 is no address that others can reach; name the one that they use
-          connect_address: 10.0.0.1:5432  | connect_address: a:1\\n  proxy_address: 127.0.0.1:1 | postgresql.proxy_address 127.0.0.1:1 is no address that others can reach; name the one that they use
+          connect_address: 10.0.0.1:5432  | connect_address: '[::1]:5432' | postgresql.connect_address [::1]:5432 is no address that others can reach; name the one that they use (a cluster on one machine starts with it all the same)
+          connect_address: 10.0.0.1:5432  | connect_address: a:1\\n  proxy_address: 127.0.0.1:1 | postgresql.proxy_address 127.0.0.1:1 is no address that others can reach; name the one that they use (a cluster on one machine starts with it all the same)
           ttl: 30                         | ttl: 2                        | bootstrap.dcs.ttl 2 is too small; use at least 3
           loop_wait: 10                   | loop_wait: 0                  | bootstrap.dcs.loop_wait 0 is too small; use at least 1
           retry_timeout: 10               | retry_timeout: 0              | bootstrap.dcs.retry_timeout 0 is too small; use at least 1
@@ -124,6 +125,59 @@ class ValidationTest {
     assertThat(good).contains(line);
     assertThat(problems(good.replace(line, replacement.replace("\\n", "\n"))))
         .containsExactly(problem);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          bin_dir:   | bindir:           | postgresql.bindir: is not known and has no effect; did you mean bin_dir?
+          data_dir:  | data_dri:         | postgresql.data_dri: is not known and has no effect; did you mean data_dir?
+          loop_wait: | loopwait:         | bootstrap.dcs.loopwait: is not known and has no effect; did you mean loop_wait?
+          hosts:     | colour: 1, hosts: | zookeeper.colour: is not known and has no effect; correct or remove it
+          parameters: | callbacks:       | bootstrap.dcs.postgresql.callbacks: has no effect in the dynamic configuration; set it in each node's file
+          thread_stack_size: | ttl:      | ttl: is not read here; set it below bootstrap.dcs or in the dynamic configuration
+          """)
+  void aKeyWithoutEffectIsNamedOnce(String key, String replacement, String warning)
+      throws Exception {
+    assertThat(warnings(good.replace(key, replacement)))
+        .singleElement()
+        .asString()
+        .endsWith(warning);
+  }
+
+  @Test
+  void namesThatTheOperatorChoosesAreNotUnknown() throws Exception {
+    String yaml =
+        good.replace("clonefrom", "rack")
+            .replace("max_connections", "work_mem")
+            .replace("  dcs:", "  method: tape\n  tape: {command: mt}\n  dcs:")
+            .replace(
+                "  bin_dir:",
+                "  create_replica_methods: [disk]\n  disk: {command: cp}\n  bin_dir:");
+
+    assertThat(warnings(yaml)).isEmpty();
+  }
+
+  @Test
+  void theSamplePassesOnceItIsFilledIn() throws Exception {
+    var sample =
+        SampleDocument.of(
+            Map.of(
+                "PATRONI_RESTAPI_CONNECT_ADDRESS", "10.0.0.1:8008",
+                "PATRONI_RESTAPI_LISTEN", "10.0.0.1:8008",
+                "PATRONI_POSTGRESQL_CONNECT_ADDRESS", "10.0.0.1:5432",
+                "PATRONI_POSTGRESQL_LISTEN", "10.0.0.1:5432",
+                "PATRONI_POSTGRESQL_BIN_DIR", programs.toString(),
+                "PATRONI_ZOOKEEPER_HOSTS", "'127.0.0.1:" + store.getLocalPort() + "'"));
+
+    assertThat(Validation.problems(sample, Set.of("zookeeper"), false)).isEmpty();
+    assertThat(Validation.warnings(sample, Set.of("zookeeper"))).isEmpty();
+  }
+
+  private List<String> warnings(String yaml) throws IOException, ConfigException {
+    return Validation.warnings(source(yaml, Map.of()).read(), Set.of("zookeeper"));
   }
 
   @Test

@@ -32,6 +32,7 @@ final class ValidateConfig {
       Document document = source.read();
       List<String> problems = Validation.problems(document, stores, ports);
       problems.forEach(err::println);
+      Validation.warnings(document, stores).forEach(line -> err.println("Warning: " + line));
       if (problems.isEmpty() && print) {
         out.print(document.toYaml(secrets));
       }
