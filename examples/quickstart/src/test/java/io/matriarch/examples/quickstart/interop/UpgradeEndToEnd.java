@@ -104,7 +104,7 @@ class UpgradeEndToEnd {
         () -> load.ledger().last().orElseThrow().nanoTime() - killed > LEASE.toNanos());
   }
 
-  /** As {@code docs/operation.md} has it. */
+  /** As {@code docs/install.md} has it. */
   private void exchangeInPause(List<DemoNode> nodes) throws Exception {
     mixed.pause(nodes.get(0), true);
     for (DemoNode node : nodes) {
