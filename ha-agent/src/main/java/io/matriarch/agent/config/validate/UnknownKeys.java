@@ -1,16 +1,14 @@
 package io.matriarch.agent.config.validate;
 
 import io.matriarch.agent.config.ValueText;
-import java.util.Comparator;
+import io.matriarch.core.config.UnknownSettings;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
 
 /** Finds the keys that the schema does not have, and what may have been meant. */
 final class UnknownKeys {
   static final String DYNAMIC = "bootstrap.dcs.";
-  private static final int MOST_TYPOS = 2;
 
   private final List<String> paths = Schema.rules().stream().map(Schema.Rule::path).toList();
   private final Map<String, String> found = new LinkedHashMap<>();
@@ -52,25 +50,6 @@ final class UnknownKeys {
     if (prefix.startsWith(DYNAMIC) && paths.contains(prefix.substring(DYNAMIC.length()) + key)) {
       return "has no effect in the dynamic configuration; set it in each node's file";
     }
-    return "is not known and has no effect; "
-        + known.stream()
-            .filter(other -> distance(key, other) <= MOST_TYPOS)
-            .min(Comparator.comparingInt(other -> distance(key, other)))
-            .map(other -> "did you mean " + other + "?")
-            .orElse("correct or remove it");
-  }
-
-  /** Levenshtein's. */
-  private static int distance(String from, String to) {
-    int[] row = IntStream.rangeClosed(0, to.length()).toArray();
-    for (int i = 0; i < from.length(); i++) {
-      int diagonal = row[0]++;
-      for (int j = 0; j < to.length(); j++) {
-        int replaced = diagonal + (from.charAt(i) == to.charAt(j) ? 0 : 1);
-        diagonal = row[j + 1];
-        row[j + 1] = Math.min(replaced, Math.min(row[j], diagonal) + 1);
-      }
-    }
-    return row[to.length()];
+    return "is not known and has no effect; " + UnknownSettings.remedy(key, known);
   }
 }
