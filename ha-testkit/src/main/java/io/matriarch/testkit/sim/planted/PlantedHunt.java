@@ -31,10 +31,15 @@ public final class PlantedHunt {
    * @param seeds how many to try at most
    */
   public static Outcome hunt(PlantedBug bug, long seeds) {
+    return hunt(bug, 1, seeds);
+  }
+
+  /** Tries the seeds from the first to the last, both included. */
+  public static Outcome hunt(PlantedBug bug, long first, long last) {
     Duration simulated = Duration.ZERO;
     Optional<Violation> violation = Optional.empty();
-    long seed = 0;
-    while (violation.isEmpty() && seed < seeds) {
+    long seed = first - 1;
+    while (violation.isEmpty() && seed < last) {
       seed++;
       if (bug.arena() == PlantedBug.Arena.CLUSTER) {
         RunResult run = SeedRun.quietly(seed, bug.machine().get());

@@ -43,6 +43,30 @@ final class SyncBugs {
         bug(
             "a replica may take over as soon as it is waited for",
             () -> documents((s, sync) -> listing(awaited(s), sync))),
+        bug(
+            "strict mode acknowledges alone while there is no replica",
+            () ->
+                steps(
+                    (s, step) ->
+                        waitsForMissing(step)
+                            ? Optional.of(new SyncStep.Order(Optional.of(SyncStandbys.NONE)))
+                            : step)),
+        bug(
+            "commits never wait, while replicas are listed as synchronous",
+            () ->
+                steps(
+                    (s, step) ->
+                        s.running(Role.PRIMARY)
+                                && s.sync().filter(sync -> !sync.standbys().isEmpty()).isPresent()
+                            ? waitForNobody(s)
+                            : step)),
+        bug(
+            "the document stays when the mode is switched off",
+            () ->
+                steps(
+                    (s, step) ->
+                        step.filter(
+                            next -> !(next instanceof SyncStep.Put put && put.text().isEmpty())))),
         bug("every member may take over", () -> documents((s, sync) -> listing(members(s), sync))),
         bug(
             "commits cease to wait once all is settled",
@@ -156,6 +180,11 @@ final class SyncBugs {
     int listed = s.sync().map(sync -> sync.standbys().size()).orElse(0);
     return s.running(Role.PRIMARY)
         && document(step).filter(sync -> sync.standbys().size() < listed).isPresent();
+  }
+
+  private static boolean waitsForMissing(Optional<SyncStep> step) {
+    return step.orElse(null) instanceof SyncStep.Order order
+        && order.standbys().filter(wanted -> wanted.count() > wanted.names().size()).isPresent();
   }
 
   private static Optional<SyncStep> keepsWhoIsGone(Situation s, Optional<SyncStep> step) {

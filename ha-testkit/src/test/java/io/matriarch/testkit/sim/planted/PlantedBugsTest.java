@@ -3,6 +3,7 @@ package io.matriarch.testkit.sim.planted;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +19,16 @@ class PlantedBugsTest {
   /** The default run begins with these and does more of them. */
   private static final long SEEDS = 200;
 
+  /** Tried first, to save the search. A seed that no longer shows its bug only costs that time. */
+  private static final Map<String, Integer> LATE_SEEDS =
+      Map.of(
+          "validity is counted from the answer, not from the request", 172,
+          "a candidate ignores the cluster's timeline", 15,
+          "a replica takes over that is no synchronous member", 75,
+          "a replica may take over as soon as it is waited for", 41,
+          "strict mode acknowledges alone while there is no replica", 23,
+          "commits cease to wait once all is settled", 22);
+
   static List<PlantedBug> bugs() {
     return PlantedBugs.all();
   }
@@ -30,7 +41,11 @@ class PlantedBugsTest {
   @ParameterizedTest
   @MethodSource("bugs")
   void isFound(PlantedBug bug) {
-    PlantedHunt.Outcome outcome = PlantedHunt.hunt(bug, SEEDS);
+    long known = LATE_SEEDS.getOrDefault(bug.title(), 1);
+    PlantedHunt.Outcome outcome = PlantedHunt.hunt(bug, known, known);
+    if (!outcome.found()) {
+      outcome = PlantedHunt.hunt(bug, SEEDS);
+    }
 
     LOG.info("{}: seed {}: {}", bug, outcome.seed(), outcome.violation());
     assertThat(outcome.found()).as(outcome.toString()).isTrue();
