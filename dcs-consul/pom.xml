@@ -15,12 +15,44 @@
 
   <properties>
     <module.name>io.matriarch.dcs.consul</module.name>
+    <test.classes.at.once>6</test.classes.at.once>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.matriarch</groupId>
       <artifactId>ha-core</artifactId>
+    </dependency>
+    <!-- Only its raw client is used. The libraries that it names are old, and have known flaws. -->
+    <dependency>
+      <groupId>com.ecwid.consul</groupId>
+      <artifactId>consul-api</artifactId>
+      <version>1.4.5</version>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.httpcomponents</groupId>
+      <artifactId>httpclient</artifactId>
+      <version>4.5.14</version>
+    </dependency>
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.matriarch</groupId>
+      <artifactId>ha-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-simple</artifactId>
+      <scope>test</scope>
     </dependency>
   </dependencies>
 </project>

@@ -90,8 +90,8 @@ class RealStoreTest {
 
   @Test
   void a_store_that_nobody_knows_is_told_with_those_that_are() throws IOException {
-    assertThat(run(1, "-d", "consul://h", "list", "gotham").errors())
-        .startsWith("Error: no module for the store 'consul' is on the class path, only for ")
+    assertThat(run(1, "-d", "exhibitor://h", "list", "gotham").errors())
+        .startsWith("Error: no module for the store 'exhibitor' is on the class path, only for ")
         .contains("zookeeper")
         .hasLineCount(1);
     Path none = Files.writeString(folder.resolve("none.yml"), "scope: gotham\n");

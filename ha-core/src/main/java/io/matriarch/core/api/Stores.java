@@ -26,11 +26,11 @@ public final class Stores {
    */
   private static final List<Known> KNOWN =
       List.of(
-          new Known("kubernetes", OptionalInt.empty(), ""),
+          new Known("kubernetes", OptionalInt.empty(), "io.matriarch:dcs-kubernetes"),
           new Known("raft", OptionalInt.empty(), ""),
           new Known("zookeeper", OptionalInt.of(2181), "io.matriarch:dcs-zookeeper"),
           new Known("exhibitor", OptionalInt.of(8181), ""),
-          new Known("consul", OptionalInt.of(8500), ""),
+          new Known("consul", OptionalInt.of(8500), "io.matriarch:dcs-consul"),
           new Known("etcd3", OptionalInt.of(2379), "io.matriarch:dcs-etcd"),
           new Known("etcd", OptionalInt.of(2379), "io.matriarch:dcs-etcd"),
           new Known("memory", OptionalInt.empty(), "io.matriarch:ha-testkit"));

@@ -24,7 +24,7 @@ class StoresTest {
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage(
             "no module for the store 'etcd9' is on the class path;"
-                + " there are modules for etcd, etcd3, memory, zookeeper");
+                + " there are modules for consul, etcd, etcd3, kubernetes, memory, zookeeper");
     assertThat(Stores.names()).isEmpty();
   }
 }

@@ -67,7 +67,9 @@ interface AnnouncingRules {
   @Test
   @DisplayName("A05 After its session ended early, the next announcements bring the record back.")
   default void aRecordComesBackInANewSession(Trial trial) throws Exception {
-    trial.needs(Capability.EXPIRE);
+    if (!trial.hasSessions()) {
+      return;
+    }
     ClusterStore a = trial.client("a");
     a.announce(member("a", 1), trial.lasting());
     trial.fixture().expire(trial.keys().member(NodeName.of("a")));

@@ -3,6 +3,7 @@ package io.matriarch.testkit.tck;
 import static io.matriarch.testkit.tck.Trial.BEACON;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.MonoTime;
@@ -13,6 +14,7 @@ import io.matriarch.core.store.Expected;
 import io.matriarch.core.store.LeaseResult;
 import io.matriarch.core.store.StoreDocument;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -101,7 +103,12 @@ interface ReadingRules {
     assertThat(view.failover().map(Versioned::value).equals(Optional.of("not json")))
         .as("a request that is no JSON is handed over as it stands")
         .isEqualTo(trial.has(Capability.WHOLE_DOCUMENTS));
-    assertThat(view.sync().map(Versioned::value)).contains("{\"leader\":\"ä\"}");
+    String sync = view.sync().orElseThrow().value();
+    if (trial.has(Capability.WHOLE_DOCUMENTS)) {
+      assertThat(sync).isEqualTo("{\"leader\":\"ä\"}");
+    } else {
+      assertThat(Json.object(sync)).contains(Map.of("leader", "ä"));
+    }
     assertThat(view.failsafe()).contains("{\"a\":");
   }
 

@@ -70,6 +70,17 @@ final class Trial {
     }
   }
 
+  /**
+   * False where nothing expires in the server; elsewhere the fixture must be able to end a session.
+   */
+  boolean hasSessions() throws Exception {
+    if (!has(Capability.EXPIRE) && !has(Capability.MEMBERS_EXPIRE) && !serversExpire(client("a"))) {
+      return false;
+    }
+    needs(Capability.EXPIRE);
+    return true;
+  }
+
   boolean has(Capability capability) {
     return fixture.capabilities().contains(capability);
   }

@@ -1,0 +1,252 @@
+package io.matriarch.dcs.consul;
+
+import com.ecwid.consul.transport.HttpResponse;
+import com.ecwid.consul.v1.ConsulRawClient;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.Call;
+import io.matriarch.core.model.Endpoint;
+import io.matriarch.core.model.Ticker;
+import io.matriarch.core.store.OutcomeUnknownException;
+import io.matriarch.core.store.StoreException;
+import io.matriarch.core.store.StoreRejectedException;
+import io.matriarch.core.store.StoreUnavailableException;
+import io.matriarch.core.support.SectionReader;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.URLEncoder;
+import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import javax.net.ssl.SSLException;
+import org.apache.http.HttpHost;
+import org.apache.http.HttpRequest;
+import org.apache.http.client.methods.CloseableHttpResponse;
+import org.apache.http.client.methods.HttpUriRequest;
+import org.apache.http.config.RegistryBuilder;
+import org.apache.http.conn.socket.ConnectionSocketFactory;
+import org.apache.http.conn.socket.PlainConnectionSocketFactory;
+import org.apache.http.impl.client.CloseableHttpClient;
+import org.apache.http.impl.client.HttpClients;
+import org.apache.http.impl.conn.PoolingHttpClientConnectionManager;
+import org.apache.http.protocol.HttpContext;
+
+/**
+ * Requests to one Consul agent; the only class that knows consul-api. That library has no
+ * deadlines, ignores interrupts and puts the token into the URL. So each request runs on a thread
+ * of its own, can be aborted, and carries the token as a header. Nothing is repeated. Thread safe.
+ */
+final class ConsulClient {
+  static final int DEFAULT_PORT = 8500;
+
+  /**
+   * An answer with one of the codes 200, 404 and 409.
+   *
+   * @param index what a blocking query waits to change
+   */
+  record Answer(boolean ok, String body, long index) {}
+
+  final Ticker ticker;
+  private final String origin;
+  private final int port;
+  private final Optional<String> token;
+  private final Optional<String> datacenter;
+  private final PoolingHttpClientConnectionManager connections;
+  private final CloseableHttpClient http;
+  private final ExecutorService threads =
+      Executors.newCachedThreadPool(
+          task -> {
+            Thread thread = new Thread(task, "matriarch-consul-request");
+            thread.setDaemon(true);
+            return thread;
+          });
+
+  ConsulClient(SectionReader section, Ticker ticker) {
+    this.ticker = ticker;
+    String key = section.text("url").isPresent() ? "url" : "host";
+    String url =
+        section
+            .text("url")
+            .orElse(
+                section.text("scheme").orElse("http")
+                    + "://"
+                    + section
+                        .text("host")
+                        .or(() -> section.text("url"))
+                        .orElseThrow(
+                            () ->
+                                section.wrong(
+                                    "host",
+                                    "is missing; write the agent's address, such as 127.0.0.1:8500")));
+    Endpoint agent =
+        Endpoint.of(url)
+            .filter(any -> url.matches("https?://.*"))
+            .orElseThrow(
+                () ->
+                    section.wrong(
+                        key, "is not an address; write host:port, with the scheme http or https"));
+    String ownPort = section.text("port").orElse(String.valueOf(DEFAULT_PORT));
+    port =
+        agent.port() > 0
+            ? agent.port()
+            : Endpoint.of("http://host:" + ownPort)
+                .orElseThrow(
+                    () ->
+                        section.wrong("port", "'" + ownPort + "' is not a port; write 1 to 65535"))
+                .port();
+    origin =
+        url.substring(0, url.indexOf("//") + 2)
+            + (agent.host().contains(":") ? "[" + agent.host() + "]" : agent.host());
+    token = section.text("token");
+    if (token.filter(text -> !text.matches("\\p{Graph}+")).isPresent()) {
+      throw section.wrong("token", "contains spaces or control characters; write the token alone");
+    }
+    datacenter = section.text("dc");
+    RegistryBuilder<ConnectionSocketFactory> sockets = RegistryBuilder.create();
+    sockets.register("http", PlainConnectionSocketFactory.INSTANCE);
+    if (url.startsWith("https")) {
+      sockets.register("https", ConsulTls.sockets(section));
+    }
+    connections = new PoolingHttpClientConnectionManager(sockets.build());
+    // No limit, so that blocking queries never keep a renewal waiting for a connection.
+    connections.setMaxTotal(Integer.MAX_VALUE);
+    connections.setDefaultMaxPerRoute(Integer.MAX_VALUE);
+    http =
+        HttpClients.custom()
+            .setConnectionManager(connections)
+            .disableAutomaticRetries()
+            .disableRedirectHandling()
+            .disableCookieManagement()
+            .disableConnectionState()
+            .disableContentCompression()
+            .build();
+  }
+
+  static String escaped(String path) {
+    return URLEncoder.encode(path, StandardCharsets.UTF_8).replace("+", "%20").replace("%2F", "/");
+  }
+
+  Answer get(String path, Call call) throws StoreException {
+    return send(false, call, client -> client.makeGetRequest(inDatacenter(path)));
+  }
+
+  Answer put(String path, Object json, Call call) throws StoreException {
+    return send(
+        true, call, client -> client.makePutRequest(inDatacenter(path), Json.compact(json)));
+  }
+
+  private String inDatacenter(String path) {
+    return path
+        + datacenter.map(name -> (path.contains("?") ? "&dc=" : "?dc=") + escaped(name)).orElse("");
+  }
+
+  private Answer send(boolean writes, Call call, Function<ConsulRawClient, HttpResponse> request)
+      throws StoreException {
+    Exchange exchange = new Exchange();
+    try {
+      HttpResponse response =
+          threads
+              .submit(() -> request.apply(new ConsulRawClient(origin, port, exchange)))
+              .get(call.remaining(ticker.now()).toNanos(), TimeUnit.NANOSECONDS);
+      return answer(response, writes);
+    } catch (RejectedExecutionException closed) {
+      throw failure(false, "the client has been closed");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw failure(writes, "interrupted");
+    } catch (TimeoutException e) {
+      // The idle connections may be as dead as this one.
+      connections.closeIdleConnections(0, TimeUnit.SECONDS);
+      throw failure(writes, "no answer in time");
+    } catch (ExecutionException e) {
+      connections.closeIdleConnections(0, TimeUnit.SECONDS);
+      Throwable cause = Objects.requireNonNullElse(e.getCause().getCause(), e.getCause());
+      boolean sent = !(cause instanceof ConnectException || cause instanceof UnknownHostException);
+      throw failure(
+          writes && sent,
+          cause.getMessage()
+              + (cause instanceof SSLException ? "; check cacert, cert and key" : ""));
+    } finally {
+      exchange.close();
+    }
+  }
+
+  private Answer answer(HttpResponse response, boolean writes) throws StoreException {
+    int code = response.getStatusCode();
+    String body = response.getContent();
+    if (code == 403 || code == 409 && body.contains("Permission denied")) {
+      throw new StoreRejectedException(
+          place()
+              + "permission denied; consul.token needs write access to the cluster's keys, to sessions and to its service",
+          null);
+    }
+    if (code == 200 || code == 404 || code == 409) {
+      return new Answer(
+          code == 200, body, Objects.requireNonNullElse(response.getConsulIndex(), 0L));
+    }
+    String line =
+        code
+            + " "
+            + body.substring(0, Math.min(body.length(), 200)).replaceAll("\\s+", " ").strip();
+    throw code >= 500 || code == 429
+        ? failure(writes, line)
+        : new StoreRejectedException(place() + line, null);
+  }
+
+  private StoreException failure(boolean mayBeApplied, String problem) {
+    return mayBeApplied
+        ? new OutcomeUnknownException(place() + problem, null)
+        : new StoreUnavailableException(place() + problem, null);
+  }
+
+  private String place() {
+    return "Consul at " + origin + ":" + port + ": ";
+  }
+
+  void close() {
+    connections.shutdown();
+    threads.shutdownNow();
+    try {
+      threads.awaitTermination(1, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** The HTTP client of one request; closing it aborts that request. */
+  @SuppressWarnings("deprecation") // two abstract methods
+  private final class Exchange extends CloseableHttpClient {
+    private final CompletableFuture<HttpUriRequest> request = new CompletableFuture<>();
+
+    @Override
+    protected CloseableHttpResponse doExecute(
+        HttpHost target, HttpRequest sent, HttpContext context) throws IOException {
+      token.ifPresent(secret -> sent.setHeader("X-Consul-Token", secret));
+      request.complete((HttpUriRequest) sent);
+      return http.execute(target, sent, context);
+    }
+
+    @Override
+    public void close() {
+      request.thenAccept(HttpUriRequest::abort);
+    }
+
+    @Override
+    public org.apache.http.params.HttpParams getParams() {
+      return http.getParams();
+    }
+
+    @Override
+    public org.apache.http.conn.ClientConnectionManager getConnectionManager() {
+      return http.getConnectionManager();
+    }
+  }
+}

@@ -1,0 +1,46 @@
+package io.matriarch.dcs.consul;
+
+import io.matriarch.core.model.Ticker;
+import io.matriarch.core.store.ClusterStore;
+import io.matriarch.core.store.ClusterStoreProvider;
+import io.matriarch.core.store.StoreConnection;
+import io.matriarch.core.store.StoreSettings;
+import io.matriarch.core.support.RequestConnection;
+import io.matriarch.core.support.SectionReader;
+import java.util.Map;
+import java.util.OptionalInt;
+import org.slf4j.LoggerFactory;
+
+/** Opens stores on Consul, one by one or many on one client. Thread safe; does not block. */
+public final class ConsulStoreProvider implements ClusterStoreProvider {
+  private static final String KEYS =
+      "host port url scheme token verify cacert cert key dc consistency checks register_service service_tags service_check_interval service_check_tls_server_name";
+
+  @Override
+  public String section() {
+    return "consul";
+  }
+
+  @Override
+  public OptionalInt defaultPort() {
+    return OptionalInt.of(ConsulClient.DEFAULT_PORT);
+  }
+
+  @Override
+  public ClusterStore open(StoreSettings settings) {
+    return connection(settings.section(), settings.ticker()).only(settings);
+  }
+
+  @Override
+  public StoreConnection connect(Map<String, Object> section, Ticker ticker) {
+    return connection(section, ticker);
+  }
+
+  private RequestConnection connection(Map<String, Object> values, Ticker ticker) {
+    SectionReader section = new SectionReader(section(), values);
+    section.unknown(KEYS).forEach(LoggerFactory.getLogger(ConsulStoreProvider.class)::warn);
+    ConsulClient client = new ConsulClient(section, ticker);
+    return new RequestConnection(
+        ticker, (cluster, node) -> new ConsulStore(client, section, cluster, node), client::close);
+  }
+}

@@ -1,0 +1,77 @@
+package io.matriarch.core.support;
+
+import io.matriarch.core.model.ClusterId;
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Ticker;
+import io.matriarch.core.store.ClusterStore;
+import io.matriarch.core.store.StoreConnection;
+import io.matriarch.core.store.StoreSettings;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
+
+/** A client that {@link RequestStore}s share, and that ends them when it is closed. Thread safe. */
+public final class RequestConnection implements StoreConnection {
+  private final Ticker ticker;
+  private final BiFunction<ClusterId, NodeName, RequestStore> opener;
+  private final Runnable closeClient;
+  private final Set<RequestStore> stores = ConcurrentHashMap.newKeySet();
+  private boolean closed;
+
+  /**
+   * Does no IO.
+   *
+   * @param ticker the stores' clock
+   * @param opener makes a store on the client
+   * @param closeClient ends the client, after its stores
+   */
+  public RequestConnection(
+      Ticker ticker, BiFunction<ClusterId, NodeName, RequestStore> opener, Runnable closeClient) {
+    this.ticker = ticker;
+    this.opener = opener;
+    this.closeClient = closeClient;
+  }
+
+  @Override
+  public synchronized RequestStore cluster(ClusterId cluster, NodeName node) {
+    if (closed) {
+      throw new IllegalStateException("the connection to the store has been closed");
+    }
+    RequestStore store = opener.apply(cluster, node);
+    store.afterClose = () -> stores.remove(store);
+    stores.add(store);
+    return store;
+  }
+
+  /**
+   * {@return the only store of this connection, which ends with it}
+   *
+   * @param settings whose keys, and on whose behalf
+   */
+  public ClusterStore only(StoreSettings settings) {
+    try {
+      RequestStore store = cluster(settings.cluster(), settings.node());
+      store.afterClose = this::close;
+      return store;
+    } catch (IllegalArgumentException wrongName) {
+      close();
+      throw wrongName;
+    }
+  }
+
+  @Override
+  public Ticker ticker() {
+    return ticker;
+  }
+
+  @Override
+  public synchronized void close() {
+    if (!closed) {
+      closed = true;
+      MonoTime deadline = ticker.now().plus(RequestStore.CLOSE_TIME);
+      stores.forEach(store -> store.end(deadline, false));
+      closeClient.run();
+    }
+  }
+}

@@ -1,0 +1,232 @@
+package io.matriarch.core.support;
+
+import io.matriarch.core.model.Call;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.Ticker;
+import io.matriarch.core.store.ChangeListener;
+import io.matriarch.core.store.ClusterAdmin;
+import io.matriarch.core.store.DocumentKind;
+import io.matriarch.core.store.Expected;
+import io.matriarch.core.store.StoreDocument;
+import io.matriarch.core.store.StoreException;
+import io.matriarch.core.store.StoreUnavailableException;
+import io.matriarch.core.store.SynchronousStore;
+import io.matriarch.core.store.WatchHandle;
+import io.matriarch.core.store.WriteResult;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The watch and the end of a store whose server answers single requests. One thread follows the
+ * server, begins anew after each failure, and gives hints. Thread safe.
+ */
+public abstract class RequestStore implements SynchronousStore, ClusterAdmin {
+  static final Duration CLOSE_TIME = Duration.ofSeconds(3);
+
+  private static final Logger LOG = LoggerFactory.getLogger(RequestStore.class);
+  private static final Duration AFTER_FAILURE = Duration.ofMillis(500);
+  private static final Duration LONGEST_DELAY = Duration.ofSeconds(1);
+
+  volatile Runnable afterClose = () -> {};
+
+  private final Ticker ticker;
+  private final List<ChangeListener> listeners = new CopyOnWriteArrayList<>();
+  private final CountDownLatch closed = new CountDownLatch(1);
+  private Thread watcher;
+  private List<?> heard = List.of();
+  private MonoTime silentFrom = MonoTime.MAX;
+
+  /**
+   * Starts nothing.
+   *
+   * @param ticker the clock of all deadlines
+   */
+  protected RequestStore(Ticker ticker) {
+    this.ticker = ticker;
+  }
+
+  /**
+   * Follows the server on the watch's thread. It is called again when it ends, and it must end when
+   * the thread is interrupted.
+   *
+   * @param views gets the cluster at once and after each change; members and status may be missing
+   * @throws StoreException the watch has a gap
+   */
+  protected abstract void follow(Consumer<ClusterView> views) throws StoreException;
+
+  /**
+   * {@return the cluster, as {@link #read} promises it}
+   *
+   * @param call until when
+   * @throws StoreException nothing new is known
+   */
+  protected abstract ClusterView view(Call call) throws StoreException;
+
+  /**
+   * Removes the member's record; called once, when the store is closed.
+   *
+   * @param call until when
+   * @param withLease a leader lock that is held is given up first
+   * @throws StoreException the rest is left to expire
+   */
+  protected abstract void leave(Call call, boolean withLease) throws StoreException;
+
+  /**
+   * To be called first in each call of the store.
+   *
+   * @throws StoreUnavailableException the store is closed
+   */
+  protected final void checkOpen() throws StoreUnavailableException {
+    if (closed.getCount() == 0) {
+      throw new StoreUnavailableException("the store has been closed", null);
+    }
+  }
+
+  /**
+   * {@return whether a document was as expected, and so was written or removed}
+   *
+   * @param name its key below the cluster's path, such as {@code config}
+   * @param text its content; empty: it is removed
+   * @param expected what must be there before
+   * @param call until when
+   * @throws StoreException as {@link #put} says
+   */
+  protected abstract boolean write(String name, Optional<String> text, Expected expected, Call call)
+      throws StoreException;
+
+  @Override
+  public final WriteResult put(StoreDocument document, Expected expected, Call call)
+      throws StoreException {
+    return change(document.kind().name(), Optional.of(document.text()), expected, call);
+  }
+
+  @Override
+  public final WriteResult remove(DocumentKind kind, Expected expected, Call call)
+      throws StoreException {
+    return change(kind.name(), Optional.empty(), expected, call);
+  }
+
+  @Override
+  public final WriteResult putSync(Optional<String> text, Expected expected, Call call)
+      throws StoreException {
+    return change("sync", text, expected, call);
+  }
+
+  private WriteResult change(String name, Optional<String> text, Expected expected, Call call)
+      throws StoreException {
+    checkOpen();
+    return write(name.toLowerCase(Locale.ROOT), text, expected, call)
+        ? WriteResult.APPLIED
+        : WriteResult.CONFLICT;
+  }
+
+  @Override
+  public final ClusterView read(Call call) throws StoreException {
+    checkOpen();
+    ClusterView view = view(call);
+    restartSilentWatch(view);
+    return view;
+  }
+
+  /** A dead connection looks like a quiet one, until reads show what the watch did not tell. */
+  private synchronized void restartSilentWatch(ClusterView view) {
+    if (heard.isEmpty() || heard.equals(watched(view))) {
+      silentFrom = MonoTime.MAX;
+    } else if (view.sentAt().hasReached(silentFrom)) {
+      silentFrom = MonoTime.MAX;
+      watcher.interrupt();
+    } else {
+      silentFrom = MonoTime.earlier(silentFrom, ticker.now().plus(LONGEST_DELAY));
+    }
+  }
+
+  @Override
+  public final synchronized WatchHandle watch(ChangeListener listener) {
+    ChangeListener once = listener::changed;
+    listeners.add(once);
+    if (watcher == null && closed.getCount() > 0) {
+      watcher = new Thread(this::followUntilClosed, "matriarch-" + traits().name() + "-watch");
+      watcher.setDaemon(true);
+      watcher.start();
+    }
+    return () -> listeners.remove(once);
+  }
+
+  private void followUntilClosed() {
+    while (closed.getCount() > 0) {
+      try {
+        follow(
+            view -> {
+              if (isNews(watched(view))) {
+                listeners.forEach(ChangeListener::changed);
+              }
+            });
+      } catch (StoreException | RuntimeException gap) {
+        LOG.debug("the watch begins anew: {}", gap.getMessage());
+        isNews(List.of());
+      }
+      try {
+        closed.await(AFTER_FAILURE.toMillis(), TimeUnit.MILLISECONDS);
+      } catch (InterruptedException restarted) {
+        LOG.debug("the watch was broken off");
+      }
+    }
+  }
+
+  private synchronized boolean isNews(List<?> now) {
+    boolean news = !now.equals(heard);
+    heard = now;
+    silentFrom = MonoTime.MAX;
+    return news;
+  }
+
+  private static List<?> watched(ClusterView view) {
+    return List.of(
+        view.leader().map(leader -> List.of(leader.holder(), leader.term())),
+        view.config(),
+        view.initialize(),
+        view.failover(),
+        view.sync());
+  }
+
+  @Override
+  public final void close() {
+    end(ticker.now().plus(CLOSE_TIME), true);
+    afterClose.run();
+  }
+
+  final void end(MonoTime deadline, boolean withLease) {
+    Optional<Thread> thread;
+    synchronized (this) {
+      if (closed.getCount() == 0) {
+        return;
+      }
+      closed.countDown();
+      thread = Optional.ofNullable(watcher);
+    }
+    thread.ifPresent(Thread::interrupt);
+    boolean interrupted = Thread.interrupted();
+    try {
+      if (thread.isPresent()) {
+        thread.get().join(AFTER_FAILURE.toMillis());
+      }
+      leave(new Call(deadline, CLOSE_TIME), withLease);
+    } catch (StoreException e) {
+      LOG.debug("left to expire: {}", e.getMessage());
+    } catch (InterruptedException e) {
+      interrupted = true;
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}
