@@ -216,6 +216,13 @@
         <version>${snakeyaml.version}</version>
       </dependency>
 
+      <!-- fabric8 and its Jackson bring different ones. -->
+      <dependency>
+        <groupId>org.snakeyaml</groupId>
+        <artifactId>snakeyaml-engine</artifactId>
+        <version>3.1.1</version>
+      </dependency>
+
       <!-- Calls of the C library that Java lacks -->
       <dependency>
         <groupId>net.java.dev.jna</groupId>

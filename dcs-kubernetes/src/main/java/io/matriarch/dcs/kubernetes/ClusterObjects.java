@@ -1,0 +1,150 @@
+package io.matriarch.dcs.kubernetes;
+
+import io.matriarch.core.model.Call;
+import io.matriarch.core.store.StoreException;
+import io.matriarch.core.support.SectionReader;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** The ConfigMaps, the Endpoints or the Lease of one cluster. Thread safe. */
+final class ClusterObjects {
+  /** Which kind of object keeps the cluster. */
+  enum Kind {
+    CONFIGMAPS,
+    ENDPOINTS,
+    LEASES
+  }
+
+  /** A change of an object: annotations, and fields beside the metadata. Null removes a value. */
+  record Patch(Map<String, Object> annotations, Map<String, Object> fields) {}
+
+  /** Whether an object was changed, and how it is now. */
+  record Outcome(boolean changed, ApiObject object) {}
+
+  final Kind kind;
+  final String scope;
+  final Map<String, String> labels;
+  final String selector;
+  private final ApiClient api;
+  private final String path;
+  private final Map<String, ApiObject> lastSeen = new ConcurrentHashMap<>();
+
+  ClusterObjects(ApiClient api, SectionReader section, String scope) {
+    if (!scope.matches("[a-z0-9]([-a-z0-9.]{0,61}[a-z0-9])?")) {
+      throw new IllegalArgumentException(
+          "scope: '"
+              + scope
+              + "' is no name for Kubernetes; use a-z, 0-9 and -, at most 63 of them");
+    }
+    this.api = api;
+    this.scope = scope;
+    kind =
+        section.flag("use_lease", false)
+            ? Kind.LEASES
+            : section.flag("use_endpoints", false) ? Kind.ENDPOINTS : Kind.CONFIGMAPS;
+    path = api.path(kind.name().toLowerCase(Locale.ROOT));
+    labels = section.map("labels");
+    labels.put(section.text("scope_label").orElse("cluster-name"), scope);
+    labels.forEach(
+        (name, value) -> {
+          if (!(name + "=" + value).matches("[-\\w./]+=[-\\w.]*")) {
+            throw section.wrong(
+                "labels",
+                "'" + name + ": " + value + "' is no label; use letters, digits, - _ and .");
+          }
+        });
+    // A Lease that another library has made has no labels.
+    selector =
+        kind == Kind.LEASES
+            ? "?fieldSelector=metadata.name%3D" + scope
+            : "?labelSelector="
+                + ApiClient.escaped(
+                    labels.entrySet().stream()
+                        .map(Object::toString)
+                        .collect(Collectors.joining(",")));
+  }
+
+  String leaderName() {
+    return kind == Kind.CONFIGMAPS ? scope + "-leader" : scope;
+  }
+
+  Map<String, ApiObject> read(Call call) throws StoreException {
+    return byName(api.list(path + selector, call));
+  }
+
+  private Map<String, ApiObject> byName(ApiObject list) {
+    Map<String, ApiObject> objects = new HashMap<>();
+    list.list("items").forEach(object -> objects.put(object.name(), object));
+    lastSeen.putAll(objects);
+    return objects;
+  }
+
+  /** Lists the objects, and hands all of them on again after each change. */
+  void follow(Consumer<Map<String, ApiObject>> listener) throws StoreException {
+    ApiObject list =
+        api.list(path + selector, new Call(api.ticker.now().plus(ApiClient.ANSWER), Duration.ZERO));
+    Map<String, ApiObject> objects = byName(list);
+    listener.accept(objects);
+    api.watch(
+        path + selector,
+        list.version(),
+        event -> {
+          ApiObject object = event.part("object");
+          objects.put(
+              object.name(), event.text("type").equals("DELETED") ? ApiObject.ABSENT : object);
+          listener.accept(objects);
+        });
+  }
+
+  /**
+   * Changes an object by compare-and-set, in one request if it is as it was last seen. After a
+   * conflict the change is asked anew: several documents share an object.
+   *
+   * @param change empty if the object is not to be changed; only a fresh read counts for that
+   */
+  Outcome update(String name, Function<ApiObject, Optional<Patch>> change, Call call)
+      throws StoreException {
+    ApiObject seen = lastSeen.get(name);
+    for (boolean fresh = seen == null; ; fresh = true) {
+      if (fresh) {
+        seen = api.get(path + "/" + name, call);
+        lastSeen.put(name, seen);
+      }
+      Optional<Patch> patch = change.apply(seen);
+      if (patch.isEmpty() && fresh) {
+        return new Outcome(false, seen);
+      }
+      if (patch.isPresent() && !seen.exists()) {
+        // Created empty, so that every change is made on a version.
+        api.send("POST", path, Map.of("metadata", Map.of("name", name, "labels", labels)), call);
+      } else if (patch.isPresent()) {
+        Map<String, Object> body = new HashMap<>(patch.get().fields());
+        body.put(
+            "metadata",
+            Map.of(
+                "resourceVersion",
+                seen.version(),
+                "labels",
+                labels,
+                "annotations",
+                patch.get().annotations()));
+        ApiObject written = api.send("PATCH", path + "/" + name, body, call);
+        if (written.exists()) {
+          lastSeen.put(name, written);
+          return new Outcome(true, written);
+        }
+      }
+    }
+  }
+
+  void removeAll(Call call) throws StoreException {
+    api.send("DELETE", path + selector, Map.of(), call);
+  }
+}

@@ -1,0 +1,245 @@
+package io.matriarch.dcs.kubernetes;
+
+import io.matriarch.core.config.Json;
+import io.matriarch.core.config.Values;
+import io.matriarch.core.model.Call;
+import io.matriarch.core.model.ClusterId;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.LeaderBeacon;
+import io.matriarch.core.model.LeaderRecord;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Versioned;
+import io.matriarch.core.store.Expected;
+import io.matriarch.core.store.LeaseClaim;
+import io.matriarch.core.store.LeaseResult;
+import io.matriarch.core.store.LeaseToken;
+import io.matriarch.core.store.StoreException;
+import io.matriarch.core.store.StoreRejectedException;
+import io.matriarch.core.store.StoreTraits;
+import io.matriarch.core.store.WriteResult;
+import io.matriarch.core.support.RequestStore;
+import io.matriarch.core.support.SectionReader;
+import io.matriarch.core.wire.StatusCodec;
+import io.matriarch.dcs.kubernetes.ClusterObjects.Kind;
+import io.matriarch.dcs.kubernetes.ClusterObjects.Outcome;
+import io.matriarch.dcs.kubernetes.ClusterObjects.Patch;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One cluster on Kubernetes. Config, initialize and history are annotations of one object; failover
+ * and sync have an object each, with an annotation for each field.
+ */
+final class KubernetesStore extends RequestStore {
+  private static final Logger LOG = LoggerFactory.getLogger(KubernetesStore.class);
+  private static final Map<String, List<String>> FIELDS =
+      Map.of(
+          "failover",
+          List.of("leader", "member", "scheduled_at"),
+          "sync",
+          List.of("leader", "quorum", "sync_standby"));
+
+  /**
+   * Before a document's name: an annotation that is new with each write. The server takes a patch
+   * that changes nothing for done, so two nodes would both win an empty claim to initialize.
+   */
+  private static final String MARK = "matriarch.io/";
+
+  /** What a Lease shows, so that its leader does not try to publish a configuration. */
+  private static final Versioned NO_CONFIG = new Versioned("{}", "");
+
+  private final ApiClient api;
+  private final ClusterObjects objects;
+  private final Pods pods;
+  private final KubernetesLease lease;
+  private volatile boolean needsService;
+
+  KubernetesStore(ApiClient api, SectionReader section, ClusterId cluster, NodeName node) {
+    super(api.ticker);
+    this.api = api;
+    objects = new ClusterObjects(api, section, cluster.scope());
+    pods = new Pods(api, objects, section, node);
+    lease = new KubernetesLease(objects, pods::subsets, api.ticker);
+    needsService = objects.kind == Kind.ENDPOINTS;
+  }
+
+  @Override
+  public StoreTraits traits() {
+    return new StoreTraits(
+        "kubernetes", StoreTraits.ExpirySide.OBSERVER, Duration.ofHours(1), true);
+  }
+
+  @Override
+  protected ClusterView view(Call call) throws StoreException {
+    api.discoverServers(call);
+    MonoTime sentAt = api.ticker.now();
+    Map<String, ApiObject> found = objects.read(call);
+    boolean leading =
+        lease.record(leader(found)).filter(LeaderRecord::heldByThisSession).isPresent();
+    return view(sentAt, found, pods.read(leading, call));
+  }
+
+  private ClusterView view(
+      MonoTime sentAt, Map<String, ApiObject> found, SortedMap<NodeName, MemberRecord> members) {
+    Function<String, Optional<Versioned>> read =
+        name -> document(name, found.getOrDefault(objectOf(name), ApiObject.ABSENT));
+    ApiObject status = leader(found).annotations();
+    return new ClusterView(
+        sentAt,
+        lease.record(leader(found)),
+        members,
+        objects.kind == Kind.LEASES ? Optional.of(NO_CONFIG) : read.apply("config"),
+        read.apply("initialize"),
+        read.apply("failover"),
+        read.apply("history"),
+        read.apply("sync"),
+        status.find("failsafe"),
+        StatusCodec.decode(Json.compact(status.json()), ""));
+  }
+
+  private ApiObject leader(Map<String, ApiObject> found) {
+    return found.getOrDefault(objects.leaderName(), ApiObject.ABSENT);
+  }
+
+  @Override
+  protected void follow(Consumer<ClusterView> views) throws StoreException {
+    objects.follow(found -> views.accept(view(api.ticker.now(), found, new TreeMap<>())));
+  }
+
+  @Override
+  public LeaseResult acquire(LeaseClaim claim, Call call) throws StoreException {
+    checkOpen();
+    return lease.acquire(claim, call);
+  }
+
+  @Override
+  public LeaseResult renew(LeaseToken token, LeaderBeacon beacon, Call call) throws StoreException {
+    checkOpen();
+    return lease.renew(token, beacon, call);
+  }
+
+  @Override
+  public WriteResult release(LeaseToken token, LeaderBeacon last, Call call) throws StoreException {
+    checkOpen();
+    return lease.release(token, last, call);
+  }
+
+  @Override
+  public WriteResult announce(MemberRecord self, Call call) throws StoreException {
+    checkOpen();
+    pods.announce(self, call);
+    if (needsService) {
+      createService(call);
+    }
+    return WriteResult.APPLIED;
+  }
+
+  /** Kubernetes removes Endpoints that belong to no service. */
+  private void createService(Call call) throws StoreException {
+    try {
+      api.send(
+          "POST",
+          api.path("services"),
+          Map.of(
+              "metadata",
+              Map.of("name", objectOf("config"), "labels", objects.labels),
+              "spec",
+              Map.of("clusterIP", "None")),
+          call);
+    } catch (StoreRejectedException e) {
+      LOG.info("the service {} is left to the operator: {}", objectOf("config"), e.getMessage());
+    }
+    needsService = false;
+  }
+
+  private String objectOf(String document) {
+    return objects.scope + "-" + (FIELDS.containsKey(document) ? document : "config");
+  }
+
+  private static Optional<Versioned> document(String name, ApiObject object) {
+    ApiObject annotations = object.annotations();
+    String mark = annotations.text(MARK + name);
+    if (!FIELDS.containsKey(name)) {
+      // The digest shows the changes of those who leave the mark alone.
+      return annotations
+          .find(name)
+          .map(
+              text ->
+                  new Versioned(
+                      text,
+                      mark + "/" + UUID.nameUUIDFromBytes(text.getBytes(StandardCharsets.UTF_8))));
+    }
+    Map<String, Object> fields = new TreeMap<>(annotations.json());
+    fields.keySet().retainAll(FIELDS.get(name));
+    fields.computeIfPresent("quorum", (key, text) -> Values.integer(text, "").orElse(0));
+    return fields.isEmpty() && mark.isEmpty()
+        ? Optional.empty()
+        : Optional.of(new Versioned(Json.compact(fields), object.version()));
+  }
+
+  @Override
+  protected boolean write(String name, Optional<String> text, Expected expected, Call call)
+      throws StoreException {
+    if (objects.kind == Kind.LEASES) {
+      throw new StoreRejectedException(
+          "kubernetes.use_lease: a Lease keeps an election and no "
+              + name
+              + " document; remove the key",
+          null);
+    }
+    Map<String, Object> annotations = new HashMap<>();
+    annotations.put(MARK + name, text.map(any -> UUID.randomUUID().toString()).orElse(null));
+    if (FIELDS.containsKey(name)) {
+      Map<String, Object> fields = text.flatMap(Json::object).orElse(Map.of());
+      FIELDS
+          .get(name)
+          .forEach(field -> annotations.put(field, Objects.toString(fields.get(field), null)));
+    } else {
+      annotations.put(name, text.orElse(null));
+    }
+    Outcome outcome =
+        objects.update(
+            objectOf(name),
+            object -> {
+              Optional<Versioned> found = document(name, object);
+              Expected is =
+                  found
+                      .<Expected>map(it -> new Expected.Version(it.version()))
+                      .orElse(Expected.ABSENT);
+              boolean due =
+                  (expected.equals(Expected.ANY) || expected.equals(is))
+                      && (text.isPresent() || found.isPresent());
+              return due ? Optional.of(new Patch(annotations, Map.of())) : Optional.empty();
+            },
+            call);
+    return outcome.changed() || text.isEmpty() && document(name, outcome.object()).isEmpty();
+  }
+
+  @Override
+  public void removeCluster(Call call) throws StoreException {
+    checkOpen();
+    objects.removeAll(call);
+  }
+
+  @Override
+  protected void leave(Call call, boolean withLease) throws StoreException {
+    if (withLease) {
+      lease.close(call);
+    }
+    pods.withdraw(call);
+  }
+}

@@ -1,0 +1,46 @@
+package io.matriarch.dcs.kubernetes;
+
+import io.matriarch.core.model.Ticker;
+import io.matriarch.core.store.ClusterStore;
+import io.matriarch.core.store.ClusterStoreProvider;
+import io.matriarch.core.store.StoreConnection;
+import io.matriarch.core.store.StoreSettings;
+import io.matriarch.core.support.RequestConnection;
+import io.matriarch.core.support.SectionReader;
+import java.util.Map;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens stores on Kubernetes, one by one or many on one client. Thread safe; reads local files
+ * only.
+ */
+public final class KubernetesStoreProvider implements ClusterStoreProvider {
+  private static final String KEYS =
+      "namespace labels scope_label role_label leader_label_value follower_label_value standby_leader_label_value tmp_role_label bootstrap_labels use_endpoints use_lease pod_ip ports cacert retriable_http_codes bypass_api_service kubeconfig context";
+
+  @Override
+  public String section() {
+    return "kubernetes";
+  }
+
+  @Override
+  public ClusterStore open(StoreSettings settings) {
+    SectionReader section = new SectionReader(section(), settings.section());
+    if (section.flag("use_lease", false)) {
+      throw section.wrong("use_lease", "is for elections without data; remove it");
+    }
+    return connection(section, settings.ticker()).only(settings);
+  }
+
+  @Override
+  public StoreConnection connect(Map<String, Object> section, Ticker ticker) {
+    return connection(new SectionReader(section(), section), ticker);
+  }
+
+  private static RequestConnection connection(SectionReader section, Ticker ticker) {
+    section.unknown(KEYS).forEach(LoggerFactory.getLogger(KubernetesStoreProvider.class)::warn);
+    ApiClient api = new ApiClient(section, ticker);
+    return new RequestConnection(
+        ticker, (cluster, node) -> new KubernetesStore(api, section, cluster, node), api::close);
+  }
+}

@@ -1,0 +1,217 @@
+package io.matriarch.dcs.kubernetes;
+
+import io.matriarch.core.config.Json;
+import io.matriarch.core.config.Values;
+import io.matriarch.core.model.Call;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.model.RunState;
+import io.matriarch.core.store.StoreException;
+import io.matriarch.core.store.StoreRejectedException;
+import io.matriarch.core.support.SectionReader;
+import io.matriarch.core.wire.MemberCodec;
+import io.matriarch.dcs.kubernetes.ClusterObjects.Kind;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The members' records and role labels, which stand on their pods. Thread safe. */
+final class Pods {
+  private static final Logger LOG = LoggerFactory.getLogger(Pods.class);
+  private static final String STATUS = "status";
+
+  /** Which process wrote the record: an earlier one must not remove its successor's. */
+  private static final String WRITER = "matriarch.io/writer";
+
+  private final ApiClient api;
+  private final ClusterObjects objects;
+  private final SectionReader section;
+  private final String name;
+  private final String roleLabel;
+  private final Map<String, String> bootstrapLabels;
+  private final List<Map<String, Object>> ports = new ArrayList<>();
+  private final String writer = UUID.randomUUID().toString();
+  private volatile ApiObject own = ApiObject.ABSENT;
+  private volatile Optional<MemberRecord> announced = Optional.empty();
+  private volatile boolean leads;
+
+  Pods(ApiClient api, ClusterObjects objects, SectionReader section, NodeName node) {
+    this.api = api;
+    this.objects = objects;
+    this.section = section;
+    name = node.value();
+    roleLabel = section.text("role_label").orElse("role");
+    bootstrapLabels = section.map("bootstrap_labels");
+    Supplier<IllegalArgumentException> wrong =
+        () ->
+            section.wrong(
+                "ports", "is not a list of ports; write [{name: postgresql, port: 5432}]");
+    for (Object port :
+        Json.asArray(section.values().getOrDefault("ports", List.of(Map.of())))
+            .orElseThrow(wrong)) {
+      Map<String, Object> fields = new TreeMap<>(Json.asObject(port).orElseThrow(wrong));
+      fields.put("port", Values.integer(fields.getOrDefault("port", 5432), "").orElseThrow(wrong));
+      ports.add(fields);
+    }
+  }
+
+  /** Reads the members, and corrects labels that do not fit who leads. */
+  SortedMap<NodeName, MemberRecord> read(boolean leading, Call call) throws StoreException {
+    SortedMap<NodeName, MemberRecord> members = new TreeMap<>();
+    leads = leading;
+    if (objects.kind == Kind.LEASES) {
+      announced.ifPresent(self -> members.put(self.name(), self));
+      return members;
+    }
+    for (ApiObject pod : api.list(api.path("pods") + objects.selector, call).list("items")) {
+      NodeName member = NodeName.of(pod.name());
+      pod.annotations()
+          .find(STATUS)
+          .ifPresent(text -> members.put(member, MemberCodec.decode(member, text)));
+      if (pod.name().equals(name)) {
+        own = pod;
+        announced.ifPresent(self -> relabel(pod, labels(self), call));
+      } else if (leading && pod.labels().text(roleLabel).equals(roleValue(Role.PRIMARY))) {
+        // A former leader that is dead or frozen cannot leave the primary's service by itself.
+        relabel(pod, roleLabels(Optional.empty()), call);
+      }
+    }
+    return members;
+  }
+
+  private void relabel(ApiObject pod, Map<String, String> labels, Call call) {
+    try {
+      if (labels.entrySet().stream()
+          .anyMatch(
+              label ->
+                  !Objects.equals(label.getValue(), pod.labels().json().get(label.getKey())))) {
+        patch(pod.name(), Map.of("labels", labels, "resourceVersion", pod.version()), call);
+      }
+    } catch (StoreException e) {
+      LOG.warn("the labels of pod {} are not up to date: {}", pod.name(), e.getMessage());
+    }
+  }
+
+  void announce(MemberRecord self, Call call) throws StoreException {
+    announced = Optional.of(self);
+    if (objects.kind != Kind.LEASES) {
+      ApiObject pod =
+          patch(
+              name,
+              Map.of(
+                  "labels",
+                  labels(self),
+                  "annotations",
+                  Map.of(STATUS, MemberCodec.encode(self), WRITER, writer)),
+              call);
+      if (!pod.labels().json().entrySet().containsAll(objects.labels.entrySet())) {
+        throw new StoreRejectedException(
+            "there is no pod "
+                + api.namespace
+                + "/"
+                + name
+                + " with the labels "
+                + objects.labels
+                + "; name the member after its pod, and label that",
+            null);
+      }
+      own = pod;
+    }
+  }
+
+  void withdraw(Call call) throws StoreException {
+    if (announced.isEmpty() || objects.kind == Kind.LEASES) {
+      return;
+    }
+    ApiObject pod;
+    // In pause the server goes on without its agent.
+    Map<String, String> labels = announced.get().paused() ? Map.of() : roleLabels(Optional.empty());
+    do {
+      pod = api.get(path(name), call);
+    } while (pod.annotations().text(WRITER).equals(writer)
+        && !patch(
+                name,
+                Map.of(
+                    "resourceVersion",
+                    pod.version(),
+                    "labels",
+                    labels,
+                    "annotations",
+                    Collections.singletonMap(STATUS, null)),
+                call)
+            .exists());
+  }
+
+  /** This pod as the one address of the leader's Endpoints; none while its IP is not known. */
+  List<Object> subsets() {
+    ApiObject pod = own;
+    Optional<String> ip = section.text("pod_ip").or(() -> pod.part(STATUS).find("podIP"));
+    if (ip.isEmpty()) {
+      return List.of();
+    }
+    Map<String, Object> address = new TreeMap<>(Map.of("ip", ip.get()));
+    List.of("hostname", "nodeName")
+        .forEach(key -> pod.part("spec").find(key).ifPresent(value -> address.put(key, value)));
+    pod.part("metadata")
+        .find("uid")
+        .ifPresent(
+            uid ->
+                address.put(
+                    "targetRef",
+                    Map.of("kind", "Pod", "uid", uid, "namespace", api.namespace, "name", name)));
+    return List.of(Map.of("addresses", List.of(address), "ports", ports));
+  }
+
+  private Map<String, String> labels(MemberRecord self) {
+    boolean serves =
+        leads
+            ? self.role() == Role.PRIMARY || self.role() == Role.STANDBY_LEADER
+            : self.role() == Role.REPLICA && self.state() == RunState.RUNNING;
+    Map<String, String> labels = roleLabels(Optional.of(self.role()).filter(any -> serves));
+    boolean beingMade =
+        self.state() == RunState.INITIALIZING || self.state() == RunState.CREATING_REPLICA;
+    bootstrapLabels.forEach((label, value) -> labels.put(label, beingMade ? value : null));
+    return labels;
+  }
+
+  private Map<String, String> roleLabels(Optional<Role> role) {
+    Map<String, String> labels = new HashMap<>();
+    labels.put(roleLabel, role.map(this::roleValue).orElse(null));
+    section
+        .text("tmp_role_label")
+        .ifPresent(
+            label ->
+                labels.put(
+                    label,
+                    role.map(is -> is == Role.REPLICA ? "replica" : "primary").orElse(null)));
+    return labels;
+  }
+
+  private String roleValue(Role role) {
+    return switch (role) {
+      case PRIMARY -> section.text("leader_label_value").orElse("primary");
+      case STANDBY_LEADER -> section.text("standby_leader_label_value").orElse("primary");
+      default -> section.text("follower_label_value").orElse("replica");
+    };
+  }
+
+  private ApiObject patch(String pod, Map<String, Object> metadata, Call call)
+      throws StoreException {
+    return api.send("PATCH", path(pod), Map.of("metadata", metadata), call);
+  }
+
+  private String path(String pod) {
+    return api.path("pods") + "/" + ApiClient.escaped(pod);
+  }
+}

@@ -1,0 +1,11 @@
+package io.matriarch.dcs.kubernetes;
+
+import io.matriarch.testkit.tck.ConnectedStoreConformanceKit;
+import io.matriarch.testkit.tck.StoreFixture;
+
+class ConfigMapsConformanceTest extends ConnectedStoreConformanceKit {
+  @Override
+  protected StoreFixture open() throws Exception {
+    return new KubernetesFixture("configmaps");
+  }
+}

@@ -1,0 +1,176 @@
+package io.matriarch.dcs.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.fabric8.kubernetes.client.Config;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.fabric8.kubernetes.client.extended.leaderelection.LeaderCallbacks;
+import io.fabric8.kubernetes.client.extended.leaderelection.LeaderElectionConfigBuilder;
+import io.fabric8.kubernetes.client.extended.leaderelection.resourcelock.LeaseLock;
+import io.matriarch.core.api.LeaderElection;
+import io.matriarch.core.api.LeadershipListener;
+import io.matriarch.core.api.LeadershipPermit;
+import io.matriarch.core.api.RevocationReason;
+import io.matriarch.core.api.Stores;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.Call;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.store.ClusterStore;
+import io.matriarch.core.store.LeaseClaim;
+import io.matriarch.core.store.StoreConnection;
+import io.matriarch.core.wire.MemberCodec;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What the kit does not know of: labels, addresses, tokens and Lease objects. */
+class KubernetesStoreTest {
+  private static final Duration SOON = Duration.ofSeconds(60);
+
+  private final String scope = "test-" + System.nanoTime();
+  private final Map<String, Object> section = new HashMap<>();
+  private KubernetesFixture fixture;
+
+  @BeforeEach
+  void connect() throws Exception {
+    fixture = new KubernetesFixture("endpoints");
+    section.put("kubeconfig", kubeconfig(fixture.server.agentToken).toString());
+  }
+
+  @Test
+  void labelsAndTheAddressFollowTheLeaderAlsoIfTheFormerOneIsDead() throws Exception {
+    // An address that is only written down: the server takes no loopback one.
+    section.putAll(
+        Map.of(
+            "pod_ip",
+            "192.0.2.1",
+            "bootstrap_labels",
+            Map.of("new", "yes"),
+            "bypass_api_service",
+            true));
+    try (ClusterStore a = fixture.open(scope, "a", section);
+        ClusterStore b = fixture.open(scope, "b", section)) {
+      b.announce(member("b", "replica", "creating replica"), call());
+      assertThat(object("pods/b").labels().json()).containsOnlyKeys("cluster-name", "new");
+      b.announce(member("b", "replica", "running"), call());
+      lead(a, "a");
+      assertThat(object("pods/a").labels().text("role")).isEqualTo("primary");
+      assertThat(object("pods/b").labels().json())
+          .isEqualTo(Map.of("cluster-name", scope, "role", "replica"));
+
+      lead(b, "b");
+      assertThat(object("pods/a").labels().find("role")).isEmpty();
+      assertThat(object("endpoints/" + scope).text("subsets"))
+          .contains("ip=192.0.2.1", "name=b", "port=5432");
+      assertThat(object("services/" + scope + "-config").exists()).isTrue();
+    }
+    assertThat(object("endpoints/" + scope).list("subsets")).isEmpty();
+  }
+
+  @Test
+  void readsAndTheWatchTakeUpARenewedToken() throws Exception {
+    kubeconfig("expired-secret");
+    try (ClusterStore store = fixture.open(scope, "a", section)) {
+      Semaphore hints = new Semaphore(0);
+      store.watch(hints::release);
+      assertThatThrownBy(() -> store.read(call()))
+          .hasMessageContaining("401")
+          .hasMessageNotContaining("expired-secret");
+
+      kubeconfig(fixture.server.agentToken);
+      assertThat(hints.tryAcquire(SOON.toSeconds(), TimeUnit.SECONDS)).isTrue();
+      assertThat(store.read(call()).leader()).isEmpty();
+    }
+  }
+
+  @Test
+  void anElectionSharesALeaseWithFabric8sElector() throws Exception {
+    section.put("use_lease", true);
+    AtomicReference<String> leader = new AtomicReference<>();
+    AtomicBoolean theyLead = new AtomicBoolean();
+    Config config = Config.fromKubeconfig(Files.readString(kubeconfig(fixture.server.agentToken)));
+    try (KubernetesClient client = new KubernetesClientBuilder().withConfig(config).build();
+        StoreConnection store = Stores.connect("kubernetes", section)) {
+      Supplier<Future<?>> elector =
+          () ->
+              client
+                  .leaderElector()
+                  .withConfig(
+                      new LeaderElectionConfigBuilder()
+                          .withName(scope)
+                          .withLock(new LeaseLock("default", scope, "theirs"))
+                          .withLeaseDuration(Duration.ofSeconds(30))
+                          .withRenewDeadline(Duration.ofSeconds(20))
+                          .withRetryPeriod(Duration.ofMillis(300))
+                          .withReleaseOnCancel(true)
+                          .withLeaderCallbacks(
+                              new LeaderCallbacks(
+                                  () -> theyLead.set(true), () -> theyLead.set(false), leader::set))
+                          .build())
+                  .build()
+                  .start();
+      Future<?> theirs = elector.get();
+      await().atMost(SOON).untilTrue(theyLead);
+      try (LeaderElection ours =
+          LeaderElection.on(store)
+              .of(scope)
+              .as("ours")
+              .listener(
+                  new LeadershipListener() {
+                    @Override
+                    public void elected(LeadershipPermit permit) {}
+
+                    @Override
+                    public void revoked(RevocationReason reason) {}
+                  })
+              .start()) {
+        await().atMost(SOON).until(() -> ours.why().toString().contains("theirs"));
+        theirs.cancel(true);
+        await().atMost(SOON).until(() -> ours.permit().isPresent());
+        theirs = elector.get();
+        await().atMost(SOON).until(() -> "ours".equals(leader.get()));
+        assertThat(theyLead).isFalse();
+      }
+      await().atMost(SOON).untilTrue(theyLead);
+      theirs.cancel(true);
+    }
+  }
+
+  private void lead(ClusterStore store, String name) throws Exception {
+    store.announce(member(name, "primary", "running"), call());
+    store.acquire(new LeaseClaim(NodeName.of(name), store.read(call()).leader(), false), call());
+    store.read(call());
+  }
+
+  private Path kubeconfig(String token) throws IOException {
+    return fixture.server.kubeconfig(fixture.server.port(), token);
+  }
+
+  private ApiObject object(String path) throws Exception {
+    return fixture.get(KubernetesFixture.namespace(scope) + path);
+  }
+
+  private static MemberRecord member(String name, String role, String state) {
+    return MemberCodec.decode(
+        NodeName.of(name), Json.compact(Map.of("role", role, "state", state)));
+  }
+
+  private Call call() {
+    return new Call(fixture.ticker().now().plus(SOON), SOON);
+  }
+}
