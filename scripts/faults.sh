@@ -29,7 +29,7 @@ faults() {
   local command=("$java" -Xmx192m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData
     -cp "examples/quickstart/target/classes:examples/quickstart/target/lib/*"
     io.matriarch.examples.quickstart.faults.FaultsMain "$@")
-  if can_have_places; then
+  if [[ ! " $* " =~ " --dcs "(consul|kubernetes) ]] && can_have_places; then
     unshare --net --mount --pid --fork --kill-child --mount-proc -- \
       sh -c '"$@"; exit $?' sh "${command[@]}" --namespaces
   else

@@ -1,9 +1,9 @@
-# The software that our nodes must get along with: Patroni and etcd of two generations each, HAProxy,
+# The software that our nodes must get along with: Patroni and etcd of two generations each, Consul, HAProxy,
 # and Prometheus' checker of metrics. To be sourced after fetch.sh.
 
 patroni_libraries=$cache/patroni-libraries
-# What both generations import with ZooKeeper or etcd as their store.
-patroni_packages=(python3-kazoo python3-etcd python3-dnspython python3-psycopg2 python3-yaml python3-click python3-prettytable
+# What both generations import with any of our stores.
+patroni_packages=(python3-kazoo python3-consul python3-etcd python3-dnspython python3-psycopg2 python3-yaml python3-click python3-prettytable
   python3-dateutil python3-psutil python3-urllib3 python3-cryptography)
 
 # The library that shows differences, which has had two names.
@@ -29,7 +29,7 @@ fetch_patroni() {
 }
 
 usable_patroni() {
-  local look='import patroni.ctl, patroni.dcs.zookeeper, patroni.dcs.etcd3, psycopg2, patroni.version; print(patroni.version.__version__)'
+  local look='import patroni.ctl, patroni.dcs.zookeeper, patroni.dcs.etcd3, patroni.dcs.consul, psycopg2, patroni.version; print(patroni.version.__version__)'
   [[ $("$cache/patroni-$1/bin/python" -c "$look" 2>/dev/null) == "$1."* ]]
 }
 
@@ -45,6 +45,20 @@ ensure_etcd() {
   [ -n "${MATRIARCH_ETCD:-}" ] || command -v etcd >/dev/null ||
     ensure_neighbour "$1" "etcd 3.5" "usable_etcd 3.5" "fetch_etcd trixie 3.5"
   [ "${#neighbours_missing[@]}" -eq 0 ]
+}
+
+fetch_consul() { look_at_suite bullseye && unpack bullseye "$cache/consul" consul; }
+
+consul_version() { "${MATRIARCH_CONSUL:-$(type -P consul || say "$cache/consul/usr/bin/consul")}" --version 2>/dev/null | sed -n 1p; }
+
+usable_consul() { [ -n "$(consul_version)" ]; }
+
+# ensure_store LOGS ARGUMENT...: fetches the server that --dcs names. The program tells what is still missing.
+ensure_store() {
+  export MATRIARCH_CACHE=$cache
+  [[ ! " $* " =~ " --dcs "(etcd|kubernetes)" " ]] || ensure_etcd "$1/etcd.log" || true
+  [[ " $* " != *" --dcs consul "* ]] || ensure_neighbour "$1/consul.log" Consul usable_consul fetch_consul
+  [[ " $* " != *" --dcs kubernetes "* ]] || ensure_kubernetes "$1/kubernetes.log" || true
 }
 
 # fetch_program NAME PACKAGE FILE: a program of this machine's own suite with the libraries it needs.
@@ -77,6 +91,8 @@ ensure_neighbours() {
   ensure_neighbour "$1/patroni-3.0.log" "Patroni 3.0" "usable_patroni 3.0" "fetch_patroni bookworm 3.0"
   ensure_neighbour "$1/etcd-3.5.log" "etcd 3.5" "usable_etcd 3.5" "fetch_etcd trixie 3.5"
   ensure_neighbour "$1/etcd-3.4.log" "etcd 3.4" "usable_etcd 3.4" "fetch_etcd bookworm 3.4"
+  ensure_neighbour "$1/consul.log" Consul usable_consul fetch_consul
+  ensure_kubernetes "$1/kubernetes.log" || true
   ensure_neighbour "$1/haproxy.log" "HAProxy" usable_haproxy "fetch_program haproxy haproxy usr/sbin/haproxy"
   ensure_neighbour "$1/promtool.log" "promtool" usable_promtool "fetch_program promtool prometheus usr/bin/promtool"
 }
@@ -92,6 +108,8 @@ neighbours_here() {
       usable_etcd "$generation" &&
         "$cache/etcd-$generation/usr/bin/etcd" --version | sed -n 's/^etcd Version: /etcd /p'
     done
+    usable_consul && consul_version
+    usable_kubernetes && "$(kube_apiserver)" --version
     usable_haproxy && haproxy -v | sed -n '1s/^HAProxy version \([^ -]*\).*/haproxy \1/p'
     usable_promtool && promtool --version 2>&1 | sed -n '1s/^promtool, version \([^ +]*\).*/promtool \1/p'
     true

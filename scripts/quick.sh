@@ -28,7 +28,7 @@ tests_with_servers() {
       class = FILENAME; gsub(/^.*\/|\.java$/, "", class); class = module class
       file[class] = FILENAME
     }
-    /new (ProcessBuilder|TestingServer)\(/ { starts[class] = 1 }
+    /new (ProcessBuilder|(Testing|Consul|Kubernetes)Server)\(/ { starts[class] = 1 }
     {
       count = split($0, words, /[^A-Za-z0-9_]+/)
       for (i = 1; i <= count; i++) if (words[i] ~ /^[A-Z]/) uses[class, module words[i]] = 1

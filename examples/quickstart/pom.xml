@@ -45,7 +45,15 @@
       <groupId>io.matriarch</groupId>
       <artifactId>dcs-etcd</artifactId>
     </dependency>
-    <!-- For its loopback ports alone. -->
+    <dependency>
+      <groupId>io.matriarch</groupId>
+      <artifactId>dcs-consul</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.matriarch</groupId>
+      <artifactId>dcs-kubernetes</artifactId>
+    </dependency>
+    <!-- For its loopback ports and local servers. -->
     <dependency>
       <groupId>io.matriarch</groupId>
       <artifactId>ha-testkit</artifactId>

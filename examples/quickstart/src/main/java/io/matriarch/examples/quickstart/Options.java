@@ -26,7 +26,7 @@ record Options(boolean help, boolean keep, int ttl, StoreKind store, Optional<Pa
 
         --keep               leave the cluster running at the end, and say how to connect
         --ttl SECONDS        how long a leader that gives no sign of life keeps the lease (20)
-        --dcs STORE          what keeps who leads: zookeeper, inside this program, or etcd (zookeeper)
+        --dcs STORE          what keeps who leads: zookeeper, etcd, consul or kubernetes (zookeeper)
         --bin-dir DIRECTORY  where PostgreSQL's programs are, if not in a usual place
       """;
 
@@ -83,7 +83,11 @@ record Options(boolean help, boolean keep, int ttl, StoreKind store, Optional<Pa
     StoreKind kind =
         StoreKind.named(text)
             .orElseThrow(
-                () -> new BadOption("--dcs '" + text + "' is not known: write zookeeper or etcd"));
+                () ->
+                    new BadOption(
+                        "--dcs '"
+                            + text
+                            + "' is not known: write zookeeper, etcd, consul or kubernetes"));
     if (kind == StoreKind.ETCD && EtcdProgram.find().isEmpty()) {
       throw new BadOption(
           "--dcs etcd: no etcd found; install it (Debian, Ubuntu: etcd-server), or name its program"

@@ -27,13 +27,13 @@ final class UsageHints {
         scope: %s
         namespace: /%s/
         %s:
-          hosts: ['%s']
+          %s
         """
             .formatted(
                 DemoCluster.SCOPE,
                 NodeFile.NAMESPACE,
                 cluster.server().kind().section(),
-                cluster.server().hosts()));
+                cluster.server().kind().yaml(cluster.server().hosts())));
     return List.of(
         "PGPASSFILE=" + passFile + " psql \"" + connection(cluster) + "\"",
         Launcher.find().resolveSibling("matriarchctl") + " -c " + file + " list",

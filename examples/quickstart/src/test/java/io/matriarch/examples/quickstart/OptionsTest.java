@@ -35,7 +35,7 @@ class OptionsTest {
     "--ttl,--ttl",
     "--what,--what",
     "--bin-dir /,/",
-    "--dcs consul,zookeeper or etcd"
+    "--dcs raft,consul or kubernetes"
   })
   void aWrongOptionIsNamed(String line, String named) {
     assertThatThrownBy(() -> Options.parse(List.of(line.split(" "))))

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.matriarch.examples.quickstart.cluster.DemoCluster;
 import io.matriarch.examples.quickstart.cluster.DemoNode;
-import io.matriarch.examples.quickstart.cluster.EtcdProgram;
 import io.matriarch.examples.quickstart.cluster.ServerPrograms;
 import io.matriarch.examples.quickstart.cluster.StoreKind;
 import io.matriarch.examples.quickstart.cluster.Timing;
+import io.matriarch.examples.quickstart.cluster.TrialException;
 import io.matriarch.examples.quickstart.cluster.WorkDirectory;
 import java.io.IOException;
 import java.util.Optional;
@@ -42,9 +42,11 @@ public final class RunningCluster {
       throws IOException, InterruptedException {
     Optional<ServerPrograms> programs = ServerPrograms.find();
     assumeTrue(programs.isPresent(), "no PostgreSQL server, 13 or newer, found");
-    assumeTrue(
-        store != StoreKind.ETCD || EtcdProgram.find().isPresent(),
-        "no etcd found; ./verify fetches it");
+    try {
+      store.version();
+    } catch (TrialException missing) {
+      assumeTrue(false, missing.getMessage());
+    }
     WorkDirectory work = WorkDirectory.create();
     DemoCluster cluster =
         DemoCluster.prepare(work.path(), programs.orElseThrow(), timing, nodes, store);

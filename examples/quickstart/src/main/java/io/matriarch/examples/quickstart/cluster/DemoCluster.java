@@ -67,6 +67,7 @@ public final class DemoCluster {
     for (int i = 1; i <= count; i++) {
       Path home = directory.resolve("node" + i);
       NodeSpec spec = new NodeSpec("node" + i, ports.get(2 * i - 2), ports.get(2 * i - 1), home);
+      server.admit(spec.name());
       owner.create(home);
       file.write(spec);
       // Programs that do not run as root read it, too.

@@ -14,6 +14,9 @@ public interface DemoStore extends AutoCloseable {
   /** What clients are configured with. */
   String hosts();
 
+  /** Makes what a member needs before it starts, such as its pod. */
+  default void admit(String member) throws IOException, InterruptedException {}
+
   /** Starts it again after {@link #stop()}. */
   void start() throws IOException, InterruptedException;
 

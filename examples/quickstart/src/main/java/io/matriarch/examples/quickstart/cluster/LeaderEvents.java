@@ -10,7 +10,11 @@ public final class LeaderEvents {
   private final List<Instant> deletions = new CopyOnWriteArrayList<>();
 
   void deleted() {
-    deletions.add(Instant.now());
+    deleted(Instant.now());
+  }
+
+  void deleted(Instant at) {
+    deletions.add(at);
   }
 
   /** When the key was first deleted after this instant. */

@@ -44,7 +44,7 @@ public record NodeFile(
         connect_address: %4$s
 
       %s:
-        hosts: ['%s']
+        %s
         %s
 
       bootstrap:
@@ -88,8 +88,8 @@ public record NodeFile(
         node.name(),
         node.rest(),
         store.section(),
-        hosts.replace(",", "', '"),
-        store == StoreKind.ZOOKEEPER ? "tick_time: " + tick : "protocol: http",
+        store.yaml(hosts),
+        store == StoreKind.ZOOKEEPER ? "tick_time: " + tick : "",
         timing.ttl(),
         timing.loopWait(),
         timing.retryTimeout(),

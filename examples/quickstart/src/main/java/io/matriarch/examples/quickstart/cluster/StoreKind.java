@@ -1,12 +1,17 @@
 package io.matriarch.examples.quickstart.cluster;
 
+import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterId;
+import io.matriarch.testkit.server.ConsulServer;
+import io.matriarch.testkit.server.KubernetesServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.apache.zookeeper.Version;
 
 /** What a demonstration can keep its cluster in. */
@@ -46,6 +51,35 @@ public enum StoreKind {
     @Override
     public StoreView view(String hosts, ClusterId cluster) {
       return EtcdView.connect(hosts, cluster);
+    }
+  },
+  /** One Consul server. */
+  CONSUL("consul", "Consul", 0) {
+    @Override
+    public String version() throws IOException {
+      return LocalStore.version(
+          ConsulServer.program(), "no consul found; install it, or name it by MATRIARCH_CONSUL");
+    }
+
+    @Override
+    public DemoStore start(Path directory, List<Integer> ports)
+        throws IOException, InterruptedException {
+      return LocalStore.consul(directory);
+    }
+  },
+  /** An API server alone: the nodes run beside it, and their pods are only objects. */
+  KUBERNETES("kubernetes", "Kubernetes", 0) {
+    @Override
+    public String version() throws IOException {
+      return LocalStore.version(
+          KubernetesServer.program(),
+          "no kube-apiserver with etcd found; put them on the PATH, or install micromamba, with which they are fetched");
+    }
+
+    @Override
+    public DemoStore start(Path directory, List<Integer> ports)
+        throws IOException, InterruptedException {
+      return LocalStore.kubernetes(directory);
     }
   };
 
@@ -96,6 +130,29 @@ public enum StoreKind {
       throws IOException, InterruptedException;
 
   /** Connects to servers, to look at a cluster's keys; blocks until that is done. */
-  public abstract StoreView view(String hosts, ClusterId cluster)
-      throws IOException, InterruptedException;
+  public StoreView view(String hosts, ClusterId cluster) throws IOException, InterruptedException {
+    return new ModuleView(this, hosts, cluster);
+  }
+
+  /** The content of its section, for servers with commas between them. */
+  public Map<String, Object> settings(String hosts) {
+    return switch (this) {
+      case ZOOKEEPER, ETCD -> Map.of("hosts", List.of(hosts.split(",")));
+      case CONSUL -> Map.of("host", hosts);
+      case KUBERNETES -> Map.of("kubeconfig", hosts, "context", "local", "labels", Map.of());
+    };
+  }
+
+  /** The same as lines of YAML below the section's name; the first is not indented. */
+  public String yaml(String hosts) {
+    return settings(hosts).entrySet().stream()
+        .map(entry -> entry.getKey() + ": " + Json.compact(entry.getValue()).replace('"', '\''))
+        .sorted()
+        .collect(Collectors.joining("\n  "));
+  }
+
+  /** Whether faults are tried with three of its servers; else with one, on loopback. */
+  public boolean hasEnsemble() {
+    return this == ZOOKEEPER || this == ETCD;
+  }
 }

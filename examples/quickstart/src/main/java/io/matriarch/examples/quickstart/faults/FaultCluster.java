@@ -5,11 +5,13 @@ import io.matriarch.examples.quickstart.cluster.DataOwner;
 import io.matriarch.examples.quickstart.cluster.Database;
 import io.matriarch.examples.quickstart.cluster.DemoCluster;
 import io.matriarch.examples.quickstart.cluster.DemoNode;
+import io.matriarch.examples.quickstart.cluster.DemoStore;
 import io.matriarch.examples.quickstart.cluster.Health;
 import io.matriarch.examples.quickstart.cluster.NodeFile;
 import io.matriarch.examples.quickstart.cluster.NodeSpec;
 import io.matriarch.examples.quickstart.cluster.Passwords;
 import io.matriarch.examples.quickstart.cluster.ServerPrograms;
+import io.matriarch.examples.quickstart.cluster.StoreKind;
 import io.matriarch.examples.quickstart.cluster.Timing;
 import io.matriarch.examples.quickstart.cluster.TrialException;
 import io.matriarch.examples.quickstart.cluster.Wait;
@@ -40,6 +42,7 @@ final class FaultCluster {
   private final List<StoreServer> store = new ArrayList<>();
   private final List<Member> members = new ArrayList<>();
   private final List<Path> ballast = new ArrayList<>();
+  private final Optional<DemoStore> onlyServer;
   private final Database database;
 
   /** A node and where it lives. */
@@ -60,13 +63,21 @@ final class FaultCluster {
     this.network = network;
     this.directory = directory;
     this.options = options;
-    for (int i = 1; i <= SIZE; i++) {
+    StoreKind kind = options.store();
+    onlyServer =
+        kind.hasEnsemble()
+            ? Optional.empty()
+            : Optional.of(kind.start(directory.resolve("store"), List.of()));
+    for (int i = 1; i <= SIZE && kind.hasEnsemble(); i++) {
       Place place = network.add("store" + i);
       Path home = directory.resolve(place.name());
       store.add(StoreServer.of(options.store(), i, place, home, options.tick(), network));
     }
     Passwords passwords = Passwords.random();
-    String hosts = String.join(",", store.stream().map(StoreServer::host).toList());
+    String hosts =
+        onlyServer
+            .map(DemoStore::hosts)
+            .orElse(String.join(",", store.stream().map(StoreServer::host).toList()));
     file =
         new NodeFile(
             DemoCluster.SCOPE,
@@ -93,7 +104,9 @@ final class FaultCluster {
         server.join(cluster.store);
         server.start();
       }
-      cluster.storeLeader();
+      if (options.store().hasEnsemble()) {
+        cluster.storeLeader();
+      }
       cluster.members.forEach(member -> member.node().start());
       cluster.awaitHealthy(START);
       return cluster;
@@ -215,11 +228,15 @@ final class FaultCluster {
     } catch (TrialException someStay) {
       System.err.println(someStay.getMessage());
     } finally {
+      onlyServer.ifPresent(DemoStore::close);
       network.remove();
     }
   }
 
   private Member member(String name, String placeName) throws IOException, InterruptedException {
+    if (onlyServer.isPresent()) {
+      onlyServer.get().admit(name);
+    }
     Place place = network.add(placeName);
     Path home = Files.createDirectories(directory.resolve(place.name()));
     network.disk(home);

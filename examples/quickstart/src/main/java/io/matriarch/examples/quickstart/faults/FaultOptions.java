@@ -173,7 +173,11 @@ record FaultOptions(
   private static StoreKind store(String word) {
     return StoreKind.named(word)
         .orElseThrow(
-            () -> new TrialException("--dcs '" + word + "' is not known: write zookeeper or etcd"));
+            () ->
+                new TrialException(
+                    "--dcs '"
+                        + word
+                        + "' is not known: write zookeeper, etcd, consul or kubernetes"));
   }
 
   private static Replication replication(String word) {

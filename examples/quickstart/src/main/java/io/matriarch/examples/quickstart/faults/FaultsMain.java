@@ -122,6 +122,11 @@ public final class FaultsMain {
   }
 
   private Optional<String> obstacle(Fault fault) {
+    boolean ofStore =
+        StoreFaults.all().stream().anyMatch(other -> other.name().equals(fault.name()));
+    if (!options.store().hasEnsemble() && (ofStore || fault.kind() == Fault.Kind.PLACE)) {
+      return Optional.of("on " + options.store().title() + " there is one server, on loopback");
+    }
     return switch (fault.kind()) {
       case PROCESS -> Optional.empty();
       case PLACE ->

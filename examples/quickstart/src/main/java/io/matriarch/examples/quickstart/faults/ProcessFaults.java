@@ -1,6 +1,5 @@
 package io.matriarch.examples.quickstart.faults;
 
-import static io.matriarch.examples.quickstart.cluster.StoreKind.ETCD;
 import static io.matriarch.examples.quickstart.cluster.StoreKind.ZOOKEEPER;
 import static io.matriarch.examples.quickstart.faults.Promise.MEASURED;
 import static io.matriarch.examples.quickstart.faults.Promise.NOTHING_LOST;
@@ -9,6 +8,7 @@ import static io.matriarch.examples.quickstart.faults.Promise.ONE_WRITER_WITH_LE
 
 import io.matriarch.examples.quickstart.cluster.DemoNode;
 import io.matriarch.examples.quickstart.cluster.NodeRest;
+import io.matriarch.examples.quickstart.cluster.StoreKind;
 import io.matriarch.examples.quickstart.cluster.TrialException;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -46,7 +46,7 @@ final class ProcessFaults {
                 "SIGSTOP to the primary's agent, SIGCONT 4 s after another node took a write",
                 ONE_WRITER_WITH_LEASH,
                 ProcessFaults::freezeAgent)
-            .tellsOn(ZOOKEEPER, ETCD),
+            .tellsOn(StoreKind.values()),
         Fault.of(
             "agent-frozen-briefly",
             "SIGSTOP to the primary's agent, SIGCONT after 8 s, while its lease lasts",
@@ -88,7 +88,7 @@ final class ProcessFaults {
                 "SIGKILL to all processes of the primary's node, started again 4 s after another node took a write",
                 ONE_WRITER,
                 ProcessFaults::killNode)
-            .tellsOn(ZOOKEEPER, ETCD),
+            .tellsOn(StoreKind.values()),
         Fault.of(
             "node-frozen",
             "SIGSTOP to all processes of the primary's node, SIGCONT 4 s after another node took a write",

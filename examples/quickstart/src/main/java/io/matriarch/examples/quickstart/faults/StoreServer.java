@@ -34,6 +34,7 @@ abstract class StoreServer {
     return switch (kind) {
       case ZOOKEEPER -> new ZooKeeperPeer(number, place, directory, tick, network);
       case ETCD -> new EtcdPeer(EtcdProgram.require(), place, directory, network);
+      case CONSUL, KUBERNETES -> throw new IllegalArgumentException(kind + " has no ensemble");
     };
   }
 

@@ -77,8 +77,8 @@ class FaultOptionsTest {
         .hasMessage("--repeat '0' is not usable: write a number from 1 to 1000");
     assertThatThrownBy(() -> parse("--leash", "maybe"))
         .hasMessage("--leash 'maybe' is not usable: write on, off or required");
-    assertThatThrownBy(() -> parse("--dcs", "consul"))
-        .hasMessage("--dcs 'consul' is not known: write zookeeper or etcd");
+    assertThatThrownBy(() -> parse("--dcs", "raft"))
+        .hasMessage("--dcs 'raft' is not known: write zookeeper, etcd, consul or kubernetes");
     assertThatThrownBy(() -> parse("--dcs", "etcd", "--tick", "500"))
         .hasMessage("--tick is about ZooKeeper's servers: leave it out with --dcs etcd");
     assertThatThrownBy(() -> parse("--seed")).hasMessage("--seed needs a value");
