@@ -35,6 +35,7 @@ final class EtcdConnection implements StoreConnection {
     this.ticker = ticker;
     servers = new Servers(settings.addresses(), settings.access(), timer);
     calls = new Calls(servers, ticker, timer);
+    GrpcThreads.opened();
   }
 
   @Override
@@ -118,6 +119,7 @@ final class EtcdConnection implements StoreConnection {
     if (longest.isZero()) {
       shutDown();
       Uninterruptibles.awaitTerminationUninterruptibly(timer, farewell.remaining(ticker.now()));
+      GrpcThreads.awaitEnd(farewell.remaining(ticker.now()));
     } else {
       LOG.warn(
           "closed while leader keys are held: they go when they are released, or within {} s",
@@ -128,6 +130,7 @@ final class EtcdConnection implements StoreConnection {
 
   private void shutDown() {
     servers.close();
+    GrpcThreads.closed();
     timer.shutdownNow();
   }
 
