@@ -383,6 +383,10 @@ components:
             paused: {type: boolean}
         sync_standby: {type: boolean}
         quorum_standby: {type: boolean}
+        synchronous:
+          type: object
+          description: In synchronous mode; counted since the agent started.
+          properties: {unprotected_seconds: {type: number}, cancelled_waits: {type: integer}, hiding_unconfirmed: {type: boolean}}
         timeline: {type: integer, nullable: true}
         replication_state: {type: string}
         replication: {type: array, items: {type: object}}
@@ -402,6 +406,10 @@ components:
       properties:
         members: {type: array, items: {$ref: "#/components/schemas/Member"}}
         pause: {type: boolean}
+        awaited:
+          type: object
+          description: In synchronous mode without a leader. The former leader, or so many of its standbys, must come back.
+          properties: {former_leader: {type: string}, standbys: {type: array, items: {type: string}}, standbys_needed: {type: integer}}
         scheduled_switchover: {type: object, properties: {at: {type: string}, from: {type: string}, to: {type: string}}}
         scope: {type: string}
     Member:
