@@ -1,0 +1,62 @@
+{{- define "matriarch.name" -}}
+{{- $name := .Values.fullnameOverride | default .Release.Name -}}
+{{- if not (regexMatch "^[a-z]([-a-z0-9]{0,48}[a-z0-9])?$" $name) -}}
+{{- fail (printf "fullnameOverride: '%s' cannot name a service; use up to 50 small letters, digits and hyphens, a letter first" $name) -}}
+{{- end -}}
+{{- $name -}}
+{{- end }}
+
+{{/* Of the chart's own objects, which the agents must not take for the store's. */}}
+{{- define "matriarch.labels" -}}
+{{ dict "app.kubernetes.io/name" .Chart.Name "app.kubernetes.io/instance" .Release.Name | toJson }}
+{{- end }}
+
+{{- define "matriarch.storeLabels" -}}
+{{ .Values.store.labels | default (dict "application" "matriarch") | toJson }}
+{{- end }}
+
+{{/* Agents, services and the StatefulSet find the members by these. */}}
+{{- define "matriarch.selector" -}}
+{{ set (include "matriarch.storeLabels" . | fromJson) .Values.store.scopeLabel (include "matriarch.name" .) | toJson }}
+{{- end }}
+
+{{- define "matriarch.secret" -}}
+{{ .Values.auth.existingSecret | default (include "matriarch.name" .) }}
+{{- end }}
+
+{{- define "matriarch.account" -}}
+{{ .Values.serviceAccount.name | default (include "matriarch.name" .) }}
+{{- end }}
+
+{{- define "matriarch.dataDirectory" -}}
+{{ .Values.persistence.mountPath }}/{{ .Values.persistence.dataDirectory }}
+{{- end }}
+
+{{/* Common to the members and the job. */}}
+{{- define "matriarch.pod" -}}
+{{- $context := .Values.podSecurityContext | default dict -}}
+{{- if .Capabilities.APIVersions.Has "security.openshift.io/v1" -}}
+{{- $context = omit $context "runAsUser" "runAsGroup" "fsGroup" -}}
+{{- end -}}
+securityContext: {{ toJson $context }}
+enableServiceLinks: false # a service named patroni-… would else configure the agent
+{{ pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" | toYaml }}
+{{- end }}
+
+{{- define "matriarch.container" -}}
+{{- with .Values.image -}}
+image: "{{ with .registry }}{{ . }}/{{ end }}{{ .repository }}:{{ .tag | default $.Chart.AppVersion }}{{ with .digest }}@{{ . }}{{ end }}"
+imagePullPolicy: {{ .pullPolicy }}
+{{- end }}
+securityContext: {{ toJson .Values.containerSecurityContext }}
+{{- end }}
+
+{{/* For the image's pods.sh. */}}
+{{- define "matriarch.access" -}}
+{{- $pairs := list -}}
+{{- range $key, $value := include "matriarch.selector" . | fromJson }}{{ $pairs = append $pairs (print $key "=" $value) }}{{ end -}}
+- {name: POD_SELECTOR, value: {{ join "," $pairs | quote }}}
+- {name: PATRONI_RESTAPI_USERNAME, value: {{ quote .Values.auth.restapiUser }}}
+- name: PATRONI_RESTAPI_PASSWORD
+  valueFrom: {secretKeyRef: {name: {{ include "matriarch.secret" . | quote }}, key: restapi-password}}
+{{- end }}

@@ -1,0 +1,55 @@
+{{- $name := include "matriarch.name" . }}
+{{- $account := include "matriarch.account" . }}
+{{- range $suffix := list "" "-rollout" }}
+{{- if $.Values.serviceAccount.create }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: "{{ $account }}{{ $suffix }}"
+  labels: {{ include "matriarch.labels" $ }}
+  {{- if not $suffix }}
+  annotations: {{ toJson $.Values.serviceAccount.annotations }}
+  {{- end }}
+{{- end }}
+{{- if $.Values.rbac.create }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: "{{ $name }}{{ $suffix }}"
+  labels: {{ include "matriarch.labels" $ }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: "{{ $name }}{{ $suffix }}"}
+subjects: [{kind: ServiceAccount, name: "{{ $account }}{{ $suffix }}", namespace: {{ quote $.Release.Namespace }}}]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: "{{ $name }}{{ $suffix }}"
+  labels: {{ include "matriarch.labels" $ }}
+{{- /* More than there are: pods that end in a scale-down still need their rights, and so do those of kubectl scale. */}}
+{{- $pods := list }}
+{{- range until (add $.Values.replicaCount 16 | int) }}{{ $pods = append $pods (printf "%s-%d" $name .) }}{{ end }}
+rules:
+  {{- if $suffix }}
+  - {apiGroups: [""], resources: [pods], verbs: [list]}
+  - {apiGroups: [""], resources: [pods], verbs: [delete], resourceNames: {{ toJson $pods }}}
+  - {apiGroups: [""], resources: [configmaps], verbs: [get, patch], resourceNames: [{{ $name }}-agent]}
+  - {apiGroups: [""], resources: [services], verbs: [get], resourceNames: [{{ quote $name }}]}
+  - {apiGroups: [apps], resources: [statefulsets], verbs: [get], resourceNames: [{{ quote $name }}]}
+  {{- else }}
+  {{- $endpoints := $.Values.store.useEndpoints }}
+  {{- $kind := ternary "endpoints" "configmaps" $endpoints }}
+  - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
+  - {apiGroups: [""], resources: [pods], verbs: [patch], resourceNames: {{ toJson $pods }}}
+  - {apiGroups: [""], resources: [{{ $kind }}], verbs: [get, list, watch, create]}
+  - apiGroups: [""]
+    resources: [{{ $kind }}]
+    verbs: [patch]
+    resourceNames: ["{{ $name }}{{ ternary "" "-leader" $endpoints }}", {{ $name }}-config, {{ $name }}-sync, {{ $name }}-failover]
+  {{- if and $endpoints ($.Capabilities.APIVersions.Has "security.openshift.io/v1") }}
+  - {apiGroups: [""], resources: [endpoints/restricted], verbs: [create]}
+  {{- end }}
+  {{- end }}
+{{- end }}
+{{- end }}

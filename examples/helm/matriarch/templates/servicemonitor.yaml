@@ -1,0 +1,10 @@
+{{- if .Values.serviceMonitor.enabled }}
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: {{ include "matriarch.name" . | quote }}
+  labels: {{ merge (include "matriarch.labels" . | fromJson) .Values.serviceMonitor.labels | toJson }}
+spec:
+  selector: {matchLabels: {{ include "matriarch.labels" . }}}
+  endpoints: [{port: restapi, path: /metrics, interval: {{ quote .Values.serviceMonitor.interval }}}]
+{{- end }}

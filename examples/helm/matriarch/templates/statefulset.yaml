@@ -1,0 +1,127 @@
+{{- $name := include "matriarch.name" . }}
+{{- $selector := include "matriarch.selector" . }}
+{{- $repository := or .Values.backup.enabled .Values.restore.from }}
+{{- $volume := .Values.persistence }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ quote $name }}
+  labels: {{ include "matriarch.labels" . }}
+spec:
+  replicas: {{ .Values.replicaCount }}
+  serviceName: {{ $name }}-pods
+  podManagementPolicy: Parallel # the pod that may lead need not be the first
+  updateStrategy: {type: OnDelete} # the job replaces pods: Kubernetes does not know which is the primary
+  selector: {matchLabels: {{ $selector }}}
+  template:
+    metadata:
+      labels: {{ merge (fromJson $selector) (include "matriarch.labels" . | fromJson) .Values.podLabels | toJson }}
+      annotations:
+        kubectl.kubernetes.io/default-container: postgresql
+        # Not in a ConfigMap: a pod keeps the file that fits its volumes until it is replaced.
+        matriarch.yml: |
+          {{- mergeOverwrite (include "matriarch.localConfiguration" . | fromYaml) .Values.localConfiguration | toYaml | nindent 10 }}
+        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+    spec:
+      {{- include "matriarch.pod" . | nindent 6 }}
+      serviceAccountName: {{ include "matriarch.account" . | quote }}
+      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
+      affinity:
+        {{- with .Values.affinity }}{{ toYaml . | nindent 8 }}{{ else }}
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {{ $selector }}}}
+        {{- end }}
+      topologySpreadConstraints:
+        {{- with .Values.topologySpreadConstraints }}{{ toYaml . | nindent 8 }}{{ else }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector: {matchLabels: {{ $selector }}}
+        {{- end }}
+      initContainers: {{ toJson .Values.initContainers }}
+      containers:
+        - name: postgresql
+          {{- include "matriarch.container" . | nindent 10 }}
+          resources: {{ toJson .Values.resources }}
+          ports: [{name: postgresql, containerPort: 5432}, {name: restapi, containerPort: 8008}]
+          env:
+            - {name: PATRONI_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: PATRONI_KUBERNETES_POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            - {name: PATRONI_POSTGRESQL_DATA_DIR, value: {{ include "matriarch.dataDirectory" . | quote }}}
+            - {name: PGUSER, value: {{ quote .Values.auth.superuser }}}
+            {{- range list "superuser" "replication" }}
+            - name: PATRONI_{{ upper . }}_PASSWORD
+              valueFrom: {secretKeyRef: {name: {{ include "matriarch.secret" $ | quote }}, key: {{ . }}-password}}
+            {{- end }}
+            {{- include "matriarch.access" . | nindent 12 }}
+            {{- with .Values.extraEnvVars }}{{ toYaml . | nindent 12 }}{{ end }}
+          # Asks whether the agent runs, whatever PostgreSQL does.
+          livenessProbe:
+            httpGet: {path: /liveness, port: restapi}
+            initialDelaySeconds: 60
+            timeoutSeconds: 5
+            failureThreshold: 6
+          # Every second, since a new primary's service waits for it.
+          readinessProbe:
+            httpGet: {path: "/readiness?lag={{ .Values.readinessMaxLag }}", port: restapi}
+            periodSeconds: 1
+            timeoutSeconds: 2
+            failureThreshold: 7
+          lifecycle: {preStop: {exec: {command: [pre-stop]}}}
+          volumeMounts: &mounts
+            - {name: {{ quote $volume.name }}, mountPath: {{ quote $volume.mountPath }}}
+            - {name: configuration, mountPath: /etc/matriarch}
+            - {name: tmp, mountPath: /tmp}
+            - {name: shm, mountPath: /dev/shm}
+            {{- if .Values.tls.enabled }}
+            - {name: tls, mountPath: /etc/tls}
+            {{- end }}
+            {{- if $repository }}
+            - {name: pgbackrest, mountPath: /etc/pgbackrest}
+            {{- end }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+        {{- if .Values.backup.enabled }}
+        - name: backup
+          {{- include "matriarch.container" . | nindent 10 }}
+          args: [back-up, "{{ .Values.backup.fullEveryHours }}", "{{ .Values.backup.incrementalEveryHours }}"]
+          resources: {{ toJson .Values.backup.resources }}
+          env: {{ append .Values.extraEnvVars (dict "name" "PGBACKREST_STANZA" "value" $name) | toJson }}
+          volumeMounts: *mounts
+        {{- end }}
+        {{- with .Values.sidecars }}{{ toYaml . | nindent 8 }}{{ end }}
+      volumes:
+        - name: configuration
+          projected:
+            sources:
+              - configMap: {name: {{ $name }}-agent, items: [{key: bootstrap.yml, path: bootstrap.yml}]}
+              - downwardAPI: {items: [{path: matriarch.yml, fieldRef: {fieldPath: "metadata.annotations['matriarch.yml']"}}]}
+        - {name: tmp, emptyDir: {}}
+        - {name: shm, emptyDir: {medium: Memory}} # parallel queries need more than a container's 64 MB
+        {{- if .Values.tls.enabled }}
+        - name: tls
+          secret: {secretName: {{ .Values.tls.existingSecret | default (print $name "-tls") | quote }}, defaultMode: 0640}
+        {{- end }}
+        {{- if $repository }}
+        - name: pgbackrest
+          projected:
+            sources:
+              - configMap: {name: {{ $name }}-agent, items: [{key: pgbackrest.conf, path: pgbackrest.conf}]}
+              {{- with .Values.backup.existingSecret }}
+              - secret: {name: {{ quote . }}, items: [{key: secret.conf, path: conf.d/secret.conf}]}
+              {{- end }}
+        {{- end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
+  {{- if not $volume.enabled }}
+        - {name: {{ quote $volume.name }}, emptyDir: {}}
+  {{- else }}
+  volumeClaimTemplates:
+    - metadata: {name: {{ quote $volume.name }}}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: {{ $volume.size }}}}
+        {{- with $volume.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+  {{- end }}

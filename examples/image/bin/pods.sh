@@ -1,0 +1,36 @@
+# Shared by pre-stop and roll-out: the cluster's pods and their agents. POD_SELECTOR holds the labels of the pods.
+
+account=/var/run/secrets/kubernetes.io/serviceaccount
+
+bracketed() { if [[ $1 == *:* ]]; then echo "[$1]"; else echo "$1"; fi; }
+
+# request AUTHORIZATION CURL-ARGUMENT...: the secret is in no command line.
+request() { curl -gsS --fail-with-body --noproxy '*' --connect-timeout 3 -m 60 -H @<(echo "Authorization: $1") "${@:2}"; }
+
+# kubernetes GROUP PATH CURL-ARGUMENT...: in this pod's namespace.
+kubernetes() {
+  request "Bearer $(<"$account/token")" --cacert "$account/ca.crt" -m 15 "${@:3}" \
+    "https://$(bracketed "$KUBERNETES_SERVICE_HOST"):$KUBERNETES_SERVICE_PORT/$1/namespaces/$(<"$account/namespace")/$2"
+}
+
+# agent ADDRESS PATH CURL-ARGUMENT...
+agent() {
+  request "Basic $(printf %s "$PATRONI_RESTAPI_USERNAME:$PATRONI_RESTAPI_PASSWORD" | base64 -w 0)" "${@:3}" \
+    "http://$(bracketed "$1"):8008/$2"
+}
+
+# A line for each pod: name, address, ending|ready|unready, revision.
+pods() {
+  kubernetes api/v1 pods -G --data-urlencode "labelSelector=$POD_SELECTOR" | jq -r '.items[]? | [
+    .metadata.name,
+    .status.podIP // "-",
+    if .metadata.deletionTimestamp then "ending"
+    elif any(.status.conditions[]?; .type == "Ready" and .status == "True") then "ready" else "unready" end,
+    .metadata.labels["controller-revision-hash"] // "-"] | join(" ")'
+}
+
+# leads ADDRESS
+leads() { [ "$1" != - ] && agent "$1" leader -m 10 >/dev/null 2>&1; }
+
+# switch_over NAME ADDRESS: from this leader to the best candidate.
+switch_over() { agent "$2" switchover -w '\n' --json "{\"leader\": \"$1\"}"; }
