@@ -8,8 +8,8 @@ public final class Environment {
 
   /**
    * Removes what belongs to the agent (its own settings may hold secrets), what tells libpq where
-   * to connect (we always say so; what tells a server how to score its processes stays), and what
-   * describes the agent's user where another one takes over.
+   * to connect (we always say so; the scores of the server's processes and pgBackRest's settings
+   * stay), and what describes the agent's user where another one takes over.
    */
   public static void clean(Map<String, String> environment, boolean otherUser) {
     String arenas = environment.get("PG_MALLOC_ARENA_MAX");
@@ -19,7 +19,7 @@ public final class Environment {
             name ->
                 name.startsWith("PATRONI_")
                     || name.startsWith("KUBERNETES_")
-                    || name.startsWith("PG") && !name.startsWith("PG_OOM_ADJUST_")
+                    || name.startsWith("PG") && !name.matches("(PG_OOM_ADJUST|PGBACKREST)_.*")
                     || name.equals("NOTIFY_SOCKET"));
     // What suits the agent need not suit a server.
     environment.remove("MALLOC_ARENA_MAX");

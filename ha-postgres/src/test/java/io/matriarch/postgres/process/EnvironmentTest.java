@@ -14,21 +14,38 @@ class EnvironmentTest {
     Map<String, String> environment =
         new HashMap<>(
             Map.of(
-                "PATRONI_SUPERUSER_PASSWORD", "secret",
-                "PATRONI_ANYTHING", "secret",
-                "PGPASSWORD", "secret",
-                "NOTIFY_SOCKET", "/run/x",
-                "MALLOC_ARENA_MAX", "1",
-                "PG_OOM_ADJUST_FILE", "/proc/self/oom_score_adj",
-                "PATH", "/bin",
-                "HOME", "/root"));
+                "PATRONI_SUPERUSER_PASSWORD",
+                "secret",
+                "PATRONI_ANYTHING",
+                "secret",
+                "PGPASSWORD",
+                "secret",
+                "NOTIFY_SOCKET",
+                "/run/x",
+                "MALLOC_ARENA_MAX",
+                "1",
+                "PG_OOM_ADJUST_FILE",
+                "/proc/self/oom_score_adj",
+                "PGBACKREST_STANZA",
+                "main",
+                "PATH",
+                "/bin",
+                "HOME",
+                "/root"));
 
     Environment.clean(environment, false);
 
     assertThat(environment)
         .isEqualTo(
             Map.of(
-                "PG_OOM_ADJUST_FILE", "/proc/self/oom_score_adj", "PATH", "/bin", "HOME", "/root"));
+                "PG_OOM_ADJUST_FILE",
+                "/proc/self/oom_score_adj",
+                "PGBACKREST_STANZA",
+                "main",
+                "PATH",
+                "/bin",
+                "HOME",
+                "/root"));
   }
 
   @Test
