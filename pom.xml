@@ -31,6 +31,7 @@
     <module>ha-testkit</module>
     <module>dcs-zookeeper</module>
     <module>dcs-etcd</module>
+    <module>dcs-support</module>
     <module>dcs-consul</module>
     <module>dcs-kubernetes</module>
     <module>ha-postgres</module>
@@ -132,6 +133,11 @@
       <dependency>
         <groupId>io.matriarch</groupId>
         <artifactId>dcs-etcd</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.matriarch</groupId>
+        <artifactId>dcs-support</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

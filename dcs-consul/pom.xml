@@ -23,6 +23,10 @@
       <groupId>io.matriarch</groupId>
       <artifactId>ha-core</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.matriarch</groupId>
+      <artifactId>dcs-support</artifactId>
+    </dependency>
     <!-- Only its raw client is used. The libraries that it names are old, and have known flaws. -->
     <dependency>
       <groupId>com.ecwid.consul</groupId>

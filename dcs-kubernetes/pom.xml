@@ -23,6 +23,10 @@
       <artifactId>ha-core</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.matriarch</groupId>
+      <artifactId>dcs-support</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.fabric8</groupId>
       <artifactId>kubernetes-httpclient-jdk</artifactId>
       <version>8.0.0</version>

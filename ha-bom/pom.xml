@@ -52,6 +52,11 @@
       </dependency>
       <dependency>
         <groupId>io.matriarch</groupId>
+        <artifactId>dcs-support</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.matriarch</groupId>
         <artifactId>dcs-consul</artifactId>
         <version>${project.version}</version>
       </dependency>

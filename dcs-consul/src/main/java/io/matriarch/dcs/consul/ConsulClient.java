@@ -10,7 +10,7 @@ import io.matriarch.core.store.OutcomeUnknownException;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreRejectedException;
 import io.matriarch.core.store.StoreUnavailableException;
-import io.matriarch.core.support.SectionReader;
+import io.matriarch.dcs.support.SectionReader;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URLEncoder;

@@ -1,6 +1,6 @@
 package io.matriarch.dcs.consul;
 
-import io.matriarch.core.support.SectionReader;
+import io.matriarch.dcs.support.SectionReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -14,7 +14,7 @@ import io.matriarch.core.store.OutcomeUnknownException;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreRejectedException;
 import io.matriarch.core.store.StoreUnavailableException;
-import io.matriarch.core.support.SectionReader;
+import io.matriarch.dcs.support.SectionReader;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.net.ConnectException;

@@ -2,7 +2,7 @@ package io.matriarch.dcs.kubernetes;
 
 import io.matriarch.core.model.Call;
 import io.matriarch.core.store.StoreException;
-import io.matriarch.core.support.SectionReader;
+import io.matriarch.dcs.support.SectionReader;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Locale;

@@ -5,8 +5,8 @@ import io.matriarch.core.store.ClusterStore;
 import io.matriarch.core.store.ClusterStoreProvider;
 import io.matriarch.core.store.StoreConnection;
 import io.matriarch.core.store.StoreSettings;
-import io.matriarch.core.support.RequestConnection;
-import io.matriarch.core.support.SectionReader;
+import io.matriarch.dcs.support.RequestConnection;
+import io.matriarch.dcs.support.SectionReader;
 import java.util.Map;
 import org.slf4j.LoggerFactory;
 

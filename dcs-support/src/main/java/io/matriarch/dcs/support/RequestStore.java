@@ -1,4 +1,4 @@
-package io.matriarch.core.support;
+package io.matriarch.dcs.support;
 
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ClusterView;
@@ -151,14 +151,13 @@ public abstract class RequestStore implements SynchronousStore, ClusterAdmin {
 
   @Override
   public final synchronized WatchHandle watch(ChangeListener listener) {
-    ChangeListener once = listener::changed;
-    listeners.add(once);
+    listeners.add(listener);
     if (watcher == null && closed.getCount() > 0) {
       watcher = new Thread(this::followUntilClosed, "matriarch-" + traits().name() + "-watch");
       watcher.setDaemon(true);
       watcher.start();
     }
-    return () -> listeners.remove(once);
+    return () -> listeners.remove(listener);
   }
 
   private void followUntilClosed() {

@@ -1,4 +1,4 @@
-package io.matriarch.core.support;
+package io.matriarch.dcs.support;
 
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.MonoTime;

@@ -2,4 +2,4 @@
  * Building blocks for stores whose servers answer single requests, such as Consul and Kubernetes.
  * No decision and no client library belongs here.
  */
-package io.matriarch.core.support;
+package io.matriarch.dcs.support;
