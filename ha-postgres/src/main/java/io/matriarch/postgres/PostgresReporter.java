@@ -22,7 +22,7 @@ import io.matriarch.postgres.process.ExitWatch;
 import io.matriarch.postgres.process.ProcessFiles;
 import io.matriarch.postgres.process.SenderWatch;
 import io.matriarch.postgres.process.Signals.Signal;
-import io.matriarch.postgres.slots.MemberSlots;
+import io.matriarch.postgres.slots.ReplicationSlots;
 import io.matriarch.postgres.slots.SlotNames;
 import io.matriarch.postgres.sql.ServerStatus;
 import io.matriarch.postgres.sql.SqlFailure;
@@ -60,7 +60,7 @@ final class PostgresReporter {
   private final LocalTimeline timeline;
   private final LocalHistory history;
   private final ExitWatch exitWatch;
-  private final MemberSlots memberSlots;
+  private final ReplicationSlots replicationSlots;
   private final SenderWatch senderWatch;
   private final StreamWatch streamWatch;
   private final PendingRestarts pendingRestarts;
@@ -74,7 +74,7 @@ final class PostgresReporter {
       Checkpoints checkpoints,
       LocalTimeline timeline,
       ExitWatch exitWatch,
-      MemberSlots memberSlots,
+      ReplicationSlots replicationSlots,
       SenderWatch senderWatch) {
     this.instance = instance;
     this.interrupted = interrupted;
@@ -82,7 +82,7 @@ final class PostgresReporter {
     this.timeline = timeline;
     this.history = new LocalHistory(instance.config().dataDir());
     this.exitWatch = exitWatch;
-    this.memberSlots = memberSlots;
+    this.replicationSlots = replicationSlots;
     this.senderWatch = senderWatch;
     this.streamWatch = new StreamWatch(instance.ticker());
     this.pendingRestarts = new PendingRestarts(instance.admin());
@@ -215,7 +215,7 @@ final class PostgresReporter {
         OptionalInt.of(status.version()),
         Optional.of(status.startedAt()),
         attributes,
-        !tooLow.isEmpty() || status.streaming() && memberSlots.logical().needsRestart(),
+        !tooLow.isEmpty() || status.streaming() && replicationSlots.logical().needsRestart(),
         false,
         Optional.of(confirmations));
   }
@@ -285,7 +285,7 @@ final class PostgresReporter {
    */
   private SortedMap<String, Long> slots(ServerStatus status, Lsn lsn) {
     SortedMap<String, Long> slots = new TreeMap<>(status.slots());
-    slots.keySet().retainAll(memberSlots.names());
+    slots.keySet().retainAll(replicationSlots.names());
     if (!status.inRecovery()) {
       slots.put(SlotNames.of(instance.config().name()), lsn.bytes());
     }

@@ -26,7 +26,7 @@ import io.matriarch.postgres.parameters.ControlledParameters;
 import io.matriarch.postgres.parameters.EffectiveSettings;
 import io.matriarch.postgres.process.ExitWatch;
 import io.matriarch.postgres.process.SenderWatch;
-import io.matriarch.postgres.slots.MemberSlots;
+import io.matriarch.postgres.slots.ReplicationSlots;
 import io.matriarch.postgres.tasks.BootstrapTask;
 import io.matriarch.postgres.tasks.Checkpoints;
 import io.matriarch.postgres.tasks.FollowTask;
@@ -64,7 +64,7 @@ public final class PostgresResource
   private final SenderWatch senderWatch;
   private final PostgresReporter reporter;
   private final Comparison comparison;
-  private final MemberSlots slots;
+  private final ReplicationSlots slots;
   private final StopTask stop;
   private final PromoteTask promote;
   private final StartTask start;
@@ -83,7 +83,7 @@ public final class PostgresResource
     exitWatch = new ExitWatch(instance.connections(), ticker, this::hint);
     senderWatch = new SenderWatch(this::hint);
     LocalTimeline timeline = new LocalTimeline(instance.connections());
-    slots = new MemberSlots(instance);
+    slots = new ReplicationSlots(instance);
     interrupted = new InterruptedWork(instance);
     reporter =
         new PostgresReporter(

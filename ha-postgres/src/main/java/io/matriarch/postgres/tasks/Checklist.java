@@ -10,14 +10,14 @@ import org.slf4j.LoggerFactory;
 final class Checklist {
   private static final Logger LOG = LoggerFactory.getLogger(Checklist.class);
 
-  private final Memory memory;
+  private final InstanceState memory;
   private final String what;
   private final List<String> objections = new ArrayList<>();
 
   /**
    * @param memory what is found again and again is told once
    */
-  Checklist(Memory memory, String what) {
+  Checklist(InstanceState memory, String what) {
     this.memory = memory;
     this.what = what;
   }

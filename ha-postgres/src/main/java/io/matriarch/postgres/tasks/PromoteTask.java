@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 /** Makes a running replica writable. Works without a connection, too. */
 public final class PromoteTask {
   private static final Logger LOG = LoggerFactory.getLogger(PromoteTask.class);
-  private static final Duration PATIENCE_WITH_ARCHIVE = Duration.ofSeconds(2);
+  private static final Duration ARCHIVE_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration LOOK_FOR_HANGING = Duration.ofMillis(250);
 
   private final Instance instance;
@@ -133,7 +133,7 @@ public final class PromoteTask {
       }
       nextLook = instance.in(LOOK_FOR_HANGING);
       List<ProcessHandle> hanging =
-          restoreCommands.hanging(postmaster.getAsLong(), PATIENCE_WITH_ARCHIVE);
+          restoreCommands.hanging(postmaster.getAsLong(), ARCHIVE_TIMEOUT);
       if (!hanging.isEmpty()) {
         task.stage(TaskStage.progress("restore_command hangs; promoting without the archive"));
         try {

@@ -6,7 +6,7 @@ import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
 import io.matriarch.core.resource.TaskStage;
 import io.matriarch.postgres.process.Poll;
-import io.matriarch.postgres.sql.HandOverQuery;
+import io.matriarch.postgres.sql.SwitchoverQuery;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
@@ -71,21 +71,21 @@ final class StopPreparation {
         },
         until,
         instance.ticker());
-    return wait.last.map(HandOverQuery.Answer::unsavedBytes).orElse(0L);
+    return wait.last.map(SwitchoverQuery.Answer::unsavedBytes).orElse(0L);
   }
 
   /** A server that stops before its replicas are back leaves nobody who has everything. */
-  private static boolean isOver(HandOverQuery.Answer answer, CatchUp judge) {
+  private static boolean isOver(SwitchoverQuery.Answer answer, CatchUp judge) {
     return !answer.returning() && judge.isOver(answer.behindBytes());
   }
 
   private static final class Wait {
-    private Optional<HandOverQuery.Answer> last = Optional.empty();
+    private Optional<SwitchoverQuery.Answer> last = Optional.empty();
   }
 
-  private Optional<HandOverQuery.Answer> ask() {
+  private Optional<SwitchoverQuery.Answer> ask() {
     try {
-      return Optional.of(instance.admin().call(instance.in(ASK_WITHIN), HandOverQuery::ask));
+      return Optional.of(instance.admin().call(instance.in(ASK_WITHIN), SwitchoverQuery::ask));
     } catch (SQLException e) {
       LOG.warn("cannot see how far the replicas are: {}", e.getMessage());
       return Optional.empty();

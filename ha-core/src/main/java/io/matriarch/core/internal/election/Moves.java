@@ -18,10 +18,10 @@ import java.util.TreeMap;
 /** What the request to move leadership means to this node now. */
 public final class Moves {
   /** A member that has just started may not be able to tell yet where it is. */
-  private static final Duration PATIENCE_WITH_CANDIDATES = Duration.ofSeconds(1);
+  private static final Duration SURVEY_TIMEOUT = Duration.ofSeconds(1);
 
   /** A server lets five seconds pass between two attempts to connect. */
-  private static final Duration PATIENCE_WITH_STREAMS = Duration.ofSeconds(6);
+  private static final Duration STREAM_TIMEOUT = Duration.ofSeconds(6);
 
   private Moves() {}
 
@@ -161,7 +161,7 @@ public final class Moves {
         s.survey().answers().values().stream()
             .filter(peer -> wanted(s, peer))
             .anyMatch(peer -> MovePreflight.objection(s, peer, true).isEmpty());
-    return waitsForStream ? PATIENCE_WITH_STREAMS : PATIENCE_WITH_CANDIDATES;
+    return waitsForStream ? STREAM_TIMEOUT : SURVEY_TIMEOUT;
   }
 
   /** Without data whoever takes part can lead. */

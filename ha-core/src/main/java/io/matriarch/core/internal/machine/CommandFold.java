@@ -48,7 +48,7 @@ final class CommandFold {
     } else if (command instanceof Command.Move move) {
       MoveCommandHandler.asked(draft, replyId, move);
     } else if (command instanceof Command.CancelMove) {
-      ForgetCommandHandler.asked(draft, replyId);
+      CancelMoveCommandHandler.asked(draft, replyId);
     } else if (command instanceof Command.Restart restart) {
       RestartCommandHandler.asked(draft, replyId, restart);
     } else if (command instanceof Command.CancelRestart) {

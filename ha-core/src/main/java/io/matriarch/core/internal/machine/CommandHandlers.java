@@ -29,8 +29,8 @@ final class CommandHandlers {
       draft.reply(replyId, late(request));
     } else if (request instanceof Pending.Moving moving) {
       MoveCommandHandler.progress(draft, replyId, moving);
-    } else if (request instanceof Pending.Forgetting forgetting) {
-      ForgetCommandHandler.progress(draft, replyId, forgetting);
+    } else if (request instanceof Pending.CancellingMove cancelling) {
+      CancelMoveCommandHandler.progress(draft, replyId, cancelling);
     }
   }
 

@@ -21,7 +21,7 @@ import java.util.Optional;
 final class ConditionTimers {
   private static final Duration ASK_AGAIN = Duration.ofSeconds(30);
 
-  static final Duration PATIENCE_WITH_SUCCESSORS = Duration.ofSeconds(10);
+  static final Duration CANDIDATE_TIMEOUT = Duration.ofSeconds(10);
 
   private ConditionTimers() {}
 
@@ -130,7 +130,7 @@ final class ConditionTimers {
     boolean inVain =
         returning.handingOver()
             && s.lease().isPresent()
-            && draft.now.hasReached(returning.since().plus(PATIENCE_WITH_SUCCESSORS));
+            && draft.now.hasReached(returning.since().plus(CANDIDATE_TIMEOUT));
     if (back || primary) {
       draft.memory = draft.memory.withReturning(Optional.empty());
     } else if (inVain) {

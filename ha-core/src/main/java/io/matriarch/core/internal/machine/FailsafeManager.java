@@ -14,7 +14,7 @@ import java.util.TreeMap;
 
 /** Asks all members whether this leader may go on without the store, and counts their votes. */
 public final class FailsafeManager {
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final Duration GRACE = Duration.ofMillis(100);
 
   private FailsafeManager() {}
@@ -36,7 +36,7 @@ public final class FailsafeManager {
       draft.memory =
           draft.memory.withOthersStandUntil(
               draft.now.plus(limit()).plus(draft.config.timing().ttl()));
-      draft.emit(new PeerEffect.AskFailsafe(id, voters, ping(draft), PATIENCE));
+      draft.emit(new PeerEffect.AskFailsafe(id, voters, ping(draft), TIMEOUT));
     }
   }
 
@@ -60,7 +60,7 @@ public final class FailsafeManager {
   }
 
   private static Duration limit() {
-    return PATIENCE.plus(GRACE);
+    return TIMEOUT.plus(GRACE);
   }
 
   private static FailsafePing ping(Draft draft) {

@@ -136,11 +136,11 @@ public class LeaseManager {
   }
 
   private static Duration callTime(Draft draft, LeaseState.Held held) {
-    return LeaseTimes.shorter(callTime(draft), patience(held.times().guarantee()));
+    return LeaseTimes.shorter(callTime(draft), timeout(held.times().guarantee()));
   }
 
   /** Short enough that a hanging renewal leaves time for another one. */
-  public static Duration patience(Duration guarantee) {
+  public static Duration timeout(Duration guarantee) {
     return LeaseTimes.share(guarantee, 6);
   }
 
@@ -381,7 +381,7 @@ public class LeaseManager {
     return another ? new LeaseState.None(MonoTime.MIN, none.lost()) : none;
   }
 
-  /** Time alone ends a lease, and the patience with requests. */
+  /** Time alone ends a lease, and the timeout with requests. */
   void expire(Draft draft) {
     MonoTime now = draft.now;
     if (draft.lease instanceof LeaseState.Held held) {

@@ -5,7 +5,7 @@ import io.matriarch.core.internal.effect.StoreEffect;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.maintenance.ConfigPublisher;
-import io.matriarch.core.internal.maintenance.FailoverKeyJanitor;
+import io.matriarch.core.internal.maintenance.FailoverKeyCleaner;
 import io.matriarch.core.internal.maintenance.FollowerPlanner;
 import io.matriarch.core.internal.maintenance.HistoryWriter;
 import io.matriarch.core.internal.maintenance.InitializeWriter;
@@ -40,11 +40,11 @@ final class Maintenance {
       List.of(
           new InitializeWriter(),
           new ConfigPublisher(),
-          new FailoverKeyJanitor(),
+          new FailoverKeyCleaner(),
           new MemberAnnouncer(),
           new HistoryWriter());
   private static final Duration LONGEST_WRITE = Duration.ofSeconds(5);
-  private static final Duration LONGEST_CHORE = Duration.ofSeconds(5);
+  private static final Duration MAINTENANCE_TIMEOUT = Duration.ofSeconds(5);
 
   private static final Duration LONGEST_CONFIGURING = Duration.ofSeconds(10);
 
@@ -96,7 +96,7 @@ final class Maintenance {
         && step.get() instanceof SyncStep.Order order
         && seen
         && draft.now.hasReached(draft.sync.orderAt())) {
-      Call call = draft.call(LONGEST_CHORE);
+      Call call = draft.call(MAINTENANCE_TIMEOUT);
       long id = draft.newId();
       draft.sync = draft.sync.withOrdering(Optional.of(draft.inFlight(id, call)));
       draft.emit(new ResourceEffect.WaitFor(id, order.standbys(), call));
@@ -184,7 +184,7 @@ final class Maintenance {
   }
 
   private static void retain(Draft draft, SortedSet<Follower> followers) {
-    Call call = draft.call(LONGEST_CHORE);
+    Call call = draft.call(MAINTENANCE_TIMEOUT);
     long id = draft.newId();
     draft.memory = draft.memory.withRetainedFor(FollowerPlanner.names(followers));
     draft.resource =

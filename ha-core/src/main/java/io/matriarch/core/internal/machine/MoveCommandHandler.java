@@ -34,9 +34,9 @@ import java.util.TreeSet;
  */
 final class MoveCommandHandler {
   static final String WRITE_FAILED = "failed to write failover key into DCS";
-  private static final Duration PATIENCE_WITH_CANDIDATES = Duration.ofSeconds(2);
+  private static final Duration SURVEY_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration GRACE = Duration.ofMillis(100);
-  private static final Duration LEAST_PATIENCE = Duration.ofSeconds(10);
+  private static final Duration SHORTEST_TIMEOUT = Duration.ofSeconds(10);
 
   private MoveCommandHandler() {}
 
@@ -54,7 +54,7 @@ final class MoveCommandHandler {
             move,
             at,
             draft.now,
-            draft.now.plus(patience(draft)),
+            draft.now.plus(timeout(draft)),
             Stage.LOOKING,
             Optional.empty(),
             false,
@@ -64,9 +64,9 @@ final class MoveCommandHandler {
     draft.storeDirty();
   }
 
-  private static Duration patience(Draft draft) {
+  private static Duration timeout(Draft draft) {
     Duration loopWait = draft.config.timing().loopWait();
-    return (loopWait.compareTo(LEAST_PATIENCE) < 0 ? LEAST_PATIENCE : loopWait).multipliedBy(2);
+    return (loopWait.compareTo(SHORTEST_TIMEOUT) < 0 ? SHORTEST_TIMEOUT : loopWait).multipliedBy(2);
   }
 
   static void progress(Draft draft, long replyId, Moving moving) {
@@ -105,14 +105,13 @@ final class MoveCommandHandler {
     candidates.forEach(member -> asked.add(member.name()));
     long id = draft.newId();
     SurveyState round =
-        SurveyState.begun(
-            id, asked, draft.now, draft.now.plus(PATIENCE_WITH_CANDIDATES).plus(GRACE));
+        SurveyState.begun(id, asked, draft.now, draft.now.plus(SURVEY_TIMEOUT).plus(GRACE));
     draft.requests = draft.requests.with(replyId, judged.asking(round));
     draft.emit(
         new PeerEffect.Survey(
             id,
             candidates.stream()
-                .map(member -> new PeerEffect.Question(member, PATIENCE_WITH_CANDIDATES))
+                .map(member -> new PeerEffect.Question(member, SURVEY_TIMEOUT))
                 .toList()));
   }
 

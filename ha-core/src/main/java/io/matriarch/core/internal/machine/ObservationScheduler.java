@@ -24,8 +24,8 @@ import java.util.Optional;
  */
 final class ObservationScheduler {
   private static final Duration SMALLEST_GAP = Duration.ofMillis(20);
-  private static final Duration IMPATIENT = Duration.ofMillis(200);
-  private static final Duration RESIGNED = Duration.ofSeconds(1);
+  private static final Duration SHORTEST_REREAD = Duration.ofMillis(200);
+  private static final Duration LONGEST_REREAD = Duration.ofSeconds(1);
 
   /** A replica that is awaited has confirmed, as a rule, before anybody looks. */
   private static final Duration UNTIL_CONFIRMED = Duration.ofMillis(100);
@@ -72,8 +72,8 @@ final class ObservationScheduler {
         draft.memory.initializing()
             ? LeaseTimes.shorter(CREATING, loopWait(draft))
             : loopWait(draft);
-    Duration patience = lacksStandbys(draft) ? LeaseTimes.shorter(AFTER_FAILURE, usual) : usual;
-    MonoTime due = store.readAt().plus(waitsForOthers(draft) ? impatience(draft) : patience);
+    Duration timeout = lacksStandbys(draft) ? LeaseTimes.shorter(AFTER_FAILURE, usual) : usual;
+    MonoTime due = store.readAt().plus(waitsForOthers(draft) ? rereadInterval(draft) : timeout);
     return MonoTime.later(gap, MonoTime.earlier(due, expiryProofDue(draft)));
   }
 
@@ -122,14 +122,15 @@ final class ObservationScheduler {
    * The longer a leader has led without being ready, the less a moment matters: a promotion of a
    * minute is not to cost the store five reads a second of every replica.
    */
-  private static Duration impatience(Draft draft) {
+  private static Duration rereadInterval(Draft draft) {
     Duration waited =
         draft
             .memory
             .lastElection()
             .map(began -> draft.store.readAt().since(began.at()))
             .orElse(Duration.ZERO);
-    return LeaseTimes.longer(IMPATIENT, LeaseTimes.shorter(RESIGNED, waited.dividedBy(10)));
+    return LeaseTimes.longer(
+        SHORTEST_REREAD, LeaseTimes.shorter(LONGEST_REREAD, waited.dividedBy(10)));
   }
 
   /** Where observers judge expiry, only a read sent after the record's whole ttl can prove it. */

@@ -22,8 +22,8 @@ import java.util.TreeSet;
 
 /** Asks the other members where they are. */
 final class Surveyor {
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
-  private static final Duration PATIENCE_WITH_FORMER_LEADER = Duration.ofMillis(300);
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration FORMER_LEADER_TIMEOUT = Duration.ofMillis(300);
   private static final Duration GRACE = Duration.ofMillis(100);
   private static final Duration GAP = Duration.ofMillis(20);
   private static final Duration LONG_GAP = Duration.ofMillis(200);
@@ -44,10 +44,10 @@ final class Surveyor {
     for (MemberRecord member : worthAsking(draft).values()) {
       // Its lease is over, so it cannot be a legitimate primary: its silence is not waited for.
       boolean former = formerLeader.filter(member.name()::equals).isPresent();
-      Duration patience = former ? PATIENCE_WITH_FORMER_LEADER : PATIENCE;
-      questions.add(new PeerEffect.Question(member, patience));
+      Duration timeout = former ? FORMER_LEADER_TIMEOUT : TIMEOUT;
+      questions.add(new PeerEffect.Question(member, timeout));
       asked.add(member.name());
-      deadline = MonoTime.later(deadline, draft.now.plus(patience).plus(GRACE));
+      deadline = MonoTime.later(deadline, draft.now.plus(timeout).plus(GRACE));
     }
     long id = draft.newId();
     SurveyState round = SurveyState.begun(id, asked, draft.now, deadline).following(last);

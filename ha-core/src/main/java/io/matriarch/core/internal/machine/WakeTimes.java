@@ -162,7 +162,7 @@ final class WakeTimes {
     draft
         .memory
         .returning()
-        .ifPresent(r -> times.add(r.since().plus(ConditionTimers.PATIENCE_WITH_SUCCESSORS)));
+        .ifPresent(r -> times.add(r.since().plus(ConditionTimers.CANDIDATE_TIMEOUT)));
     draft
         .memory
         .leaderlessSince()

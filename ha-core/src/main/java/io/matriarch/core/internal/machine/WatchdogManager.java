@@ -17,7 +17,7 @@ import java.util.Optional;
  * loop_wait}, to know that it lives.
  */
 final class WatchdogManager {
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final Duration AGAIN = Duration.ofSeconds(1);
 
   private WatchdogManager() {}
@@ -33,7 +33,7 @@ final class WatchdogManager {
     if (busy || !due) {
       return;
     }
-    Call call = draft.call(PATIENCE);
+    Call call = draft.call(TIMEOUT);
     long id = draft.newId();
     draft.watchdog = state.telling(draft.inFlight(id, call), wanted, draft.now);
     draft.emit(new WatchdogEffect(id, wanted, call));

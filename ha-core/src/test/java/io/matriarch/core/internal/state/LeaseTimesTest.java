@@ -98,7 +98,7 @@ class LeaseTimesTest {
               Duration ttl = LeaseTimes.kept(lease.ttl(), tick);
               LeaseTimes times = LeaseTimes.of(START, ttl);
               Duration every = LeaseTimes.renewEvery(ttl, lease.loopWait(), tick);
-              MonoTime failedAt = START.plus(tick).plus(every).plus(LeaseManager.patience(ttl));
+              MonoTime failedAt = START.plus(tick).plus(every).plus(LeaseManager.timeout(ttl));
               MonoTime secondChance = failedAt.plus(LeaseTimes.retryAfter(ttl));
               assertThat(secondChance.plus(ANSWER)).isLessThan(times.stepDownAt());
             });
@@ -114,7 +114,7 @@ class LeaseTimesTest {
 
     Duration proofs = every.multipliedBy(3);
     assertThat(proofs).isGreaterThan(slow.plus(tick.multipliedBy(7).dividedBy(8)));
-    MonoTime failedAt = START.plus(proofs).plus(every).plus(LeaseManager.patience(ttl));
+    MonoTime failedAt = START.plus(proofs).plus(every).plus(LeaseManager.timeout(ttl));
     assertThat(failedAt.plus(LeaseTimes.retryAfter(ttl)))
         .isLessThan(LeaseTimes.of(START, ttl).stepDownAt());
     assertThat(LeaseTimes.renewEvery(Duration.ofSeconds(10), Duration.ofSeconds(10), tick))

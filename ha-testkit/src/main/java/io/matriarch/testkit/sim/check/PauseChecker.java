@@ -21,7 +21,7 @@ import java.util.TreeMap;
  */
 public final class PauseChecker implements Checker {
   private final Findings findings;
-  private final Map<Integer, Wishes> wishes = new TreeMap<>();
+  private final Map<Integer, OperatorRequests> wishes = new TreeMap<>();
 
   public PauseChecker(Findings findings) {
     this.findings = findings;
@@ -54,7 +54,7 @@ public final class PauseChecker implements Checker {
 
   @Override
   public void stepped(SimNode node, Event event, Step step) {
-    Wishes wanted = wishes.computeIfAbsent(node.index(), any -> new Wishes());
+    OperatorRequests wanted = wishes.computeIfAbsent(node.index(), any -> new OperatorRequests());
     wanted.hear(event, step.next().now());
     boolean unwanted = false;
     for (TaskEffect.Start start : Orders.of(step, TaskEffect.Start.class)) {

@@ -18,17 +18,17 @@ import java.util.Optional;
  * time.
  */
 final class Candidate {
-  private final Life life;
+  private final MemberProcess life;
   private RunPhase phase = RunPhase.RUNNING;
-  private Optional<Tenure> leading = Optional.empty();
-  private Optional<Tenure> former = Optional.empty();
+  private Optional<LeaderTerm> leading = Optional.empty();
+  private Optional<LeaderTerm> former = Optional.empty();
   private Optional<TaskEffect.Start> task = Optional.empty();
 
-  Candidate(Life life) {
+  Candidate(MemberProcess life) {
     this.life = life;
   }
 
-  Optional<Tenure> leading() {
+  Optional<LeaderTerm> leading() {
     return leading;
   }
 
@@ -44,7 +44,7 @@ final class Candidate {
     if (effect.spec() instanceof TaskSpec.Promote promote) {
       promote(effect, (LeasePermit) promote.permit());
     } else if (effect.spec() instanceof TaskSpec.Stop) {
-      leading.ifPresent(Tenure::end);
+      leading.ifPresent(LeaderTerm::end);
       life.tasks().run(this::mayEnd);
     } else {
       life.tasks().run(this::mayEnd);
@@ -65,7 +65,7 @@ final class Candidate {
                       effect.id(),
                       new TaskStage(
                           TaskStage.Kind.POINT_OF_NO_RETURN, "no return", Optional.empty())));
-              Tenure tenure = new Tenure(life, permit.term(), this::tenureChanged);
+              LeaderTerm tenure = new LeaderTerm(life, permit.term(), this::tenureChanged);
               leading = Optional.of(tenure);
               former = leading;
               tenure.begin();
@@ -83,11 +83,11 @@ final class Candidate {
       return;
     }
     TaskSpec spec = task.get().spec();
-    if (spec instanceof TaskSpec.Stop && leading.map(Tenure::stopped).orElse(true)) {
+    if (spec instanceof TaskSpec.Stop && leading.map(LeaderTerm::stopped).orElse(true)) {
       leading = Optional.empty();
       phase = RunPhase.STOPPED;
       end(new Outcome.Done());
-    } else if (spec instanceof TaskSpec.Start && former.map(Tenure::over).orElse(true)) {
+    } else if (spec instanceof TaskSpec.Start && former.map(LeaderTerm::over).orElse(true)) {
       phase = RunPhase.RUNNING;
       end(new Outcome.Done());
     }
@@ -109,7 +109,7 @@ final class Candidate {
   }
 
   void fence() {
-    leading.ifPresent(Tenure::end);
+    leading.ifPresent(LeaderTerm::end);
     leading = Optional.empty();
     phase = RunPhase.STOPPED;
     life.resourceChanged();

@@ -27,8 +27,8 @@ public final class ElectionRun {
   private final Findings findings;
   private final RecentFaults unrest;
   private final RowCoverage rows;
-  private final Judge judge;
-  private final Arena arena;
+  private final ListenerChecker judge;
+  private final ElectionWorld arena;
   private final List<Runnable> toBeMended = new ArrayList<>();
   private boolean over;
 
@@ -39,11 +39,11 @@ public final class ElectionRun {
     this.findings = new Findings(world);
     this.unrest = new RecentFaults(world, Trouble.values().length, swarm.policy().timing().ttl());
     this.rows = new RowCoverage(unrest);
-    this.judge = new Judge(world, findings, this::participants, rows);
-    this.arena = new Arena(world, swarm, machine, judge);
+    this.judge = new ListenerChecker(world, findings, this::participants, rows);
+    this.arena = new ElectionWorld(world, swarm, machine, judge);
   }
 
-  private List<Participant> participants() {
+  private List<ElectionMember> participants() {
     return arena.participants();
   }
 
@@ -95,7 +95,7 @@ public final class ElectionRun {
   }
 
   private Result run() {
-    arena.participants().forEach(Participant::start);
+    arena.participants().forEach(ElectionMember::start);
     swarm.troubles().forEach(planned -> world.after(planned.at(), () -> strike(planned)));
     world.runUntil(swarm.disturbance());
     heal();
@@ -116,7 +116,7 @@ public final class ElectionRun {
     if (over) {
       return;
     }
-    Participant whom =
+    ElectionMember whom =
         planned.participant() < 0
             ? arena.leaderOrFirst()
             : arena.participants().get(planned.participant());
@@ -152,7 +152,7 @@ public final class ElectionRun {
     world.note(TraceLine.WORLD, "HEAL ALL", 0, () -> "");
     List.copyOf(toBeMended).forEach(Runnable::run);
     toBeMended.clear();
-    arena.participants().forEach(Participant::start);
+    arena.participants().forEach(ElectionMember::start);
   }
 
   /** L1: after a bounded time one leads, and goes on to do so. */

@@ -34,21 +34,23 @@ public enum Trouble {
   FAILING_ELECTED((arena, p) -> p.failingElected(true), (arena, p) -> p.failingElected(false)),
   WALL_CLOCK((arena, p) -> p.wallClockOff(true), (arena, p) -> p.wallClockOff(false));
 
-  private final BiConsumer<Arena, Participant> begin;
-  private final BiConsumer<Arena, Participant> end;
+  private final BiConsumer<ElectionWorld, ElectionMember> begin;
+  private final BiConsumer<ElectionWorld, ElectionMember> end;
 
-  Trouble(BiConsumer<Arena, Participant> begin, BiConsumer<Arena, Participant> end) {
+  Trouble(
+      BiConsumer<ElectionWorld, ElectionMember> begin,
+      BiConsumer<ElectionWorld, ElectionMember> end) {
     this.begin = begin;
     this.end = end;
   }
 
-  private static void nothing(Arena arena, Participant participant) {}
+  private static void nothing(ElectionWorld arena, ElectionMember participant) {}
 
-  void begin(Arena arena, Participant participant) {
+  void begin(ElectionWorld arena, ElectionMember participant) {
     begin.accept(arena, participant);
   }
 
-  void end(Arena arena, Participant participant) {
+  void end(ElectionWorld arena, ElectionMember participant) {
     end.accept(arena, participant);
   }
 }

@@ -80,7 +80,7 @@ public record Swarm(
         dice.spread(Duration.ofMillis(200), seconds(5)),
         dice.pick(List.of(512, 8192, 65_536)),
         disturbance,
-        FaultDealer.deal(seed, nodes, disturbance));
+        FaultPlanner.deal(seed, nodes, disturbance));
   }
 
   private static Replication replication(long seed) {

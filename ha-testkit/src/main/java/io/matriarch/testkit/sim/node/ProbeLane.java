@@ -7,20 +7,20 @@ import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.testkit.sim.postgres.Reporter;
 import io.matriarch.testkit.sim.postgres.ServerPhase;
 import io.matriarch.testkit.sim.postgres.SimPostgres;
-import io.matriarch.testkit.sim.task.Workbench;
+import io.matriarch.testkit.sim.task.TaskEnvironment;
 import io.matriarch.testkit.sim.world.Dice;
 
 /** Looks at the server, and compares it with others. */
 final class ProbeLane {
   private final SimLane probes;
   private final SimLane chores;
-  private final Workbench bench;
+  private final TaskEnvironment bench;
   private final Dice dice;
 
   /** The process that was seen last. */
   private long known;
 
-  ProbeLane(SimLane probes, SimLane chores, Workbench bench, Dice dice) {
+  ProbeLane(SimLane probes, SimLane chores, TaskEnvironment bench, Dice dice) {
     this.probes = probes;
     this.chores = chores;
     this.bench = bench;

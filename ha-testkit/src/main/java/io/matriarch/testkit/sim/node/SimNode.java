@@ -17,7 +17,7 @@ import io.matriarch.testkit.sim.node.AgentProcess.SimThread;
 import io.matriarch.testkit.sim.postgres.SimPostgres;
 import io.matriarch.testkit.sim.store.SimStore;
 import io.matriarch.testkit.sim.store.StoreClient;
-import io.matriarch.testkit.sim.task.Workbench;
+import io.matriarch.testkit.sim.task.TaskEnvironment;
 import io.matriarch.testkit.sim.world.Dice;
 import io.matriarch.testkit.sim.world.SimClock;
 import io.matriarch.testkit.sim.world.World;
@@ -158,8 +158,8 @@ public final class SimNode {
 
   private Lanes lanes(Agent owner, AgentProcess process, StoreClient connection) {
     SimThread tasks = process.thread();
-    Workbench bench =
-        new Workbench(
+    TaskEnvironment bench =
+        new TaskEnvironment(
             server,
             clock,
             around.network(),
@@ -168,8 +168,8 @@ public final class SimNode {
             owner::renewed,
             () -> around.observer().becomingPrimary(this),
             owner::take);
-    Workbench probing =
-        new Workbench(
+    TaskEnvironment probing =
+        new TaskEnvironment(
             server,
             clock,
             around.network(),

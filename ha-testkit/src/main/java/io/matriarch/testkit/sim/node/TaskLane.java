@@ -2,15 +2,15 @@ package io.matriarch.testkit.sim.node;
 
 import io.matriarch.core.internal.effect.TaskEffect;
 import io.matriarch.testkit.sim.task.SimTask;
-import io.matriarch.testkit.sim.task.Workbench;
+import io.matriarch.testkit.sim.task.TaskEnvironment;
 import java.util.Optional;
 
 /** Runs the one task. */
 final class TaskLane {
-  private final Workbench bench;
+  private final TaskEnvironment bench;
   private Optional<SimTask> last = Optional.empty();
 
-  TaskLane(Workbench bench) {
+  TaskLane(TaskEnvironment bench) {
     this.bench = bench;
   }
 

@@ -7,7 +7,6 @@ import io.matriarch.testkit.sim.check.CommandChecker;
 import io.matriarch.testkit.sim.check.ElectionChecker;
 import io.matriarch.testkit.sim.check.FactChecker;
 import io.matriarch.testkit.sim.check.Findings;
-import io.matriarch.testkit.sim.check.HandOverChecker;
 import io.matriarch.testkit.sim.check.LeaseChecker;
 import io.matriarch.testkit.sim.check.LossChecker;
 import io.matriarch.testkit.sim.check.PauseChecker;
@@ -16,6 +15,7 @@ import io.matriarch.testkit.sim.check.RecentFaults;
 import io.matriarch.testkit.sim.check.RowCoverage;
 import io.matriarch.testkit.sim.check.SingleWriterChecker;
 import io.matriarch.testkit.sim.check.StepChecker;
+import io.matriarch.testkit.sim.check.SwitchoverChecker;
 import io.matriarch.testkit.sim.check.SyncChecker;
 import io.matriarch.testkit.sim.check.TimelineChecker;
 import io.matriarch.testkit.sim.fault.Fault;
@@ -74,7 +74,7 @@ public final class SeedRun {
             new LossChecker(findings, cluster.store(), swarm.maximumLag()),
             new SyncChecker(findings, cluster.ledger(), cluster.nodes()),
             new AgreementChecker(findings, cluster.nodes()),
-            new HandOverChecker(findings),
+            new SwitchoverChecker(findings),
             new ClaimChecker(findings),
             new CommandChecker(findings),
             new StepChecker(world, findings))

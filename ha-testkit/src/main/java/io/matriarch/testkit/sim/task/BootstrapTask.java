@@ -9,7 +9,7 @@ final class BootstrapTask extends SimTask {
   private final Permit permit;
   private boolean made;
 
-  BootstrapTask(long id, Workbench bench, Permit permit) {
+  BootstrapTask(long id, TaskEnvironment bench, Permit permit) {
     super(id, bench);
     this.permit = permit;
   }

@@ -7,7 +7,7 @@ import io.matriarch.testkit.sim.postgres.ServerPhase;
 final class FollowTask extends SimTask {
   private final ReplicationSource source;
 
-  FollowTask(long id, Workbench bench, ReplicationSource source) {
+  FollowTask(long id, TaskEnvironment bench, ReplicationSource source) {
     super(id, bench);
     this.source = source;
   }

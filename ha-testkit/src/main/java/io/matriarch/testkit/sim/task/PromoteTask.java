@@ -7,7 +7,7 @@ import io.matriarch.testkit.sim.postgres.ServerPhase;
 final class PromoteTask extends SimTask {
   private final Permit permit;
 
-  PromoteTask(long id, Workbench bench, Permit permit) {
+  PromoteTask(long id, TaskEnvironment bench, Permit permit) {
     super(id, bench);
     this.permit = permit;
   }

@@ -9,7 +9,7 @@ import java.util.Optional;
 final class RebuildTask extends SimTask {
   private final ReplicationSource source;
 
-  RebuildTask(long id, Workbench bench, ReplicationSource source) {
+  RebuildTask(long id, TaskEnvironment bench, ReplicationSource source) {
     super(id, bench);
     this.source = source;
   }

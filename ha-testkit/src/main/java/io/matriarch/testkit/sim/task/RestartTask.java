@@ -6,7 +6,7 @@ import io.matriarch.core.resource.StartRequest;
 final class RestartTask extends StartTask {
   private boolean stopped;
 
-  RestartTask(long id, Workbench bench, StartRequest request) {
+  RestartTask(long id, TaskEnvironment bench, StartRequest request) {
     super(id, bench, request);
   }
 

@@ -12,7 +12,7 @@ import java.util.Optional;
 
 /** One running task. Ends exactly once, and does nothing more after that. */
 public abstract class SimTask {
-  protected final Workbench bench;
+  protected final TaskEnvironment bench;
   protected final SimPostgres server;
   protected final Pace pace;
   private final long id;
@@ -20,7 +20,7 @@ public abstract class SimTask {
   private Optional<String> cancelled = Optional.empty();
   private boolean over;
 
-  SimTask(long id, Workbench bench) {
+  SimTask(long id, TaskEnvironment bench) {
     this.id = id;
     this.bench = bench;
     this.server = bench.server();
@@ -29,7 +29,7 @@ public abstract class SimTask {
   }
 
   /** The task for a specification. */
-  public static SimTask of(long id, TaskSpec spec, Workbench bench) {
+  public static SimTask of(long id, TaskSpec spec, TaskEnvironment bench) {
     if (spec instanceof TaskSpec.Start start) {
       return new StartTask(id, bench, start.request());
     } else if (spec instanceof TaskSpec.Stop stop) {
@@ -41,7 +41,7 @@ public abstract class SimTask {
     } else if (spec instanceof TaskSpec.Follow follow) {
       return new FollowTask(id, bench, follow.request().source());
     } else if (spec instanceof TaskSpec.Realign realign) {
-      return new RealignTask(id, bench, realign.request().source());
+      return new RewindTask(id, bench, realign.request().source());
     } else if (spec instanceof TaskSpec.Rebuild rebuild) {
       return new RebuildTask(id, bench, rebuild.request().source());
     } else if (spec instanceof TaskSpec.Bootstrap bootstrap) {

@@ -11,7 +11,7 @@ class StartTask extends SimTask {
   private final StartRequest request;
   private boolean launched;
 
-  StartTask(long id, Workbench bench, StartRequest request) {
+  StartTask(long id, TaskEnvironment bench, StartRequest request) {
     super(id, bench);
     this.request = request;
   }

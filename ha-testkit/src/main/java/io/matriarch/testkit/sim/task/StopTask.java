@@ -12,7 +12,7 @@ final class StopTask extends SimTask {
 
   private final StopMode mode;
 
-  StopTask(long id, Workbench bench, StopMode mode) {
+  StopTask(long id, TaskEnvironment bench, StopMode mode) {
     super(id, bench);
     this.mode = mode;
   }

@@ -15,7 +15,7 @@ final class FaultContext {
   private static final Duration SOON = Duration.ofSeconds(30);
 
   /** How long two primaries are watched once there may be two. */
-  private static final Duration AFTERMATH = Duration.ofSeconds(4);
+  private static final Duration OVERLAP_WATCH = Duration.ofSeconds(4);
 
   private static final Duration FROZEN = Duration.ofMillis(1500);
   private static final Duration AWAKE = Duration.ofMillis(500);
@@ -138,7 +138,7 @@ final class FaultContext {
             writers.stream()
                 .filter(writer -> !writer.node().name().equals(former))
                 .anyMatch(writer -> writer.size() > 0));
-    Wait.pause(AFTERMATH);
+    Wait.pause(OVERLAP_WATCH);
   }
 
   /** Everything that was promised so far. */

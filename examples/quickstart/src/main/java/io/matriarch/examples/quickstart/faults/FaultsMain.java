@@ -23,14 +23,14 @@ public final class FaultsMain {
   private static final int BAD_OPTION = 2;
 
   /** Each new timeline keeps 16 MiB of WAL for a while, and the nodes' disks are small. */
-  private static final int REPETITIONS_OF_A_HERD = 10;
+  private static final int REPETITIONS_PER_CLUSTER = 10;
 
   private final FaultOptions options;
   private final ServerPrograms programs;
   private final String store;
   private final WorkDirectory work;
   private Optional<FaultCluster> cluster = Optional.empty();
-  private int herds;
+  private int clusters;
 
   private FaultsMain(
       FaultOptions options, ServerPrograms programs, String store, WorkDirectory work) {
@@ -111,7 +111,7 @@ public final class FaultsMain {
         }
       }
     } finally {
-      endHerd();
+      stopCluster();
     }
     if (options.report().isPresent()) {
       FaultReport report = new FaultReport(options, store, Machine.describe(programs));
@@ -147,8 +147,8 @@ public final class FaultsMain {
     Duration ttl = Duration.ofSeconds(options.ttl());
     String said = "";
     for (int i = 0; i < options.repetitions(); i++) {
-      if (i > 0 && i % REPETITIONS_OF_A_HERD == 0) {
-        endHerd();
+      if (i > 0 && i % REPETITIONS_PER_CLUSTER == 0) {
+        stopCluster();
       }
       long seed = options.seed() + i;
       List<String> breaches;
@@ -168,7 +168,7 @@ public final class FaultsMain {
       if (!breaches.isEmpty()) {
         say("failed: %s, seed %d: %s".formatted(fault.name(), seed, String.join("; ", breaches)));
         // What is broken must not spoil what comes next.
-        endHerd();
+        stopCluster();
       }
     }
     if (tally.breaches().isEmpty()) {
@@ -179,19 +179,19 @@ public final class FaultsMain {
 
   private FaultCluster cluster() throws IOException, InterruptedException {
     if (cluster.isEmpty()) {
-      herds++;
+      clusters++;
       cluster =
           Optional.of(
               FaultCluster.start(
                   options.namespaces() ? Namespaces.open() : new Loopback(),
-                  work.path().resolve("herd" + herds),
+                  work.path().resolve("herd" + clusters),
                   programs,
                   options));
     }
     return cluster.get();
   }
 
-  private void endHerd() throws InterruptedException {
+  private void stopCluster() throws InterruptedException {
     if (cluster.isPresent()) {
       cluster.get().stop();
       cluster = Optional.empty();

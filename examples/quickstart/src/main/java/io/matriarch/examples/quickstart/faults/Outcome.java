@@ -14,8 +14,8 @@ import java.util.stream.LongStream;
  * What one fault did.
  *
  * @param silence longest time without an acknowledged write anywhere
- * @param overlap time in which two nodes accepted writes, from the first of the younger reign to
- *     the last of the older one
+ * @param overlap time in which two nodes accepted writes, from the first of the younger term to the
+ *     last of the older one
  * @param lateWrites writes that the older one took in that time
  * @param lost acknowledged writes that are gone
  * @param confirmed how many of them a replica had on its disk

@@ -16,7 +16,7 @@ import java.util.Map;
  */
 record PrimaryPeriod(String node, String timeline, List<Long> writes) {
 
-  /** Puts together what belongs to one reign. */
+  /** Puts together what belongs to one term. */
   static List<PrimaryPeriod> of(Collection<Session> sessions) {
     Map<String, PrimaryPeriod> periods = new LinkedHashMap<>();
     for (Session session : sessions) {

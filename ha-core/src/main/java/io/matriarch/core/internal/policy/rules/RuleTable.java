@@ -35,8 +35,8 @@ public final class RuleTable {
               off(Fact.LEASE_HELD),
               OrderRules.REBUILD),
           section("pause", on(Fact.PAUSED), off(Fact.RETURN_PENDING), PauseRules.ROWS),
-          section("unseen", on(), off(Fact.REPORT_KNOWN), BlindRules.UNSEEN),
-          section("blind", on(), off(Fact.VIEW_KNOWN, Fact.LEASE_HELD), BlindRules.ROWS),
+          section("unseen", on(), off(Fact.REPORT_KNOWN), UnknownStateRules.UNSEEN),
+          section("blind", on(), off(Fact.VIEW_KNOWN, Fact.LEASE_HELD), UnknownStateRules.ROWS),
           section("inaccessible", on(Fact.DATA_INACCESSIBLE), off(), IdentityRules.INACCESSIBLE),
           section("foreign", on(Fact.DATA_FOREIGN), off(), IdentityRules.FOREIGN),
           section(

@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
  * ever. Only slots that this class once kept are dropped, some time after they were last wanted,
  * and only while they are not in use.
  */
-public final class MemberSlots {
-  private static final Logger LOG = LoggerFactory.getLogger(MemberSlots.class);
+public final class ReplicationSlots {
+  private static final Logger LOG = LoggerFactory.getLogger(ReplicationSlots.class);
 
   private static final String STATE =
       """
@@ -50,13 +50,13 @@ public final class MemberSlots {
       """;
 
   private final Instance instance;
-  private final MemberNames members;
+  private final ManagedSlotNames members;
   private final LogicalSlots logical;
   private volatile String noRoom = "";
 
-  public MemberSlots(Instance instance) {
+  public ReplicationSlots(Instance instance) {
     this.instance = instance;
-    this.members = new MemberNames(instance.data(), instance.ticker());
+    this.members = new ManagedSlotNames(instance.data(), instance.ticker());
     this.logical = new LogicalSlots(instance);
   }
 

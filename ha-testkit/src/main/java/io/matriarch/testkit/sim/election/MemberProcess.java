@@ -38,13 +38,13 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** One process of a participant, from its start to its end. */
-final class Life {
+final class MemberProcess {
   private static final Duration SHORTEST_NAP = Duration.ofNanos(20_000);
   private static final Duration LAST_CALLS = Duration.ofMillis(500);
   private static final Duration LONGEST_PATIENCE = Duration.ofSeconds(1);
 
-  private final Participant participant;
-  private final Arena arena;
+  private final ElectionMember participant;
+  private final ElectionWorld arena;
   private final SimClock clock;
   private final Dice dice;
   private final AgentProcess process;
@@ -61,7 +61,7 @@ final class Life {
   private long asked;
   private int failures;
 
-  Life(Participant participant, Arena arena, String session) {
+  MemberProcess(ElectionMember participant, ElectionWorld arena, String session) {
     this.participant = participant;
     this.arena = arena;
     this.clock = participant.clock();
@@ -100,11 +100,11 @@ final class Life {
     take(new TimerEvent.Woke());
   }
 
-  Participant participant() {
+  ElectionMember participant() {
     return participant;
   }
 
-  Judge judge() {
+  ListenerChecker judge() {
     return arena.judge();
   }
 

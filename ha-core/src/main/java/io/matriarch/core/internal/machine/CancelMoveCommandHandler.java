@@ -12,18 +12,19 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** Takes a scheduled move back. */
-final class ForgetCommandHandler {
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+final class CancelMoveCommandHandler {
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  private ForgetCommandHandler() {}
+  private CancelMoveCommandHandler() {}
 
   static void asked(Draft draft, long replyId) {
     draft.requests =
-        draft.requests.with(replyId, new Pending.Forgetting(draft.now, draft.now.plus(PATIENCE)));
+        draft.requests.with(
+            replyId, new Pending.CancellingMove(draft.now, draft.now.plus(TIMEOUT)));
     draft.storeDirty();
   }
 
-  static void progress(Draft draft, long replyId, Pending.Forgetting request) {
+  static void progress(Draft draft, long replyId, Pending.CancellingMove request) {
     Optional<ClusterView> view = draft.viewSince(request.askedAt());
     if (view.isEmpty()) {
       if (draft.storeFailedSince(request.askedAt())) {

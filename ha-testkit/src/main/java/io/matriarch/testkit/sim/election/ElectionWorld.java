@@ -16,16 +16,16 @@ import java.util.List;
 import java.util.Optional;
 
 /** One world with an election in it. */
-final class Arena {
+final class ElectionWorld {
   private final World world;
   private final ElectionSwarm swarm;
   private final HaMachine machine;
   private final SimNetwork network;
   private final SimStore store;
-  private final Judge judge;
-  private final List<Participant> participants = new ArrayList<>();
+  private final ListenerChecker judge;
+  private final List<ElectionMember> participants = new ArrayList<>();
 
-  Arena(World world, ElectionSwarm swarm, HaMachine machine, Judge judge) {
+  ElectionWorld(World world, ElectionSwarm swarm, HaMachine machine, ListenerChecker judge) {
     this.world = world;
     this.swarm = swarm;
     this.machine = machine;
@@ -38,7 +38,7 @@ final class Arena {
       Dice dice = world.dice(name, "clock");
       SimClock clock = new SimClock(world, dice.seconds(0, 100_000));
       clock.runAt(1 + dice.fraction(-swarm.drift(), swarm.drift()));
-      participants.add(new Participant(index, NodeName.of(name), clock, this));
+      participants.add(new ElectionMember(index, NodeName.of(name), clock, this));
     }
   }
 
@@ -71,15 +71,15 @@ final class Arena {
     return store;
   }
 
-  Judge judge() {
+  ListenerChecker judge() {
     return judge;
   }
 
-  List<Participant> participants() {
+  List<ElectionMember> participants() {
     return participants;
   }
 
-  Participant leaderOrFirst() {
+  ElectionMember leaderOrFirst() {
     Optional<NodeName> leader = store.image().lease().map(HeldLease::holder);
     return participants.stream()
         .filter(p -> leader.equals(Optional.of(p.name())))
@@ -100,7 +100,7 @@ final class Arena {
     write(StoreKeys.CONFIG, "{\"pause\":" + on + "}");
   }
 
-  void name(Participant candidate) {
+  void name(ElectionMember candidate) {
     write(StoreKeys.FAILOVER, "{\"member\":\"" + candidate.name() + "\"}");
   }
 

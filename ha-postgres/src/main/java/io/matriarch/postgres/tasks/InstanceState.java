@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** What is known about an instance beside its files and processes. Thread safe. */
-public final class Memory {
-  private static final Logger LOG = LoggerFactory.getLogger(Memory.class);
+public final class InstanceState {
+  private static final Logger LOG = LoggerFactory.getLogger(InstanceState.class);
 
   private final LocalConfig local;
   private volatile EffectiveSettings settings;
@@ -26,7 +26,7 @@ public final class Memory {
   private volatile OptionalLong ranOutWith = OptionalLong.empty();
 
   /** Begins with the cluster's configuration as it was last seen, if the data directory has it. */
-  Memory(LocalConfig local) {
+  InstanceState(LocalConfig local) {
     this.local = local;
     settings = EffectiveSettings.merge(local.get(), lastSeen(local));
   }

@@ -22,7 +22,7 @@ import java.util.TreeMap;
  * what the leader's server wrote until its end, on the same timeline. If a request names the
  * successor, it is that one.
  */
-public final class HandOverChecker implements Checker {
+public final class SwitchoverChecker implements Checker {
   private static final Set<String> HANDED_OVER = Set.of("150.20", "200.02", "500.01");
 
   /** A round of questions, and how long its answers are used. */
@@ -32,7 +32,7 @@ public final class HandOverChecker implements Checker {
   private final Answers answers = new Answers();
   private final Map<Integer, Position> ends = new TreeMap<>();
 
-  public HandOverChecker(Findings findings) {
+  public SwitchoverChecker(Findings findings) {
     this.findings = findings;
   }
 

@@ -24,7 +24,7 @@ import java.util.function.UnaryOperator;
  * @param becomingPrimary called at the point of no return, before the agent hears of it
  * @param events takes stages and the end
  */
-public record Workbench(
+public record TaskEnvironment(
     SimPostgres server,
     SimClock clock,
     SimNetwork network,

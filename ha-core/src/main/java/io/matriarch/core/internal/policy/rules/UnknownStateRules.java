@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Optional;
 
 /** 250: too little is known to do much. */
-final class BlindRules {
-  private BlindRules() {}
+final class UnknownStateRules {
+  private UnknownStateRules() {}
 
   static final List<Rule> UNSEEN =
       List.of(

@@ -7,13 +7,13 @@ import java.util.Comparator;
 import java.util.List;
 
 /** Writes a run's faults down beforehand; the run itself throws no dice for them. */
-public final class FaultDealer {
+public final class FaultPlanner {
   private static final Duration OFTEN = Duration.ofSeconds(45);
   private static final Duration SELDOM = Duration.ofMinutes(10);
   private static final double KIND_IS_OFF = 0.45;
   private static final double LEADER_IS_HIT = 0.5;
 
-  private FaultDealer() {}
+  private FaultPlanner() {}
 
   /** Nearly half of the kinds are off in any run; the others come at a rate of their own. */
   public static List<PlannedFault> deal(long seed, int nodes, Duration span) {

@@ -27,23 +27,26 @@ import java.util.function.Supplier;
  * away nobody can know in time, and the answer to the claim may come after the next one's: S4, E1,
  * E2 and E4 do not hold for that term.
  */
-final class Judge {
+final class ListenerChecker {
   /** Threads of a process that was stopped wake up one after another. */
   private static final Duration WAKING = Duration.ofSeconds(1);
 
   private final World world;
   private final Findings findings;
-  private final Supplier<List<Participant>> participants;
+  private final Supplier<List<ElectionMember>> participants;
   private final RowCoverage rows;
   private final Set<Term> stolen = new TreeSet<>();
-  private final Map<Integer, Tenure> last = new TreeMap<>();
+  private final Map<Integer, LeaderTerm> last = new TreeMap<>();
   private Optional<Term> inStore = Optional.empty();
   private Optional<Term> highest = Optional.empty();
   private int elections;
   private long steps;
 
-  Judge(
-      World world, Findings findings, Supplier<List<Participant>> participants, RowCoverage rows) {
+  ListenerChecker(
+      World world,
+      Findings findings,
+      Supplier<List<ElectionMember>> participants,
+      RowCoverage rows) {
     this.world = world;
     this.findings = findings;
     this.participants = participants;
@@ -68,7 +71,7 @@ final class Judge {
     participants.get().forEach(this::believesRightly);
   }
 
-  private void believesRightly(Participant participant) {
+  private void believesRightly(ElectionMember participant) {
     participant
         .believed()
         .filter(term -> !stolen.contains(term) && !inStore.equals(Optional.of(term)))
@@ -79,11 +82,11 @@ final class Judge {
                     participant.name() + " believes to hold term " + term + ", it is " + inStore));
   }
 
-  void threw(Participant participant, RuntimeException failure) {
+  void threw(ElectionMember participant, RuntimeException failure) {
     findings.violated("S0", participant.name() + "'s machine threw " + failure);
   }
 
-  void stepped(Participant participant, Step step) {
+  void stepped(ElectionMember participant, Step step) {
     steps++;
     rows.count(step);
     FactChecker.look(participant.name().value(), step, findings);
@@ -96,9 +99,9 @@ final class Judge {
   }
 
   private void onePermit() {
-    List<Participant> valid =
+    List<ElectionMember> valid =
         participants.get().stream()
-            .filter(p -> p.tenure().filter(Tenure::permitValid).isPresent())
+            .filter(p -> p.tenure().filter(LeaderTerm::permitValid).isPresent())
             .filter(p -> !stolen.contains(p.tenure().orElseThrow().term()))
             .toList();
     if (valid.size() > 1) {
@@ -107,7 +110,7 @@ final class Judge {
     }
   }
 
-  void elected(Participant participant, Tenure tenure) {
+  void elected(ElectionMember participant, LeaderTerm tenure) {
     elections++;
     world.note(
         participant.index(), "ELECTED", tenure.term().value(), () -> "term " + tenure.term());
@@ -130,7 +133,7 @@ final class Judge {
     }
     participants.get().stream()
         .filter(other -> other != participant && other.hasRunFor(WAKING))
-        .filter(other -> other.tenure().filter(Judge::stillLeads).isPresent())
+        .filter(other -> other.tenure().filter(ListenerChecker::stillLeads).isPresent())
         .filter(other -> !stolen.contains(other.tenure().orElseThrow().term()))
         .findFirst()
         .ifPresent(
@@ -139,11 +142,11 @@ final class Judge {
                     "E4", participant.name() + " is elected before " + other.name() + " is told"));
   }
 
-  private static boolean stillLeads(Tenure tenure) {
+  private static boolean stillLeads(LeaderTerm tenure) {
     return tenure.told() && !tenure.revokedCalled();
   }
 
-  void revoked(Participant participant, Tenure tenure) {
+  void revoked(ElectionMember participant, LeaderTerm tenure) {
     world.note(
         participant.index(), "REVOKED", tenure.term().value(), () -> "term " + tenure.term());
     if (last.get(participant.index()) != tenure) {

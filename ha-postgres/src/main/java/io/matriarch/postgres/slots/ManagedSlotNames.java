@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
  * that left must be found again after a restart of the agent, or it would keep WAL for ever. Thread
  * safe.
  */
-final class MemberNames {
-  private static final Logger LOG = LoggerFactory.getLogger(MemberNames.class);
+final class ManagedSlotNames {
+  private static final Logger LOG = LoggerFactory.getLogger(ManagedSlotNames.class);
   private static final String FILE = "matriarch.slots";
 
   private final DataDirectory data;
@@ -25,7 +25,7 @@ final class MemberNames {
   private final TreeMap<String, MonoTime> lastWanted = new TreeMap<>();
   private boolean loaded;
 
-  MemberNames(DataDirectory data, Ticker ticker) {
+  ManagedSlotNames(DataDirectory data, Ticker ticker) {
     this.data = data;
     this.ticker = ticker;
   }

@@ -16,7 +16,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** What operators want of one node's server at present, reckoned from what they said. */
-final class Wishes {
+final class OperatorRequests {
   /** An order that cannot be carried out is given up earlier. */
   private static final Duration LONGEST_WAIT = Duration.ofSeconds(12);
 

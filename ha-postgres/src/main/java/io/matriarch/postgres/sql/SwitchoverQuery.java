@@ -11,7 +11,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** What decides how long a stop would take, and a promotion elsewhere after it. */
-public final class HandOverQuery {
+public final class SwitchoverQuery {
   private static final String SQL =
       """
       SELECT CASE WHEN s.recovery THEN 0 ELSE
@@ -32,7 +32,7 @@ public final class HandOverQuery {
         FROM (SELECT pg_is_in_recovery() AS recovery OFFSET 0) s
       """;
 
-  private HandOverQuery() {}
+  private SwitchoverQuery() {}
 
   /**
    * The answer.

@@ -14,7 +14,7 @@ import java.util.Optional;
  * A leading primary clears a request that was carried out, that makes no sense, or that nobody can
  * carry out; only that one, never a newer one.
  */
-public final class FailoverKeyJanitor implements WritePlanner {
+public final class FailoverKeyCleaner implements WritePlanner {
 
   @Override
   public Optional<Write> plan(Situation s) {

@@ -5,10 +5,10 @@ import io.matriarch.testkit.sim.postgres.CopyTools;
 import java.time.Duration;
 
 /** Undoes what the source never had: stop, crash recovery if needed, then the tool. */
-final class RealignTask extends SimTask {
+final class RewindTask extends SimTask {
   private final ReplicationSource source;
 
-  RealignTask(long id, Workbench bench, ReplicationSource source) {
+  RewindTask(long id, TaskEnvironment bench, ReplicationSource source) {
     super(id, bench);
     this.source = source;
   }

@@ -12,13 +12,13 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** One host with at most one living process, and what its application is like. */
-final class Participant {
+final class ElectionMember {
   private final int index;
   private final NodeName name;
   private final SimClock clock;
-  private final Arena arena;
+  private final ElectionWorld arena;
   private final Dice dice;
-  private Optional<Life> life = Optional.empty();
+  private Optional<MemberProcess> life = Optional.empty();
   private int processes;
   private double lostAnswers;
   private boolean slowToStop;
@@ -26,7 +26,7 @@ final class Participant {
   private boolean failsToLead;
   private Duration runsSince = Duration.ZERO;
 
-  Participant(int index, NodeName name, SimClock clock, Arena arena) {
+  ElectionMember(int index, NodeName name, SimClock clock, ElectionWorld arena) {
     this.index = index;
     this.name = name;
     this.clock = clock;
@@ -50,13 +50,13 @@ final class Participant {
     return dice;
   }
 
-  Optional<Tenure> tenure() {
-    return life.map(Life::candidate).flatMap(Candidate::leading);
+  Optional<LeaderTerm> tenure() {
+    return life.map(MemberProcess::candidate).flatMap(Candidate::leading);
   }
 
   /** The term of the lease that its process takes for valid. */
   Optional<Term> believed() {
-    return life.flatMap(Life::believed);
+    return life.flatMap(MemberProcess::believed);
   }
 
   /** Its process runs, and has run for that long. */
@@ -95,7 +95,7 @@ final class Participant {
 
   void start() {
     if (life.isEmpty()) {
-      Life begun = new Life(this, arena, name + "#" + ++processes);
+      MemberProcess begun = new MemberProcess(this, arena, name + "#" + ++processes);
       begun.client().loseAnswers(lostAnswers);
       life = Optional.of(begun);
       runsSince = arena.world().now();
@@ -104,17 +104,17 @@ final class Participant {
   }
 
   void kill() {
-    life.map(Life::client).ifPresent(StoreClient::close);
-    life.map(Life::process).ifPresent(AgentProcess::kill);
+    life.map(MemberProcess::client).ifPresent(StoreClient::close);
+    life.map(MemberProcess::process).ifPresent(AgentProcess::kill);
     life = Optional.empty();
   }
 
   void pause() {
-    life.map(Life::process).filter(AgentProcess::running).ifPresent(AgentProcess::pause);
+    life.map(MemberProcess::process).filter(AgentProcess::running).ifPresent(AgentProcess::pause);
   }
 
   void carryOn() {
-    life.map(Life::process)
+    life.map(MemberProcess::process)
         .filter(process -> !process.running())
         .ifPresent(
             process -> {
@@ -125,18 +125,18 @@ final class Participant {
 
   void loseAnswers(double share) {
     lostAnswers = share;
-    life.map(Life::client).ifPresent(client -> client.loseAnswers(share));
+    life.map(MemberProcess::client).ifPresent(client -> client.loseAnswers(share));
   }
 
   void stepDown() {
-    life.ifPresent(Life::stepDown);
+    life.ifPresent(MemberProcess::stepDown);
   }
 
   void close() {
     life.ifPresent(living -> living.take(new CommandEvent.Shutdown()));
   }
 
-  void exited(Life ended, ExitReason reason) {
+  void exited(MemberProcess ended, ExitReason reason) {
     if (life.filter(living -> living == ended).isPresent()) {
       ended.candidate().fence();
       ended.client().leave();

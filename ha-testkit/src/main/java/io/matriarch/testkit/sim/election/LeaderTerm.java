@@ -6,10 +6,10 @@ import io.matriarch.testkit.sim.world.Dice;
 import java.time.Duration;
 
 /** One leadership: what its listener is told, and what it does then. */
-final class Tenure {
+final class LeaderTerm {
   private static final Duration NEVER = Duration.ofSeconds(120);
 
-  private final Life life;
+  private final MemberProcess life;
   private final Term term;
   private final Runnable changed;
   private final SimThread elected;
@@ -20,7 +20,7 @@ final class Tenure {
   private boolean revokedReturned;
   private boolean revokedCalled;
 
-  Tenure(Life life, Term term, Runnable changed) {
+  LeaderTerm(MemberProcess life, Term term, Runnable changed) {
     this.life = life;
     this.term = term;
     this.changed = changed;
@@ -32,7 +32,7 @@ final class Tenure {
     return term;
   }
 
-  boolean sameProcess(Tenure other) {
+  boolean sameProcess(LeaderTerm other) {
     return life == other.life;
   }
 
@@ -73,7 +73,7 @@ final class Tenure {
       return;
     }
     life.judge().elected(life.participant(), this);
-    Participant owner = life.participant();
+    ElectionMember owner = life.participant();
     if (owner.failsToLead()) {
       electedReturns();
       if (!ending) {
