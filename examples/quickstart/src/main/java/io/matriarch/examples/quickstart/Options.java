@@ -26,6 +26,7 @@ record Options(boolean help, boolean keep, int ttl, StoreKind store, Optional<Pa
 
         --keep               leave the cluster running at the end, and say how to connect
         --ttl SECONDS        how long a leader that gives no sign of life keeps the lease (20)
+        --kubernetes         alone: install the Helm chart with five pods instead
         --dcs STORE          what keeps who leads: zookeeper, etcd, consul or kubernetes (zookeeper)
         --bin-dir DIRECTORY  where PostgreSQL's programs are, if not in a usual place
       """;
