@@ -17,8 +17,8 @@ ensure_node() {
   chart_missing="the local Kubernetes needs root on Debian, with the right to make namespaces and control groups"
   is_root && is_debian && unshare --mount --net --pid --cgroup --fork true 2>/dev/null &&
     [[ -w /sys/fs/cgroup/cpu || -w /sys/fs/cgroup/cgroup.procs ]] || return 1
-  chart_missing="the local Kubernetes and its image need openssl and a C compiler"
-  type openssl cc >/dev/null 2>&1 || return 1
+  chart_missing="the local Kubernetes and its image need openssl, pgrep and a C compiler"
+  type openssl pgrep cc >/dev/null 2>&1 || return 1
   chart_missing="no kubelet: put Kubernetes' servers on the PATH, or install micromamba, with which they are fetched"
   ensure_kubernetes "$1" && PATH=$node_path type kubelet >/dev/null 2>&1 || return 1
   chart_missing="etcd or containerd could not be fetched; see $1"

@@ -155,8 +155,11 @@ replicas_answer() {
 }
 
 delete_primary() {
-  kubectl logs -f "$primary" >"$trial_dir/deleted-primary.log" 2>&1 &
-  kubectl delete pod "$primary" --timeout=5m >/dev/null && await 60 "another primary" another_primary "$primary"
+  local log=$trial_dir/deleted-primary.log
+  kubectl logs -f "$primary" >"$log" 2>&1 &
+  await 60 "the primary's log" test -s "$log" && kubectl delete pod "$primary" --timeout=5m >/dev/null &&
+    await 30 "a switchover in $log" grep 'switching over before this pod ends' "$log" &&
+    await 120 "another primary" another_primary "$primary"
 }
 
 # shellcheck disable=SC2016
@@ -167,9 +170,10 @@ freeze_agent() {
   local agent
   agent=$(kubectl exec "$primary" -- pgrep -P 1 -x java) && kubectl exec "$primary" -- kill -STOP "$agent" &&
     await 180 "another primary" another_primary "$primary" &&
-    await 120 "writes to it" writes_beyond "$(acknowledged | wc -l)" &&
     expect "the old primary's PostgreSQL" "/tmp:5432 - no response" "$(kubectl exec "$primary" -- pg_isready 2>/dev/null)" &&
-    kubectl exec "$primary" -- kill -CONT "$agent"
+    await 120 "writes to the new primary" writes_beyond "$(acknowledged | wc -l)" || return 1
+  # On a slow machine the liveness probe may have ended it by now.
+  kubectl exec "$primary" -- kill -CONT "$agent" || true
 }
 
 was_replaced_last() {
@@ -194,7 +198,7 @@ trial_of_faults() {
   kubectl label namespace "$chart_namespace" pod-security.kubernetes.io/enforce=restricted >/dev/null &&
     { [ -n "$chart_context" ] || trial_step "the API server accepts the optional objects" objects_are_accepted; } &&
     trial_step "helm install, five pods ready, a first write" install_and_write &&
-    trial_step "the replicas' service leads to a replica" replicas_answer &&
+    trial_step "the replicas' service leads to a replica" await 60 "a replica" replicas_answer &&
     under_writes "the primary's pod is deleted" delete_primary &&
     under_writes "the primary's PostgreSQL is killed" kill_postgres &&
     under_writes "the primary's agent is frozen" freeze_agent &&
