@@ -25,13 +25,11 @@ final class UsageHints {
         file,
         """
         scope: %s
-        namespace: /%s/
         %s:
           %s
         """
             .formatted(
                 DemoCluster.SCOPE,
-                NodeFile.NAMESPACE,
                 cluster.server().kind().section(),
                 cluster.server().kind().yaml(cluster.server().hosts())));
     return List.of(

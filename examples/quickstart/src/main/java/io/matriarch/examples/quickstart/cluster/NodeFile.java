@@ -24,7 +24,7 @@ public record NodeFile(
     long maximumLag,
     Passwords passwords,
     ServerPrograms programs) {
-  /** First part of the path of the cluster's keys. */
+  /** First part of the path of the cluster's keys: the default, which no file names. */
   public static final String NAMESPACE = "service";
 
   /** Role for administration and, here, for the applications as well. */
@@ -36,12 +36,11 @@ public record NodeFile(
   private static final String TEMPLATE =
       """
       scope: %s
-      namespace: /%s/
       name: %s
 
       restapi:
         listen: %s
-        connect_address: %4$s
+        connect_address: %3$s
 
       %s:
         %s
@@ -62,7 +61,7 @@ public record NodeFile(
 
       postgresql:
         listen: %s
-        connect_address: %12$s
+        connect_address: %11$s
         bin_dir: '%s'
         data_dir: '%s'
         pgpass: '%s'
@@ -77,14 +76,13 @@ public record NodeFile(
           unix_socket_directories: ''
         pg_hba:
           - host replication replicator %s scram-sha-256
-          - host all all %19$s scram-sha-256
+          - host all all %18$s scram-sha-256
       """;
 
   /** The file's text for this node. */
   public String text(NodeSpec node) {
     return TEMPLATE.formatted(
         scope,
-        NAMESPACE,
         node.name(),
         node.rest(),
         store.section(),

@@ -139,9 +139,7 @@ public enum StoreKind {
     return switch (this) {
       case ZOOKEEPER, ETCD -> Map.of("hosts", List.of(hosts.split(",")));
       case CONSUL -> Map.of("host", hosts);
-      case KUBERNETES ->
-          Map.of(
-              "kubeconfig", hosts, "context", "local", "namespace", "default", "labels", Map.of());
+      case KUBERNETES -> Map.of("kubeconfig", hosts, "context", "local", "labels", Map.of());
     };
   }
 
