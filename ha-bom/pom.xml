@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!--
-  The versions of this project's libraries, and nothing else: to be imported by who uses several of them.
+  The versions of this project's libraries and of Netty, to be imported by applications.
   It has no parent, since whoever imports it would get all versions that the parent manages.
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
@@ -95,6 +95,14 @@
         <artifactId>ha-cli</artifactId>
         <version>${project.version}</version>
       </dependency>
+      <!-- etcd's client needs Netty 4.2; gRPC, ZooKeeper and Spring Boot 3 would mix parts of 4.1 in. -->
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>4.2.20.Final</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 
@@ -124,4 +132,27 @@
       </plugins>
     </pluginManagement>
   </build>
+
+  <profiles>
+    <!-- With "publish", for a release: signs each file with GnuPG's default key, or -Dgpg.keyname. -->
+    <profile>
+      <id>sign</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-gpg-plugin</artifactId>
+            <version>3.2.8</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>sign</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -27,7 +27,7 @@
     </dependency>
     <dependency>
       <groupId>tools.jackson.core</groupId>
-      <artifactId>jackson-databind</artifactId>
+      <artifactId>jackson-core</artifactId>
     </dependency>
     <dependency>
       <groupId>io.soabase.record-builder</groupId>
@@ -57,6 +57,41 @@
             </path>
           </annotationProcessorPaths>
         </configuration>
+      </plugin>
+      <!-- Only the jar has a descriptor: everything is compiled and tested on the class path. -->
+      <plugin>
+        <groupId>org.moditect</groupId>
+        <artifactId>moditect-maven-plugin</artifactId>
+        <version>1.3.0.Final</version>
+        <executions>
+          <execution>
+            <phase>package</phase>
+            <goals>
+              <goal>add-module-info</goal>
+            </goals>
+            <configuration>
+              <overwriteExistingFiles>true</overwriteExistingFiles>
+              <failOnWarning>false</failOnWarning>
+              <jvmVersion>base</jvmVersion>
+              <module>
+                <moduleInfoSource>
+                  module ${module.name} {
+                    requires org.slf4j;
+                    requires tools.jackson.core;
+                    exports io.matriarch.core.api;
+                    exports io.matriarch.core.config;
+                    exports io.matriarch.core.model;
+                    exports io.matriarch.core.peer;
+                    exports io.matriarch.core.resource;
+                    exports io.matriarch.core.store;
+                    exports io.matriarch.core.wire;
+                    uses io.matriarch.core.store.ClusterStoreProvider;
+                  }
+                </moduleInfoSource>
+              </module>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -25,7 +25,7 @@ public interface LeaderElection extends AutoCloseable {
    * Begins to describe a participant.
    *
    * @param store where the election is held; it is not closed with the election. To be closed after
-   *     it: the end of a connection lets others lead at once
+   *     it: without its connection a leader leads until its lease runs out, and others wait
    * @return the description, to be completed and started
    */
   static LeaderElectionBuilder on(StoreConnection store) {
@@ -66,7 +66,7 @@ public interface LeaderElection extends AutoCloseable {
    * Ends this participant: {@link LeadershipListener#revoked} if it leads, then the lease is
    * released. Waits for that within bounded time: two ttl and ten seconds at the very longest,
    * milliseconds if the listener and the store answer. Idempotent. If called by the listener it
-   * does not wait.
+   * does not wait. An interrupt does not shorten the wait; the flag is kept.
    */
   @Override
   void close();

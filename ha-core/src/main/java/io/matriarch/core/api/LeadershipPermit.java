@@ -18,7 +18,7 @@ public interface LeadershipPermit {
    * Number of this leadership: a fencing token. It rises strictly from leadership to leadership of
    * one election, whoever leads, and has gaps. Whoever keeps what the leader changes should keep
    * the highest term seen, and refuse a lower one: no check in this process can keep it from being
-   * stopped between the check and the change.
+   * stopped between the check and the change. Terms begin lower again if the store loses its data.
    *
    * @return the number
    */

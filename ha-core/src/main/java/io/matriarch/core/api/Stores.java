@@ -17,6 +17,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /** The stores whose modules are on the class path. Any thread; nothing here waits for a server. */
 public final class Stores {
@@ -114,11 +115,16 @@ public final class Stores {
         .orElseThrow(() -> new IllegalArgumentException(missing(name, found.keySet())));
   }
 
-  /** The first of each name counts, as on a class path. */
+  /**
+   * The first of each name counts, as on a class path. The thread's class loader alone would not
+   * do: that of the common pool knows nothing of a fat jar or a web application.
+   */
   private static SortedMap<String, ClusterStoreProvider> find() {
     SortedMap<String, ClusterStoreProvider> found = new TreeMap<>();
-    ServiceLoader.load(ClusterStoreProvider.class)
-        .forEach(provider -> found.putIfAbsent(provider.section(), provider));
+    Consumer<ClusterStoreProvider> add =
+        provider -> found.putIfAbsent(provider.section(), provider);
+    ServiceLoader.load(ClusterStoreProvider.class).forEach(add);
+    ServiceLoader.load(ClusterStoreProvider.class, Stores.class.getClassLoader()).forEach(add);
     return found;
   }
 

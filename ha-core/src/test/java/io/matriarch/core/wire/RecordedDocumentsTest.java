@@ -16,11 +16,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import tools.jackson.databind.json.JsonMapper;
 
 /** Compares with what was recorded, byte for byte. */
 class RecordedDocumentsTest {
-  private static final JsonMapper MAPPER = new JsonMapper();
 
   @ParameterizedTest
   @MethodSource("members")
@@ -44,7 +42,7 @@ class RecordedDocumentsTest {
 
     String written = StatusCodec.encode(beacon);
 
-    assertThat(MAPPER.readTree(written)).isEqualTo(MAPPER.readTree(recorded));
+    assertThat(Json.object(written)).isPresent().isEqualTo(Json.object(recorded));
     assertThat(written).hasSameSizeAs(recorded);
     assertThat(beacon.slots()).isNotEmpty();
   }

@@ -92,6 +92,10 @@ class PurityTest {
           .onlyDependOnClassesThat(
               HARMLESS
                   .or(resideInAnyPackage(CORE + "model.."))
+                  .or(
+                      describe(
+                          "text in memory",
+                          type -> type.isEquivalentTo(java.io.StringWriter.class)))
                   .or(describe("java.net.URI", type -> type.isEquivalentTo(java.net.URI.class))));
 
   @ArchTest
@@ -110,6 +114,10 @@ class PurityTest {
                           CORE + "resource..",
                           "tools.jackson..",
                           "java.util.regex"))
+                  .or(
+                      describe(
+                          "text in memory",
+                          type -> type.isEquivalentTo(java.io.StringWriter.class)))
                   .or(describe("java.net.URI", type -> type.isEquivalentTo(java.net.URI.class))));
 
   @ArchTest

@@ -33,7 +33,7 @@ class ModulesTest {
 
   /** A parent's managed versions would become those of whoever imports it. */
   @Test
-  void theBillOfMaterialsBringsOurModulesAndNothingElse() {
+  void theBillOfMaterialsBringsOurModulesAndOneNetty() {
     Pom bom = bom().pom();
 
     assertThat(bom.texts("parent")).isEmpty();
@@ -44,14 +44,17 @@ class ModulesTest {
             Module.libraries().stream().map(Module::artifact).toList());
     assertThat(managed(bom, "groupId")).containsOnly(PARENT.text("groupId"));
     assertThat(managed(bom, "version")).containsOnly("${project.version}");
-    assertThat(managed(bom, "scope")).isEmpty();
+    assertThat(bom.texts("dependencyManagement/dependencies/dependency[scope]/*"))
+        .containsExactly(
+            "io.netty", "netty-bom", PARENT.text("properties/netty.version"), "pom", "import");
   }
 
   @Test
   void theBillOfMaterialsSaysTheSameOfItselfAsTheOthers() {
     Pom bom = bom().pom();
 
-    for (String what : List.of("inceptionYear", "licenses", "developers")) {
+    for (String what :
+        List.of("inceptionYear", "licenses", "developers", "profiles/profile[id='sign']")) {
       assertThat(bom.text(what)).as(what).isNotEmpty().isEqualTo(PARENT.text(what));
     }
     assertThat(bom.texts("build/pluginManagement/plugins/plugin")).isNotEmpty();
@@ -96,6 +99,6 @@ class ModulesTest {
   }
 
   private static List<String> managed(Pom bom, String what) {
-    return bom.texts("dependencyManagement/dependencies/dependency/" + what);
+    return bom.texts("dependencyManagement/dependencies/dependency[not(scope)]/" + what);
   }
 }

@@ -39,8 +39,7 @@ final class StaticFields extends TreePathScanner<Void, Void> {
           "Path",
           "Logger",
           "ThreadFactory",
-          "JsonMapper",
-          "ObjectWriter",
+          "JsonFactory",
           "Separators",
           "Op",
           "Function");

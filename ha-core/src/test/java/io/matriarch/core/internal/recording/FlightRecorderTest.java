@@ -21,7 +21,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import tools.jackson.core.JacksonException;
 
 class FlightRecorderTest {
   private static final int SOME = 60_000;
@@ -107,11 +106,11 @@ class FlightRecorderTest {
     String step = recorder.lines().get(2);
 
     assertThatThrownBy(() -> RecordingFormat.read(step.replace("\"decided\"", "\"chosen\"")))
-        .isInstanceOf(JacksonException.class);
+        .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> RecordingFormat.read(step.replaceFirst(",\"effects\":[^]]*\\]", "")))
-        .isInstanceOf(JacksonException.class);
+        .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> RecordingFormat.read(step.replace("TimerEvent.Woke", "java.io.File")))
-        .isInstanceOf(JacksonException.class);
+        .isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test

@@ -9,7 +9,6 @@ import io.matriarch.core.internal.recording.RecordingFormat;
 import io.matriarch.core.internal.state.NodeState;
 import java.util.List;
 import java.util.Optional;
-import tools.jackson.core.JacksonException;
 
 /**
  * Takes a node's steps again, with its recorded state and events, and compares what is decided and
@@ -75,20 +74,21 @@ public record Replay(Line.Head head, int steps, int decisions, Optional<Differen
   }
 
   private static Line read(List<String> lines, int index) {
+    Line line;
     try {
-      Line line = RecordingFormat.read(lines.get(index));
-      if (line instanceof Line.Head head && !head.readable()) {
-        throw new IllegalArgumentException(
-            "a recording of version "
-                + head.version()
-                + "; this program reads version "
-                + RecordingFormat.VERSION);
-      }
-      return line;
-    } catch (JacksonException e) {
+      line = RecordingFormat.read(lines.get(index));
+    } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(
-          "line " + (index + 1) + " cannot be read: " + e.getOriginalMessage(), e);
+          "line " + (index + 1) + " cannot be read: " + e.getMessage(), e);
     }
+    if (line instanceof Line.Head head && !head.readable()) {
+      throw new IllegalArgumentException(
+          "a recording of version "
+              + head.version()
+              + "; this program reads version "
+              + RecordingFormat.VERSION);
+    }
+    return line;
   }
 
   /** For people. */

@@ -18,6 +18,10 @@ public final class DisturbedStore extends ForwardingStore {
   private volatile Duration late = Duration.ZERO;
 
   /**
+   * Disturbs nothing yet. All methods may be called from any thread.
+   *
+   * @param behind the client that carries calls out
+   * @param ticker the clock of the deadlines
    * @param waitUntil moves the clock on to that time, if it has not got there already
    */
   public DisturbedStore(ClusterStore behind, Ticker ticker, Consumer<MonoTime> waitUntil) {
@@ -26,18 +30,22 @@ public final class DisturbedStore extends ForwardingStore {
     this.waitUntil = waitUntil;
   }
 
+  /** Calls do not arrive, and end at their deadline. */
   public void hang() {
     hangs = true;
   }
 
+  /** Calls are carried out, and end at their deadline without an answer. */
   public void loseAnswers() {
     losesAnswers = true;
   }
 
+  /** Answers take that long. */
   public void delayAnswers(Duration time) {
     late = time;
   }
 
+  /** Ends all disturbances. */
   public void heal() {
     hangs = false;
     losesAnswers = false;

@@ -1,0 +1,52 @@
+package io.matriarch.testkit.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.matriarch.core.api.ExitReason;
+import io.matriarch.core.api.HaNode;
+import io.matriarch.core.api.HaNodeBuilder;
+import io.matriarch.core.api.NodeSettings;
+import io.matriarch.core.api.SystemTicker;
+import io.matriarch.core.model.ClusterId;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.peer.PeerGateway;
+import io.matriarch.core.resource.ReplicatedResource;
+import io.matriarch.testkit.store.InMemoryStore;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class FromNothingTest {
+  @Test
+  void aFirstNodeThatCannotCreateItsDataNamesTheMissingInterface() {
+    NodeName name = NodeName.of("first");
+    NodeSettings settings =
+        NodeSettings.of(
+            new ClusterId("service", "own"), name, "own://first:1", "http://first:2", "{}");
+    FakeResource empty = new FakeResource();
+    ReplicatedResource narrowed =
+        only(
+            ReplicatedResource.class, (self, method, arguments) -> method.invoke(empty, arguments));
+    PeerGateway nobody = only(PeerGateway.class, (self, method, arguments) -> null);
+    try (InMemoryStore store = new InMemoryStore(new SystemTicker());
+        HaNode node =
+            new HaNodeBuilder(settings)
+                .store(store.client(name))
+                .resource(narrowed)
+                .peers(nobody)
+                .build()) {
+      node.start();
+
+      assertThat(node.ended().thenApply(ExitReason::message))
+          .succeedsWithin(Duration.ofMinutes(1))
+          .asString()
+          .contains("implement BootstrappableResource")
+          .hasLineCount(1);
+    }
+  }
+
+  private static <T> T only(Class<T> type, InvocationHandler calls) {
+    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, calls));
+  }
+}
