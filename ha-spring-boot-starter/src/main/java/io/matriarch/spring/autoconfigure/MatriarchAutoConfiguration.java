@@ -1,0 +1,139 @@
+package io.matriarch.spring.autoconfigure;
+
+import io.matriarch.core.api.HaThreads;
+import io.matriarch.core.api.LeaderElection;
+import io.matriarch.core.store.StoreConnection;
+import io.matriarch.micrometer.ElectionMetrics;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.Objects;
+import java.util.UUID;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.core.env.Environment;
+
+/** The store's connection and the elections, with their health and meters. */
+@AutoConfiguration
+@EnableConfigurationProperties(MatriarchProperties.class)
+@Import(ElectionRegistrar.class)
+public class MatriarchAutoConfiguration {
+  @Bean
+  @ConditionalOnMissingBean
+  @ConditionalOnProperty("matriarch.store.type")
+  StoreConnection matriarchStore(MatriarchProperties properties) {
+    return properties.store().connect();
+  }
+
+  @Bean
+  @ConditionalOnMissingBean
+  HaThreads matriarchThreads() {
+    return HaThreads.shared();
+  }
+
+  /** This process, under one name in all of its elections. */
+  record Participant(String name) {}
+
+  @Bean
+  Participant matriarchParticipant(MatriarchProperties properties) {
+    // Processes may share a host, and containers their process ids as well.
+    return new Participant(
+        Objects.requireNonNullElseGet(
+            properties.name(),
+            () -> hostName() + "-" + UUID.randomUUID().toString().substring(0, 8)));
+  }
+
+  private static String hostName() {
+    try {
+      return InetAddress.getLocalHost().getHostName();
+    } catch (UnknownHostException e) {
+      return "process";
+    }
+  }
+
+  /** Makes the beans that {@link ElectionRegistrar} defines. */
+  static ManagedElection election(
+      String name,
+      Participant participant,
+      MatriarchProperties properties,
+      ObjectProvider<StoreConnection> stores,
+      HaThreads threads,
+      ApplicationEventPublisher events) {
+    StoreConnection store = MatriarchProperties.Store.required(stores);
+    MatriarchProperties.Election settings = properties.elections().get(name);
+    return new ManagedElection(
+        name,
+        participant.name(),
+        () ->
+            LeaderElection.on(store)
+                .namespace(properties.namespace())
+                .threads(threads)
+                .ttl(settings.ttl())
+                .minimumBetweenElections(settings.minimumBetweenElections()),
+        events);
+  }
+
+  @Bean
+  static LeaderOnlyPostProcessor matriarchLeadership(Environment environment, BeanFactory beans) {
+    return new LeaderOnlyPostProcessor(
+        MatriarchProperties.of(environment).elections().keySet(), beans);
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(MeterBinder.class)
+  static class Meters {
+    @Bean
+    MeterBinder matriarchMeters(ObjectProvider<ManagedElection> elections) {
+      return registry ->
+          elections.forEach(
+              election ->
+                  new ElectionMetrics(election, election.name(), election.participant())
+                      .bindTo(registry));
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(name = "org.springframework.boot.actuate.health.HealthIndicator")
+  @ConditionalOnProperty(name = "management.health.leadership.enabled", matchIfMissing = true)
+  static class HealthOfBoot3 {
+    @Bean
+    @ConditionalOnMissingBean(name = "leadershipHealthIndicator")
+    org.springframework.boot.actuate.health.HealthIndicator leadershipHealthIndicator(
+        ObjectProvider<ManagedElection> elections) {
+      return () -> {
+        ElectionHealth health = ElectionHealth.of(elections);
+        return org.springframework.boot.actuate.health.Health.status(health.status())
+            .withDetails(health.details())
+            .build();
+      };
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(name = "org.springframework.boot.health.contributor.HealthIndicator")
+  @ConditionalOnMissingClass("org.springframework.boot.actuate.health.HealthIndicator")
+  @ConditionalOnProperty(name = "management.health.leadership.enabled", matchIfMissing = true)
+  static class HealthOfBoot4 {
+    @Bean
+    @ConditionalOnMissingBean(name = "leadershipHealthIndicator")
+    org.springframework.boot.health.contributor.HealthIndicator leadershipHealthIndicator(
+        ObjectProvider<ManagedElection> elections) {
+      return () -> {
+        ElectionHealth health = ElectionHealth.of(elections);
+        return org.springframework.boot.health.contributor.Health.status(health.status())
+            .withDetails(health.details())
+            .build();
+      };
+    }
+  }
+}
