@@ -28,9 +28,9 @@ public final class NightlyReport {
     try (var store = Stores.connect("zookeeper", Map.of("hosts", arguments[0]));
         var election =
             LeaderElection.on(store).of("nightly-report").as("node-1").listener(listener).start()) {
-      LeadershipPermit permit = elected.get(60, TimeUnit.SECONDS).orThrow();
+      LeadershipPermit permit = elected.get(10, TimeUnit.MINUTES).orThrow();
       System.out.println("elected: term " + permit.term());
-      election.stepDown().toCompletableFuture().get(60, TimeUnit.SECONDS);
+      election.stepDown().toCompletableFuture().get(10, TimeUnit.MINUTES);
       System.out.println("after stepping down: " + (permit.isValid() ? "valid" : "not valid"));
     }
   }
