@@ -1,0 +1,87 @@
+package io.matriarch.testkit.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** The links of the pages lead somewhere, and the messages that they quote are the program's. */
+class PagesTest {
+  private static final Path ROOT = Path.of("..");
+  private static final Pattern LINK = Pattern.compile("\\]\\((?!\\w+:)([^)\\s]+)\\)");
+  private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
+  private static final Pattern MESSAGE = Pattern.compile("(?m)^\\| `([^`]+)` \\|");
+
+  @Test
+  void everyLinkLeadsToAFileAndAHeading() throws IOException {
+    List<String> broken = new ArrayList<>();
+    List<Path> pages = files(ROOT, ".md");
+    for (Path page : pages) {
+      for (String link : matches(LINK, page)) {
+        if (!exists(page, link)) {
+          broken.add(page + ": " + link);
+        }
+      }
+    }
+
+    assertThat(pages).contains(ROOT.resolve("docs/install.md"));
+    assertThat(exists(ROOT.resolve("README.md"), "docs/install.md#nowhere")).isFalse();
+    assertThat(broken).isEmpty();
+  }
+
+  @Test
+  void everyQuotedMessageIsInTheProgram() throws IOException {
+    List<String> missing =
+        new ArrayList<>(matches(MESSAGE, ROOT.resolve("docs/troubleshooting.md")));
+    assertThat(missing).isNotEmpty();
+
+    for (Path file : files(ROOT, ".java")) {
+      if (file.toString().contains("/src/main/") && !file.startsWith(ROOT.resolve("ha-testkit"))) {
+        String literalsJoined = Files.readString(file).replaceAll("\"\\s*\\+\\s*\"", "");
+        missing.removeIf(literalsJoined::contains);
+      }
+    }
+
+    assertThat(missing).isEmpty();
+  }
+
+  private static boolean exists(Path page, String link) throws IOException {
+    String[] parts = link.split("#", 2);
+    Path target = parts[0].isEmpty() ? page : page.resolveSibling(parts[0]);
+    return Files.exists(target)
+        && (parts.length == 1
+            || matches(HEADING, target).stream().map(PagesTest::anchor).anyMatch(parts[1]::equals));
+  }
+
+  private static String anchor(String heading) {
+    return heading.toLowerCase(Locale.ROOT).replaceAll("[^\\w -]", "").replace(' ', '-');
+  }
+
+  private static List<String> matches(Pattern pattern, Path page) throws IOException {
+    String prose = Files.readString(page).replaceAll("(?s)```.*?```", "");
+    return pattern.matcher(prose).results().map(match -> match.group(1)).toList();
+  }
+
+  /** Does not enter build folders, where other tests create and delete files meanwhile. */
+  private static List<Path> files(Path folder, String ending) throws IOException {
+    List<Path> found = new ArrayList<>();
+    try (Stream<Path> entries = Files.list(folder)) {
+      for (Path entry : entries.toList()) {
+        String name = entry.getFileName().toString();
+        if (name.endsWith(ending)) {
+          found.add(entry);
+        } else if (Files.isDirectory(entry) && !name.equals("target") && !name.startsWith(".")) {
+          found.addAll(files(entry, ending));
+        }
+      }
+    }
+    return found;
+  }
+}
