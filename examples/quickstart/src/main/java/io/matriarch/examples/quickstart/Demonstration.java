@@ -19,7 +19,7 @@ import java.util.Set;
 
 /** The story, chapter by chapter. */
 final class Demonstration {
-  private static final Duration START = Duration.ofSeconds(90);
+  private static final Duration START = Duration.ofMinutes(3);
   private static final Duration RECOVERY = Duration.ofSeconds(60);
   private static final int WRITES_BEFORE_A_CRASH = 200;
 

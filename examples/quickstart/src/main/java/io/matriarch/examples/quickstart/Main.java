@@ -2,6 +2,8 @@ package io.matriarch.examples.quickstart;
 
 import io.matriarch.examples.quickstart.cluster.CleanEnd;
 import io.matriarch.examples.quickstart.cluster.DemoCluster;
+import io.matriarch.examples.quickstart.cluster.DemoNode;
+import io.matriarch.examples.quickstart.cluster.LogLine;
 import io.matriarch.examples.quickstart.cluster.ServerPrograms;
 import io.matriarch.examples.quickstart.cluster.Timing;
 import io.matriarch.examples.quickstart.cluster.TrialException;
@@ -86,6 +88,14 @@ public final class Main {
       }
       verdict = new Demonstration(cluster, screen, options.ttl()).run();
       screen.chapter("The nodes are stopped and their files removed");
+    } catch (TrialException e) {
+      for (DemoNode node : cluster.nodes()) {
+        List<LogLine> log = node.log();
+        log.subList(Math.max(0, log.size() - 3), log.size())
+            .forEach(line -> screen.line(node.name() + ": " + line.text()));
+      }
+      screen.line("with --keep the nodes and their logs stay");
+      throw e;
     } finally {
       cluster.stop();
     }
