@@ -18,7 +18,9 @@ import java.util.OptionalInt;
 
 /** Access to clusters in the store. Opens it with the first question; every call is bounded. */
 public final class Clusters implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  /** The first call also loads the store's client, which is slow on an overloaded machine. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+
   private static final Duration REMOVAL = Duration.ofSeconds(30);
 
   /** Lifetime of the session, for stores that have one. */
@@ -44,7 +46,7 @@ public final class Clusters implements AutoCloseable {
    * @throws CtlException the store cannot be read
    */
   public Cluster read(String scope, OptionalInt group) {
-    ClusterView view = access(path(scope, group), PATIENCE, ClusterStore::read);
+    ClusterView view = access(path(scope, group), TIMEOUT, ClusterStore::read);
     return new Cluster(scope, group, view);
   }
 
@@ -52,7 +54,7 @@ public final class Clusters implements AutoCloseable {
    * @return false if something else stands there than is expected
    */
   public boolean write(Cluster cluster, StoreDocument document, Expected expected) {
-    return access(path(cluster), PATIENCE, (store, call) -> store.put(document, expected, call))
+    return access(path(cluster), TIMEOUT, (store, call) -> store.put(document, expected, call))
         instanceof WriteResult.Applied;
   }
 
@@ -70,10 +72,10 @@ public final class Clusters implements AutoCloseable {
         });
   }
 
-  private <T> T access(String path, Duration patience, Access<T> access) {
+  private <T> T access(String path, Duration timeout, Access<T> access) {
     ClusterStore store = stores.computeIfAbsent(path, opener::open);
     try {
-      T result = access.to(store, new Call(ticker.now().plus(patience), TTL));
+      T result = access.to(store, new Call(ticker.now().plus(timeout), TTL));
       unreachable = false;
       return result;
     } catch (OutcomeUnknownException e) {
