@@ -2,6 +2,7 @@ package io.matriarch.examples.quickstart.bench;
 
 import io.matriarch.examples.quickstart.cluster.DemoCluster;
 import io.matriarch.examples.quickstart.cluster.DemoNode;
+import io.matriarch.examples.quickstart.cluster.LogLine;
 import io.matriarch.examples.quickstart.cluster.ServerPrograms;
 import io.matriarch.examples.quickstart.cluster.Timing;
 import io.matriarch.examples.quickstart.cluster.TrialException;
@@ -21,7 +22,8 @@ import java.util.stream.Stream;
 /** Measures a cluster of three nodes on one store, and tells what it finds. For one thread. */
 final class Bench {
   private static final int NODES = 3;
-  private static final Duration LONGEST = Duration.ofSeconds(90);
+  private static final int LAST_LINES = 10;
+  private static final Duration LONGEST = Duration.ofMinutes(3);
 
   /** Whole numbers of loops and of renewals fit into it. */
   private static final Duration IDLE = Duration.ofSeconds(30);
@@ -52,6 +54,14 @@ final class Bench {
     try {
       subject.patroni().ifPresent(program -> cluster.nodes().forEach(node -> node.use(program)));
       return new Bench(cluster, subject.patroni().isEmpty(), brief).measure();
+    } catch (TrialException e) {
+      for (DemoNode node : cluster.nodes()) { // Their logs go with the directory.
+        List<LogLine> log = node.log();
+        log.stream()
+            .skip(Math.max(0, log.size() - LAST_LINES))
+            .forEach(line -> System.err.println("  " + node.name() + ": " + line.text()));
+      }
+      throw e;
     } finally {
       cluster.stop();
     }
