@@ -35,7 +35,6 @@ final class EtcdConnection implements StoreConnection {
     this.ticker = ticker;
     servers = new Servers(settings.addresses(), settings.access(), timer);
     calls = new Calls(servers, ticker, timer);
-    GrpcThreads.opened();
   }
 
   @Override
@@ -130,7 +129,6 @@ final class EtcdConnection implements StoreConnection {
 
   private void shutDown() {
     servers.close();
-    GrpcThreads.closed();
     timer.shutdownNow();
   }
 
@@ -141,14 +139,9 @@ final class EtcdConnection implements StoreConnection {
   /** Begins watches and ends calls whose time is up; what comes after its end is dropped. */
   private static ScheduledExecutorService newTimer() {
     ScheduledThreadPoolExecutor timer =
-        new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-              Thread thread = new Thread(task, "matriarch-etcd-timer");
-              thread.setDaemon(true);
-              return thread;
-            },
-            new ThreadPoolExecutor.DiscardPolicy());
+        new ScheduledThreadPoolExecutor(1, new ThreadPoolExecutor.DiscardPolicy());
+
+    timer.setThreadFactory(task -> new GrpcThreads.TimerThread(task, timer));
     timer.setRemoveOnCancelPolicy(true);
     return timer;
   }

@@ -4,30 +4,34 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.ExecutorService;
 
 /**
  * The threads that gRPC shares among its clients. They end about two seconds after the last client,
  * and load classes to do so; jetcd has no way to end them sooner. Thread safe.
  */
 final class GrpcThreads {
-  private static final AtomicInteger CONNECTIONS = new AtomicInteger();
-
   private GrpcThreads() {}
 
-  static void opened() {
-    CONNECTIONS.incrementAndGet();
-  }
+  /**
+   * A connection's own thread. It shows the other connections of its class loader that gRPC is in
+   * use.
+   */
+  static final class TimerThread extends Thread {
+    private final ExecutorService timer;
 
-  static void closed() {
-    CONNECTIONS.decrementAndGet();
+    TimerThread(Runnable task, ExecutorService timer) {
+      super(task, "matriarch-etcd-timer");
+      this.timer = timer;
+      setDaemon(true);
+    }
   }
 
   /** Waits for them only where a redeployment may take their classes away next. */
   static void awaitEnd(Duration patience) {
-    if (CONNECTIONS.get() > 0
-        || ClassLoader.getSystemClassLoader().equals(Status.class.getClassLoader())
-        || jvmExits()) {
+    if (ClassLoader.getSystemClassLoader().equals(Status.class.getClassLoader())
+        || jvmExits()
+        || inUse()) {
       return;
     }
     long end = System.nanoTime() + patience.toNanos();
@@ -36,6 +40,11 @@ final class GrpcThreads {
         left = any()) {
       Uninterruptibles.joinUninterruptibly(left.get(), Duration.ofNanos(end - System.nanoTime()));
     }
+  }
+
+  private static boolean inUse() {
+    return Thread.getAllStackTraces().keySet().stream()
+        .anyMatch(thread -> thread instanceof TimerThread other && !other.timer.isShutdown());
   }
 
   private static Optional<Thread> any() {
