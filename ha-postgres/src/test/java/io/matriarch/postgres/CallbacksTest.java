@@ -114,8 +114,10 @@ class CallbacksTest {
   @Test
   void whoShouldHaveLedAndDoesNotStartIsDemoted() throws Exception {
     TestNode a = node("a").primary();
+    // A callback ends the one before it.
+    awaitCalls(call("on_start", "primary"));
     a.stop(StopMode.FAST);
-    a.with(c -> c.parameters(TestNode.parameters(Map.of("shared_preload_libraries", "none_such"))));
+    awaitCalls(call("on_start", "primary"), call("on_stop", "primary"));
     Map<CallbackAction, Script> callbacks = all();
     a.with(
         c ->

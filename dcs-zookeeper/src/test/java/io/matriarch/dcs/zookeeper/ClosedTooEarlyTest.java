@@ -32,7 +32,7 @@ class ClosedTooEarlyTest {
 
         early.close();
 
-        await("the second leads").atMost(SOON).until(() -> second.permit().isPresent());
+        await("the second leads").atMost(SOON).until(() -> calls.contains("second elected"));
 
         assertThat(first.permit()).isEmpty();
         assertThat(calls)
