@@ -132,9 +132,20 @@ public abstract class RequestStore implements SynchronousStore, ClusterAdmin {
   @Override
   public final ClusterView read(Call call) throws StoreException {
     checkOpen();
-    ClusterView view = view(call);
-    restartSilentWatch(view);
-    return view;
+    try {
+      ClusterView view = view(call);
+      restartSilentWatch(view);
+      return view;
+    } catch (StoreException e) {
+      restartWatch(); // Its connection may be lost as well.
+      throw e;
+    }
+  }
+
+  private synchronized void restartWatch() {
+    if (!heard.isEmpty()) {
+      watcher.interrupt();
+    }
   }
 
   /** A dead connection looks like a quiet one, until reads show what the watch did not tell. */
@@ -143,7 +154,7 @@ public abstract class RequestStore implements SynchronousStore, ClusterAdmin {
       silentFrom = MonoTime.MAX;
     } else if (view.sentAt().hasReached(silentFrom)) {
       silentFrom = MonoTime.MAX;
-      watcher.interrupt();
+      restartWatch();
     } else {
       silentFrom = MonoTime.earlier(silentFrom, ticker.now().plus(LONGEST_DELAY));
     }
@@ -171,8 +182,8 @@ public abstract class RequestStore implements SynchronousStore, ClusterAdmin {
             });
       } catch (StoreException | RuntimeException gap) {
         LOG.debug("the watch begins anew: {}", gap.getMessage());
-        isNews(List.of());
       }
+      isNews(List.of());
       try {
         closed.await(AFTER_FAILURE.toMillis(), TimeUnit.MILLISECONDS);
       } catch (InterruptedException restarted) {
