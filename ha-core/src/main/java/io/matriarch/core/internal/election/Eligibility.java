@@ -18,7 +18,7 @@ public final class Eligibility {
     List<String> objections = new ArrayList<>();
     ClusterConfig config = s.state().config();
     for (String mode : config.unbuiltModes()) {
-      objections.add(mode + " is on and this version does not implement it: I do not lead");
+      objections.add(unsupported(mode) + ": I do not lead");
     }
     if (s.state().settings().tags().nofailover()) {
       objections.add("I am not allowed to promote (tag nofailover)");
@@ -71,5 +71,13 @@ public final class Eligibility {
   static boolean excludedByFailsafe(Situation s, NodeName member) {
     SortedMap<NodeName, String> listed = s.failsafeTopology();
     return s.state().config().failsafeMode() && !listed.isEmpty() && !listed.containsKey(member);
+  }
+
+  /** Why this node cannot carry a mode out. */
+  public static String unsupported(String mode) {
+    return mode
+        + (mode.equals("synchronous_mode")
+            ? " is on, which needs a SynchronousResource and a SynchronousStore"
+            : " is on and this version does not implement it");
   }
 }

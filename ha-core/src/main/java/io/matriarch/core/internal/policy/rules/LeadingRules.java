@@ -6,6 +6,7 @@ import static io.matriarch.core.internal.plan.LeaseGoal.NONE;
 import static io.matriarch.core.internal.plan.LeaseGoal.RELEASE;
 import static io.matriarch.core.internal.policy.Rule.row;
 
+import io.matriarch.core.internal.election.Eligibility;
 import io.matriarch.core.internal.election.Moves;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.plan.Fact;
@@ -198,7 +199,7 @@ final class LeadingRules {
   }
 
   static String modes(Situation s) {
-    return String.join(", ", s.state().config().unbuiltModes())
-        + " is on and this version does not implement it: I neither race nor promote";
+    return Eligibility.unsupported(String.join(", ", s.state().config().unbuiltModes()))
+        + ": I neither race nor promote";
   }
 }
