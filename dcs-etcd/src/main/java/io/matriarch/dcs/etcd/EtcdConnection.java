@@ -79,7 +79,7 @@ final class EtcdConnection implements StoreConnection {
         return;
       }
     }
-    despiteInterrupt(() -> store.end(farewell()));
+    despiteInterrupt(() -> store.end(closing()));
   }
 
   /** Callers often close because they were interrupted; only a further interrupt ends the wait. */
@@ -109,16 +109,19 @@ final class EtcdConnection implements StoreConnection {
       closed = true;
       open = List.copyOf(stores);
     }
-    Call farewell = farewell();
+    Call closing = closing();
     Duration longest = Duration.ZERO;
     for (EtcdStore store : open) {
-      Duration held = store.stop(farewell);
+      Duration held = store.stop(closing);
       longest = held.compareTo(longest) > 0 ? held : longest;
     }
     if (longest.isZero()) {
       shutDown();
-      Uninterruptibles.awaitTerminationUninterruptibly(timer, farewell.remaining(ticker.now()));
-      GrpcThreads.awaitEnd(farewell.remaining(ticker.now()));
+      if (!Uninterruptibles.awaitTerminationUninterruptibly(
+          timer, closing.remaining(ticker.now()))) {
+        LOG.debug("the timer's thread has not ended yet");
+      }
+      GrpcThreads.awaitEnd(closing.remaining(ticker.now()));
     } else {
       LOG.warn(
           "closed while leader keys are held: they go when they are released, or within {} s",
@@ -132,7 +135,7 @@ final class EtcdConnection implements StoreConnection {
     timer.shutdownNow();
   }
 
-  private Call farewell() {
+  private Call closing() {
     return new Call(ticker.now().plus(CLOSE_TIME), CLOSE_TIME);
   }
 
