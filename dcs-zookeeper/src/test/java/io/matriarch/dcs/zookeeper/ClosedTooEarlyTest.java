@@ -34,6 +34,7 @@ class ClosedTooEarlyTest {
 
         await("the second leads").atMost(SOON).until(() -> calls.contains("second elected"));
 
+        assertThat(second.permit()).isPresent();
         assertThat(first.permit()).isEmpty();
         assertThat(calls)
             .hasSize(3)

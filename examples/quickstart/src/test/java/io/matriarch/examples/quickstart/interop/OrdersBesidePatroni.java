@@ -85,6 +85,8 @@ abstract class OrdersBesidePatroni extends BesidePatroni {
   }
 
   private void move(Load load, DemoNode asked, DemoNode from, DemoNode to) throws Exception {
+    // A Patroni that was just demoted streams before its own task has ended.
+    mixed.awaitLoops(theirs, 2);
     long begun = System.nanoTime();
     mixed.switchOver(asked, from, to);
     load.awaitMore(50);
