@@ -255,9 +255,10 @@ final class KnownKeys {
     } else if (telling.contains(path)) {
       if (type != EventType.NodeDeleted) {
         // Where this fails the connection is lost, and the next one begins anew.
-        node(where, path);
+        node(where, path).whenComplete((reply, failure) -> hint());
+      } else {
+        hint();
       }
-      hint();
     }
   }
 
@@ -267,9 +268,9 @@ final class KnownKeys {
     synchronized (this) {
       before = Set.copyOf(present);
     }
-    tellingNodes(where, list);
+    CompletableFuture<?>[] looks = tellingNodes(where, list).toArray(CompletableFuture<?>[]::new);
     if (!before.equals(tellingIn(list))) {
-      hint();
+      CompletableFuture.allOf(looks).whenComplete((all, failure) -> hint());
     }
   }
 

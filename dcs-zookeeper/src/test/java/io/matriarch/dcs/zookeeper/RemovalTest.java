@@ -58,6 +58,7 @@ class RemovalTest {
 
   @Test
   void it_gives_up_at_the_deadline_if_somebody_writes_all_the_time() throws Exception {
+    store.read(call()); // Connecting may take longer than the short calls below.
     AtomicBoolean stop = new AtomicBoolean();
     server.write("/service/doomed/members/b", "x");
     Thread writer = new Thread(() -> writeUntil(stop));
