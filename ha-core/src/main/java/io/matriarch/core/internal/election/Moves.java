@@ -9,8 +9,6 @@ import io.matriarch.core.model.Versioned;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.ResourceReport;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -36,7 +34,7 @@ public final class Moves {
    */
   public static boolean due(Situation s) {
     return request(s)
-        .filter(move -> s.now().hasReached(s.state().memory().othersStandUntil()))
+        .filter(move -> s.reached(s.state().memory().othersStandUntil()))
         .filter(move -> timeHasCome(s, move) && !stale(s))
         .filter(move -> !isInvalid(s, move))
         .filter(move -> !answered(s))
@@ -151,7 +149,7 @@ public final class Moves {
         && s.state()
             .memory()
             .moveDueSince()
-            .filter(since -> s.now().hasReached(since.plus(patience(s))))
+            .filter(since -> s.reached(since.plus(patience(s))))
             .isPresent();
   }
 
@@ -209,28 +207,17 @@ public final class Moves {
 
   private static boolean timeHasCome(Situation s, FailoverRequest move) {
     boolean now = move.scheduledAt().isEmpty();
-    boolean reached = instant(s).filter(at -> !s.state().wallClock().isBefore(at)).isPresent();
+    boolean reached = s.moveAt().filter(s::reached).isPresent();
     return now || reached && !paused(s);
   }
 
   private static boolean stale(Situation s) {
-    return instant(s)
-        .map(at -> at.plus(Schedules.tolerance(s.state().config())))
-        .filter(limit -> s.state().wallClock().isAfter(limit))
-        .isPresent();
+    Duration tolerance = Schedules.tolerance(s.state().config()).plusNanos(1);
+    return s.moveAt().filter(at -> s.reached(at) && s.reached(at.plus(tolerance))).isPresent();
   }
 
   private static boolean unreadable(Situation s, FailoverRequest move) {
     return move.scheduledAt().isPresent() && s.moveAt().isEmpty();
-  }
-
-  /** When the request is to be carried out, if it is scheduled. */
-  public static Optional<OffsetDateTime> schedule(Situation s) {
-    return s.moveAt();
-  }
-
-  private static Optional<Instant> instant(Situation s) {
-    return s.moveAt().map(OffsetDateTime::toInstant);
   }
 
   private static boolean paused(Situation s) {

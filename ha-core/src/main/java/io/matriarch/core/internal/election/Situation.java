@@ -4,7 +4,9 @@ import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.state.Creation;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.NodeState;
+import io.matriarch.core.internal.state.Schedules;
 import io.matriarch.core.internal.state.SurveyState;
+import io.matriarch.core.internal.state.WakeTime;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.LeaderRecord;
@@ -44,6 +46,7 @@ public final class Situation {
 
   private final NodeState state;
   private final MonoTime now;
+  private final WakeTime wake;
   private final Optional<ClusterView> view;
   private Optional<LeaderRecord> leader;
   private Optional<LeaderRecord> otherLeader;
@@ -59,6 +62,12 @@ public final class Situation {
    * @param now the instant
    */
   public Situation(NodeState state, MonoTime now) {
+    this(state, now, new WakeTime(now));
+  }
+
+  /** The same within a step, which learns of the deadlines that are asked about. */
+  public Situation(NodeState state, MonoTime now, WakeTime wake) {
+    this.wake = wake;
     this.state = state;
     this.now = now;
     this.view = state.store().reachable() ? state.store().view() : Optional.empty();
@@ -70,6 +79,16 @@ public final class Situation {
 
   public MonoTime now() {
     return now;
+  }
+
+  /** As {@link WakeTime#reached}. */
+  public boolean reached(MonoTime deadline) {
+    return wake.reached(deadline);
+  }
+
+  /** The same for a time that a person has set. */
+  public boolean reached(OffsetDateTime at) {
+    return reached(Schedules.monotonic(now, state.wallClock(), at));
   }
 
   public NodeName self() {
@@ -181,7 +200,7 @@ public final class Situation {
   public Optional<LeaseState.Held> lease() {
     if (lease == null) {
       lease =
-          state.lease() instanceof LeaseState.Held held && now.isBefore(held.times().validUntil())
+          state.lease() instanceof LeaseState.Held held && !reached(held.times().validUntil())
               ? Optional.of(held)
               : Optional.empty();
     }
@@ -200,7 +219,7 @@ public final class Situation {
   /** The permit that the lease gives right now. */
   public Optional<Permit> permit() {
     return lease()
-        .filter(held -> now.isBefore(held.times().stepDownAt()))
+        .filter(held -> !reached(held.times().stepDownAt()))
         .map(held -> new Permit.LeasePermit(held.token().term(), held.times().validUntil()));
   }
 
@@ -287,11 +306,11 @@ public final class Situation {
 
   /** A survey has ended, and its answers are still worth something. */
   public boolean surveyDone() {
-    return survey().id() != 0 && !survey().running() && now.isBefore(surveyWorthUntil());
+    return survey().id() != 0 && !survey().running() && !reached(surveyWorthUntil());
   }
 
   /** When the answers of the survey that has ended are to be asked for again. */
-  public MonoTime surveyWorthUntil() {
+  private MonoTime surveyWorthUntil() {
     MonoTime doneAt = survey().doneAt();
     MonoTime longest = doneAt.plus(LONGEST_SURVEY_LIFE);
     if (!hasOwnPosition()) {

@@ -4,28 +4,21 @@ import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.internal.event.PeerEvent;
 import io.matriarch.core.internal.event.StoreEvent;
 import io.matriarch.core.internal.state.Pending;
-import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.store.WriteResult;
-import java.util.Map;
-import java.util.TreeMap;
 
 /** Carries on what was asked of the node: once in every step, after everything was folded. */
 final class CommandHandlers {
   private CommandHandlers() {}
 
   static void progress(Draft draft) {
-    if (!draft.requests.pending().isEmpty()) {
-      for (Map.Entry<Long, Pending> entry : new TreeMap<>(draft.requests.pending()).entrySet()) {
-        progress(draft, entry.getKey(), entry.getValue());
-      }
-    }
+    draft.requests.pending().forEach((replyId, request) -> progress(draft, replyId, request));
     RestartCommandHandler.progress(draft);
     ReinitializeCommandHandler.progress(draft);
     StepDownCommandHandler.progress(draft);
   }
 
   private static void progress(Draft draft, long replyId, Pending request) {
-    if (draft.now.hasReached(request.deadline())) {
+    if (draft.reached(request.deadline())) {
       draft.reply(replyId, late(request));
     } else if (request instanceof Pending.Moving moving) {
       MoveCommandHandler.progress(draft, replyId, moving);
@@ -87,17 +80,5 @@ final class CommandHandlers {
                         moving.asking(moving.survey().answered(event.status(), draft.now)));
               }
             });
-  }
-
-  /** When something has to be looked at though nothing happens. */
-  static MonoTime due(Draft draft) {
-    MonoTime due = MonoTime.earlier(RestartCommandHandler.due(draft), MonoTime.MAX);
-    for (Pending request : draft.requests.pending().values()) {
-      due = MonoTime.earlier(due, request.deadline());
-      if (request instanceof Pending.Moving moving && moving.survey().running()) {
-        due = MonoTime.earlier(due, moving.survey().deadline());
-      }
-    }
-    return due;
   }
 }

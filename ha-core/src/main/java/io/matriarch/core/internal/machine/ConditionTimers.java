@@ -21,7 +21,7 @@ import java.util.Optional;
 final class ConditionTimers {
   private static final Duration ASK_AGAIN = Duration.ofSeconds(30);
 
-  static final Duration CANDIDATE_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration CANDIDATE_TIMEOUT = Duration.ofSeconds(10);
 
   private ConditionTimers() {}
 
@@ -117,7 +117,7 @@ final class ConditionTimers {
   /** Until the cluster exists, or somebody else may have taken the right over. */
   private static boolean lasts(Creation creation, Situation situation) {
     boolean elsewhere = situation.view().filter(view -> !creation.standsIn(view)).isPresent();
-    return !situation.initialized() && !(elsewhere && creation.doubtfulAt(situation.now()));
+    return !situation.initialized() && !(elsewhere && situation.reached(creation.doubtfulAt()));
   }
 
   /** It is back, or nobody is there to hand over to: then the request has had its chance. */
@@ -130,7 +130,7 @@ final class ConditionTimers {
     boolean inVain =
         returning.handingOver()
             && s.lease().isPresent()
-            && draft.now.hasReached(returning.since().plus(CANDIDATE_TIMEOUT));
+            && draft.reached(returning.since().plus(CANDIDATE_TIMEOUT));
     if (back || primary) {
       draft.memory = draft.memory.withReturning(Optional.empty());
     } else if (inVain) {

@@ -1,6 +1,5 @@
 package io.matriarch.core.internal.machine;
 
-import io.matriarch.core.internal.state.InFlight;
 import io.matriarch.core.internal.state.ResourceState;
 import io.matriarch.core.internal.state.StoreState;
 import io.matriarch.core.internal.state.SurveyState;
@@ -13,37 +12,35 @@ final class Deadlines {
 
   static void expire(Draft draft, LeaseManager leases) {
     MonoTime now = draft.now;
-    draft.survey = draft.survey.sleptThroughBy(now) ? SurveyState.NONE : draft.survey.at(now);
-    if (overdue(draft.store.reading(), now)) {
+    if (draft.survey.running() && draft.reached(draft.survey.deadline())) {
+      draft.survey = draft.survey.sleptThroughBy(now) ? SurveyState.NONE : draft.survey.at(now);
+    }
+    if (draft.overdue(draft.store.reading())) {
       draft.store = draft.store.failed("the store does not answer", now);
     }
-    if (overdue(draft.store.writing().map(StoreState.Writing::request), now)) {
+    if (draft.overdue(draft.store.writing().map(StoreState.Writing::request))) {
       draft.store = draft.store.writeEnded(now);
       draft.memory = draft.memory.announced(Optional.empty(), now);
       draft.storeDirty();
     }
-    if (overdue(draft.resource.observing(), now)) {
+    if (draft.overdue(draft.resource.observing())) {
       draft.resource = draft.resource.observeFailed(now);
     }
-    if (overdue(draft.resource.comparing().map(ResourceState.Comparison::request), now)) {
+    if (draft.overdue(draft.resource.comparing().map(ResourceState.Comparison::request))) {
       draft.resource = draft.resource.withComparing(Optional.empty());
     }
-    if (overdue(draft.resource.retaining(), now)) {
+    if (draft.overdue(draft.resource.retaining())) {
       draft.resource = draft.resource.retaining(Optional.empty(), draft.resource.retainAt());
     }
-    if (overdue(draft.resource.configuring(), now)) {
+    if (draft.overdue(draft.resource.configuring())) {
       draft.resource = draft.resource.notConfigured(now);
     }
-    if (overdue(draft.sync.ordering(), now)) {
+    if (draft.overdue(draft.sync.ordering())) {
       draft.sync = draft.sync.ordered(false, now);
       draft.resourceDirty();
     }
     FailsafeManager.expire(draft);
     WatchdogManager.expire(draft);
     leases.expire(draft);
-  }
-
-  private static boolean overdue(Optional<InFlight> request, MonoTime now) {
-    return request.filter(r -> r.overdueAt(now)).isPresent();
   }
 }

@@ -23,6 +23,7 @@ import io.matriarch.core.internal.state.StoreState;
 import io.matriarch.core.internal.state.SurveyState;
 import io.matriarch.core.internal.state.SyncState;
 import io.matriarch.core.internal.state.TaskSlot;
+import io.matriarch.core.internal.state.WakeTime;
 import io.matriarch.core.internal.state.WatchdogState;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ClusterView;
@@ -61,6 +62,7 @@ final class Draft {
   Optional<Decision> decision;
   MonoTime decidedAt;
   private long nextId;
+  private WakeTime wake;
   private NodeState frozen;
   private Situation situation;
 
@@ -69,6 +71,7 @@ final class Draft {
     this.traits = before.traits();
     this.election = before.election();
     this.now = now;
+    this.wake = new WakeTime(now);
     this.wallClock = wallClock;
     this.config = before.config();
     this.store = before.store();
@@ -101,7 +104,33 @@ final class Draft {
   }
 
   InFlight inFlight(long id, Call call) {
-    return new InFlight(id, call.deadline());
+    InFlight request = new InFlight(id, call.deadline());
+    wakeAt(request.overdue());
+    return request;
+  }
+
+  /** As {@link WakeTime#reached}. */
+  boolean reached(MonoTime deadline) {
+    return wake.reached(deadline);
+  }
+
+  boolean overdue(Optional<InFlight> request) {
+    return request.isPresent() && reached(request.get().overdue());
+  }
+
+  /** For a deadline that is set after this step has looked at those of its kind. */
+  void wakeAt(MonoTime deadline) {
+    wake.reached(deadline);
+  }
+
+  /** Deadlines of the state before the event may have been settled by it. */
+  void forgetDeadlines() {
+    wake = new WakeTime(now);
+    situation = null;
+  }
+
+  MonoTime wakeTime() {
+    return wake.next();
   }
 
   /** Answers a command, once. */
@@ -150,7 +179,7 @@ final class Draft {
   Situation situation() {
     NodeState state = freeze();
     if (situation == null || situation.state() != state) {
-      situation = new Situation(state, now);
+      situation = new Situation(state, now, wake);
     }
     return situation;
   }

@@ -28,6 +28,7 @@ public final class FailsafeManager {
     long id = draft.newId();
     draft.failsafe =
         draft.failsafe.begun(id, voters, draft.now, limit(), draft.config.timing().ttl());
+
     if (!listed) {
       draft.failsafe = draft.failsafe.refused("I am not listed in the topology", draft.now);
     } else if (voters.isEmpty()) {
@@ -38,6 +39,7 @@ public final class FailsafeManager {
               draft.now.plus(limit()).plus(draft.config.timing().ttl()));
       draft.emit(new PeerEffect.AskFailsafe(id, voters, ping(draft), TIMEOUT));
     }
+    draft.wakeAt(draft.failsafe.running() ? draft.failsafe.deadline() : draft.now.plus(GRACE));
   }
 
   private static SortedMap<NodeName, String> listed(Draft draft) {
@@ -86,7 +88,7 @@ public final class FailsafeManager {
   }
 
   static void expire(Draft draft) {
-    if (draft.failsafe.running() && draft.now.hasReached(draft.failsafe.deadline())) {
+    if (draft.failsafe.running() && draft.reached(draft.failsafe.deadline())) {
       Optional<NodeName> silent =
           draft.failsafe.asked().keySet().stream()
               .filter(name -> !draft.failsafe.votes().containsKey(name))

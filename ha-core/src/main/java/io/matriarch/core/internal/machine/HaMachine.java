@@ -64,6 +64,7 @@ public class HaMachine {
       draft.resourceDirty();
     }
     fold(draft, occurrence);
+    draft.forgetDeadlines();
     Deadlines.expire(draft, leases);
     ConditionTimers.update(draft);
     CommandHandlers.progress(draft);
@@ -72,7 +73,7 @@ public class HaMachine {
     leases.reconcile(draft);
     Maintenance.plan(draft, synchronizing);
     WatchdogManager.plan(draft);
-    return new Step(draft.freeze(), draft.effects, WakeTimes.next(draft), GuardPlan.of(draft));
+    return new Step(draft.freeze(), draft.effects, draft.wakeTime(), GuardPlan.of(draft));
   }
 
   private void fold(Draft draft, Occurrence occurrence) {

@@ -29,7 +29,7 @@ import java.util.Set;
  * renewed. A node that stops deciding stops renewing, loses the lease and is fenced.
  */
 public class LeaseManager {
-  static final Duration RETRY = Duration.ofSeconds(1);
+  private static final Duration RETRY = Duration.ofSeconds(1);
   private static final Duration LONGEST_CALL = Duration.ofSeconds(5);
 
   /** Whether a goal taken some time ago, while something is being waited for, still counts. */
@@ -43,7 +43,7 @@ public class LeaseManager {
     if (draft.lease instanceof LeaseState.None none) {
       // Never on a view known to be outdated: somebody may have led, and written, in between.
       boolean upToDate = draft.store.dirtySince().isEmpty();
-      boolean allowed = upToDate && draft.now.hasReached(none.noClaimBefore());
+      boolean allowed = upToDate && draft.reached(none.noClaimBefore());
       if (goal == LeaseGoal.CLAIM && decidedNow && allowed) {
         acquire(draft);
       }
@@ -52,10 +52,10 @@ public class LeaseManager {
     } else if (draft.lease instanceof LeaseState.Held held) {
       if (goal == LeaseGoal.RELEASE && decidedNow) {
         release(draft, held);
-      } else if (goal == LeaseGoal.KEEP
+      } else if (draft.reached(held.renewAt())
+          && goal == LeaseGoal.KEEP
           && stillMeant(draft, held)
-          && held.renewal().isEmpty()
-          && draft.now.hasReached(held.renewAt())) {
+          && held.renewal().isEmpty()) {
         renew(draft, held);
       }
     }
@@ -67,6 +67,7 @@ public class LeaseManager {
     Optional<Term> resumed =
         draft.situation().leader().filter(LeaderRecord::heldByThisSession).map(LeaderRecord::term);
     draft.lease = new LeaseState.Claiming(id, call.deadline(), resumed);
+    draft.wakeAt(new InFlight(id, call.deadline()).overdue());
     LeaseClaim claim =
         new LeaseClaim(
             draft.settings.name(),
@@ -89,7 +90,8 @@ public class LeaseManager {
     MonoTime again = doubtful.since().plus(RETRY);
     if (!ours) {
       draft.lease = new LeaseState.None(again, Optional.empty());
-    } else if (wanted && draft.now.hasReached(again)) {
+      draft.wakeAt(again);
+    } else if (wanted && draft.reached(again)) {
       acquire(draft);
     }
   }
@@ -98,11 +100,13 @@ public class LeaseManager {
     Call call = draft.call(callTime(draft, held));
     long id = draft.newId();
     LeaderBeacon beacon = BeaconPlan.beacon(draft, held.published());
+    LeaseTimes times = noLongerThan(held.times(), LeaseTimes.of(draft.now, call.ttl()));
+    draft.wakeAt(times.stepDownAt());
     draft.lease =
         new LeaseState.Held(
             held.claim(),
             held.token(),
-            noLongerThan(held.times(), LeaseTimes.of(draft.now, call.ttl())),
+            times,
             held.renewAt(),
             Optional.of(draft.inFlight(id, call)),
             remembered(held.published(), beacon));
@@ -127,6 +131,7 @@ public class LeaseManager {
     Call call = draft.call(callTime(draft));
     long id = draft.newId();
     draft.lease = new LeaseState.Releasing(id, call.deadline());
+    draft.wakeAt(new InFlight(id, call.deadline()).overdue());
     LeaderBeacon last = BeaconPlan.lastBeacon(draft, held.published());
     draft.emit(new LeaseEffect.Release(id, held.token(), last, call));
   }
@@ -385,19 +390,19 @@ public class LeaseManager {
   void expire(Draft draft) {
     MonoTime now = draft.now;
     if (draft.lease instanceof LeaseState.Held held) {
-      if (now.hasReached(held.times().validUntil())) {
+      if (draft.reached(held.times().validUntil())) {
         draft.lease = lost(held, "it could not be renewed in time");
-      } else if (held.renewal().filter(renewal -> renewal.overdueAt(now)).isPresent()) {
+      } else if (draft.overdue(held.renewal())) {
         draft.lease =
             new LeaseState.Held(
                 held.claim(), held.token(), held.times(), now, Optional.empty(), held.published());
       }
     } else if (draft.lease instanceof LeaseState.Claiming claiming
-        && new InFlight(claiming.id(), claiming.deadline()).overdueAt(now)) {
+        && draft.reached(new InFlight(claiming.id(), claiming.deadline()).overdue())) {
       draft.lease = new LeaseState.Doubtful(now);
       draft.storeDirty();
     } else if (draft.lease instanceof LeaseState.Releasing releasing
-        && new InFlight(releasing.id(), releasing.deadline()).overdueAt(now)) {
+        && draft.reached(new InFlight(releasing.id(), releasing.deadline()).overdue())) {
       givenUp(draft, draft.config.timing().ttl());
     }
   }

@@ -14,7 +14,6 @@ import io.matriarch.core.internal.maintenance.Write;
 import io.matriarch.core.internal.maintenance.WritePlanner;
 import io.matriarch.core.internal.state.InFlight;
 import io.matriarch.core.internal.state.LeaseTimes;
-import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.ResourceState;
 import io.matriarch.core.internal.state.StoreState;
 import io.matriarch.core.internal.state.StoreState.Purpose;
@@ -23,7 +22,6 @@ import io.matriarch.core.internal.sync.SyncStep;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
-import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.Follower;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
@@ -95,7 +93,7 @@ final class Maintenance {
     if (step.isPresent()
         && step.get() instanceof SyncStep.Order order
         && seen
-        && draft.now.hasReached(draft.sync.orderAt())) {
+        && draft.reached(draft.sync.orderAt())) {
       Call call = draft.call(MAINTENANCE_TIMEOUT);
       long id = draft.newId();
       draft.sync = draft.sync.withOrdering(Optional.of(draft.inFlight(id, call)));
@@ -173,7 +171,7 @@ final class Maintenance {
         || !changed
         || draft.tasks.running().isPresent()
         || resource.configuring().isPresent()
-        || !draft.now.hasReached(resource.configureAt())) {
+        || !draft.reached(resource.configureAt())) {
       return;
     }
     Call call = draft.call(LONGEST_CONFIGURING);
@@ -194,14 +192,5 @@ final class Maintenance {
     draft.emit(
         new ResourceEffect.Retain(
             id, followers, FollowerPlanner.leaderSlots(draft.situation()), call));
-  }
-
-  /** When a planner may want something though nothing happens. */
-  static MonoTime due(NodeState state) {
-    MonoTime gap = state.memory().announcedAt().plus(Duration.ofSeconds(1));
-    MonoTime announcing = state.memory().announced().isEmpty() ? gap : MemberAnnouncer.due(state);
-    return MonoTime.earlier(
-        MonoTime.earlier(announcing, state.sync().orderAt()),
-        MonoTime.earlier(state.resource().retainAt(), state.resource().configureAt()));
   }
 }

@@ -107,6 +107,7 @@ final class MoveCommandHandler {
     SurveyState round =
         SurveyState.begun(id, asked, draft.now, draft.now.plus(SURVEY_TIMEOUT).plus(GRACE));
     draft.requests = draft.requests.with(replyId, judged.asking(round));
+    draft.wakeAt(round.deadline());
     draft.emit(
         new PeerEffect.Survey(
             id,
@@ -118,6 +119,7 @@ final class MoveCommandHandler {
   private static void ask(Draft draft, long replyId, Moving moving) {
     SurveyState round = moving.survey().at(draft.now);
     if (round.running()) {
+      draft.wakeAt(round.deadline());
       return;
     }
     List<String> objections =

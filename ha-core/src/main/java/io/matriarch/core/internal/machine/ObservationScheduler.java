@@ -44,14 +44,14 @@ final class ObservationScheduler {
   private ObservationScheduler() {}
 
   static void schedule(Draft draft) {
-    if (draft.store.reading().isEmpty() && draft.now.hasReached(readDue(draft))) {
+    if (draft.store.reading().isEmpty() && draft.reached(readDue(draft))) {
       Duration longest = draft.store.reachable() ? LONGEST_READ : LONGEST_TRIAL;
       Call call = draft.call(LeaseTimes.shorter(longest, draft.config.timing().retryTimeout()));
       long id = draft.newId();
       draft.store = draft.store.withReading(Optional.of(draft.inFlight(id, call)));
       draft.emit(new StoreEffect.Read(id, call));
     }
-    if (draft.resource.observing().isEmpty() && draft.now.hasReached(lookDue(draft))) {
+    if (draft.resource.observing().isEmpty() && draft.reached(lookDue(draft))) {
       Call call = draft.call(LONGEST_LOOK);
       long id = draft.newId();
       draft.resource = draft.resource.withObserving(Optional.of(draft.inFlight(id, call)));
@@ -59,7 +59,7 @@ final class ObservationScheduler {
     }
   }
 
-  static MonoTime readDue(Draft draft) {
+  private static MonoTime readDue(Draft draft) {
     StoreState store = draft.store;
     MonoTime gap = store.readAt().plus(SMALLEST_GAP);
     if (store.dirtySince().isPresent()) {
@@ -77,7 +77,7 @@ final class ObservationScheduler {
     return MonoTime.later(gap, MonoTime.earlier(due, expiryProofDue(draft)));
   }
 
-  static MonoTime lookDue(Draft draft) {
+  private static MonoTime lookDue(Draft draft) {
     ResourceState resource = draft.resource;
     MonoTime gap = resource.endedAt().plus(SMALLEST_GAP);
     if (resource.dirtySince().isPresent()) {

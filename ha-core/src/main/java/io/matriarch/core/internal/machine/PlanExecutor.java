@@ -69,7 +69,7 @@ final class PlanExecutor {
             .resource
             .verdict()
             .filter(verdict -> verdict.divergence() == Divergence.UNKNOWN)
-            .filter(verdict -> draft.now.isBefore(verdict.at().plus(COMPARE_AGAIN)))
+            .filter(verdict -> !draft.reached(verdict.at().plus(COMPARE_AGAIN)))
             .isPresent();
     if (unknownJustNow || draft.resource.comparing().isPresent()) {
       return;
@@ -91,7 +91,7 @@ final class PlanExecutor {
             .tasks
             .failures()
             .filter(failures -> failures.of(spec.getClass()))
-            .filter(failures -> draft.now.isBefore(TaskFacts.retryAt(failures)))
+            .filter(failures -> !draft.reached(TaskFacts.retryAt(failures)))
             .isPresent();
     if (draft.tasks.running().isPresent() || tooSoon) {
       return;
@@ -114,6 +114,7 @@ final class PlanExecutor {
                     Optional.empty())),
             draft.tasks.failures());
     begun(draft, spec);
+    draft.wakeAt(deadline);
     draft.emit(new TaskEffect.Start(id, spec, deadline));
   }
 
@@ -139,14 +140,16 @@ final class PlanExecutor {
         .ifPresent(
             task -> {
               draft.tasks = draft.tasks.cancelled(draft.now);
+              draft.wakeAt(draft.now.plus(TaskFacts.TIME_TO_END));
               draft.emit(new TaskEffect.Cancel(task.id(), reason));
             });
   }
 
   /** Fencing waits for nothing; what is being done ends, and then the resource is stopped. */
   private static void fence(Draft draft, String reason) {
-    if (draft.now.hasReached(draft.memory.fencedAt().plus(FENCE_AGAIN))) {
+    if (draft.reached(draft.memory.fencedAt().plus(FENCE_AGAIN))) {
       draft.memory = draft.memory.withFencedAt(draft.now);
+      draft.wakeAt(draft.now.plus(FENCE_AGAIN));
       draft.emit(new ResourceEffect.Fence(reason));
     }
     boolean stopping =

@@ -153,7 +153,7 @@ final class RestartCommandHandler {
         .requests
         .restart()
         .filter(order -> !order.begun())
-        .filter(order -> draft.now.hasReached(order.since().plus(LONGEST_WAIT)))
+        .filter(order -> draft.reached(order.since().plus(LONGEST_WAIT)))
         .ifPresent(order -> answer(draft, order, CommandResult.failed(FAILED + ": " + why(draft))));
   }
 
@@ -189,7 +189,7 @@ final class RestartCommandHandler {
       return;
     }
     Instant at = scheduled.at().toInstant();
-    if (draft.wallClock.isBefore(at)
+    if (!draft.situation().reached(scheduled.at())
         || draft.config.paused()
         || draft.tasks.running().isPresent()) {
       return;
@@ -235,22 +235,5 @@ final class RestartCommandHandler {
         .replyId()
         .filter(draft.requests.pending()::containsKey)
         .ifPresent(id -> draft.reply(id, result));
-  }
-
-  static MonoTime due(Draft draft) {
-    MonoTime scheduled =
-        draft
-            .memory
-            .scheduledRestart()
-            .map(restart -> Schedules.monotonic(draft.now, draft.wallClock, restart.at()))
-            .orElse(MonoTime.MAX);
-    MonoTime waiting =
-        draft
-            .requests
-            .restart()
-            .filter(order -> !order.begun())
-            .map(order -> order.since().plus(LONGEST_WAIT))
-            .orElse(MonoTime.MAX);
-    return MonoTime.earlier(scheduled, waiting);
   }
 }

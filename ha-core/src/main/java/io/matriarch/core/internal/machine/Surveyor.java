@@ -33,7 +33,7 @@ final class Surveyor {
 
   static void ask(Draft draft) {
     SurveyState last = draft.survey;
-    if (last.running() || (last.id() != 0 && draft.now.isBefore(again(draft)))) {
+    if (last.running() || (last.id() != 0 && !draft.reached(again(draft)))) {
       return;
     }
     Optional<NodeName> formerLeader = formerLeader(draft);
@@ -52,6 +52,7 @@ final class Surveyor {
     long id = draft.newId();
     SurveyState round = SurveyState.begun(id, asked, draft.now, deadline).following(last);
     draft.survey = handingOver(draft) ? round.handingOverAfter(last, draft.now) : round;
+    draft.wakeAt(round.running() ? deadline : again(draft));
     if (!questions.isEmpty()) {
       draft.emit(new PeerEffect.Survey(id, questions));
     }
@@ -88,7 +89,7 @@ final class Surveyor {
    */
   private static SortedMap<NodeName, String> mayGoOn(Draft draft) {
     SortedMap<NodeName, String> listed = new TreeMap<>(draft.store.documents().failsafe());
-    if (!FailsafeFacts.mayBeOn(draft.freeze())) {
+    if (!FailsafeFacts.mayBeOn(draft.situation())) {
       formerLeader(draft).ifPresent(last -> listed.keySet().retainAll(Set.of(last)));
     }
     return listed;
@@ -102,7 +103,7 @@ final class Surveyor {
    * When to ask again at the earliest: there is time while the primary still takes writes, and
    * whoever has not come along within a second may need minutes, as long as a stop goes on.
    */
-  static MonoTime again(Draft draft) {
+  private static MonoTime again(Draft draft) {
     boolean writable =
         draft.memory.moveDueSince().isPresent()
             && draft.tasks.running().isEmpty()

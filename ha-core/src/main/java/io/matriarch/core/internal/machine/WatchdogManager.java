@@ -3,7 +3,6 @@ package io.matriarch.core.internal.machine;
 import io.matriarch.core.internal.effect.WatchdogEffect;
 import io.matriarch.core.internal.event.WatchdogEvent;
 import io.matriarch.core.internal.state.GuardOrders;
-import io.matriarch.core.internal.state.InFlight;
 import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.internal.state.WatchdogState;
 import io.matriarch.core.model.Call;
@@ -29,7 +28,7 @@ final class WatchdogManager {
     }
     GuardOrders wanted = wanted(draft);
     boolean busy = state.telling().isPresent() && !draft.memory.exiting();
-    boolean due = !wanted.equals(state.told()) || draft.now.hasReached(dueAt(state, draft));
+    boolean due = !wanted.equals(state.told()) || draft.reached(dueAt(state, draft));
     if (busy || !due) {
       return;
     }
@@ -70,17 +69,9 @@ final class WatchdogManager {
   }
 
   static void expire(Draft draft) {
-    if (draft.watchdog.telling().filter(request -> request.overdueAt(draft.now)).isPresent()) {
+    if (draft.overdue(draft.watchdog.telling())) {
       draft.watchdog = draft.watchdog.failed("the watchdog does not answer");
     }
-  }
-
-  static MonoTime due(Draft draft) {
-    WatchdogState state = draft.watchdog;
-    if (state.need() == WatchdogState.Need.NONE || unseen(draft)) {
-      return MonoTime.MAX;
-    }
-    return state.telling().map(InFlight::overdue).orElseGet(() -> dueAt(state, draft));
   }
 
   private static MonoTime dueAt(WatchdogState state, Draft draft) {

@@ -28,7 +28,7 @@ public final class FollowerPlanner {
         || s.state().tasks().running().isPresent()) {
       return Optional.empty();
     }
-    boolean due = s.now().hasReached(s.state().resource().retainAt());
+    boolean due = s.reached(s.state().resource().retainAt());
     return due || changed(s) ? Optional.of(followers(s)) : Optional.empty();
   }
 

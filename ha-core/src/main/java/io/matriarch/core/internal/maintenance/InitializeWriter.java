@@ -45,7 +45,7 @@ public final class InitializeWriter implements WritePlanner {
     return !creation.unfinished()
         && !ResourceFacts.mayBeWritable(s.state())
         && s.state().tasks().running().isEmpty()
-        && s.now().hasReached(creation.from())
+        && s.reached(creation.from())
         && s.report()
             .filter(report -> report.role() == Role.PRIMARY && !report.running().alive())
             .isPresent();

@@ -27,18 +27,18 @@ public final class MemberAnnouncer implements WritePlanner {
     boolean vanished =
         s.view().get().sentAt().isAfter(memory.announcedAt().plus(GAP))
             && !s.view().get().members().containsKey(s.self());
-    boolean failed = last.isEmpty() && s.now().hasReached(memory.announcedAt().plus(GAP));
+    boolean failed = last.isEmpty() && s.reached(memory.announcedAt().plus(GAP));
     boolean first = last.isEmpty() && memory.announcedAt().equals(MonoTime.MIN);
     boolean moved = last.filter(old -> !old.equals(record)).isPresent();
     boolean changed = moved && !moved(last.get(), record).equals(record);
     boolean old = moved || !s.state().traits().clientPings();
-    return first || failed || vanished || changed || old && s.now().hasReached(due(s.state()))
+    return first || failed || vanished || changed || old && s.reached(due(s.state()))
         ? Optional.of(new Write.Announcement(record))
         : Optional.empty();
   }
 
   /** When the record is to be published again though nothing that others act upon has changed. */
-  public static MonoTime due(NodeState state) {
+  private static MonoTime due(NodeState state) {
     return state.memory().announcedAt().plus(state.config().timing().loopWait());
   }
 

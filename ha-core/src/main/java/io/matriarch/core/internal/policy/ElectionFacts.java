@@ -34,7 +34,7 @@ public final class ElectionFacts implements FactFinder {
     return s.state()
         .memory()
         .leaderlessSince()
-        .filter(since -> s.now().hasReached(since.plus(s.ttl())))
+        .filter(since -> s.reached(since.plus(s.ttl())))
         .isPresent();
   }
 }

@@ -17,7 +17,7 @@ public final class FailsafeFacts implements FactFinder {
 
   @Override
   public FactSet find(Situation s) {
-    boolean promised = s.now().isBefore(s.state().memory().failsafeUntil());
+    boolean promised = !s.reached(s.state().memory().failsafeUntil());
     // Whoever left its own lock behind was the leader.
     boolean leaderless = s.leader().isEmpty();
     boolean forgotten = leaderless && (mayHaveForgotten(s) || isOutsider(s));
@@ -38,7 +38,7 @@ public final class FailsafeFacts implements FactFinder {
     boolean named = Moves.namesMe(s);
     boolean barred = s.state().config().failsafeMode();
     boolean would = named || ResourceFacts.mayBeWritable(s.state()) || !barred;
-    if (!mayBeOn(s.state()) || !would) {
+    if (!mayBeOn(s) || !would) {
       return false;
     }
     SortedMap<NodeName, String> listed = listed(s);
@@ -47,7 +47,7 @@ public final class FailsafeFacts implements FactFinder {
             && ElectionFacts.leaderlessForLong(s)
             && s.surveyDone()
             && !s.survey().tellsOfPrimary()
-            && s.now().hasReached(silenceCountsAt(s.state()));
+            && s.reached(silenceCountsAt(s.state()));
     return !overridden && !listed.isEmpty() && !listed.containsKey(s.self()) && !allDeny(s, listed);
   }
 
@@ -58,8 +58,7 @@ public final class FailsafeFacts implements FactFinder {
    */
   private static boolean mayHaveForgotten(Situation s) {
     Memory memory = s.state().memory();
-    if (s.now().hasReached(memory.bornAt().plus(s.ttl()))
-        || ResourceFacts.mayBeWritable(s.state())) {
+    if (s.reached(memory.bornAt().plus(s.ttl())) || ResourceFacts.mayBeWritable(s.state())) {
       return false;
     }
     SortedMap<NodeName, String> listed = listed(s);
@@ -68,14 +67,15 @@ public final class FailsafeFacts implements FactFinder {
   }
 
   /** A leader without store may go on by agreement for a while after the mode was turned off. */
-  public static boolean mayBeOn(NodeState state) {
+  public static boolean mayBeOn(Situation s) {
+    NodeState state = s.state();
     Memory memory = state.memory();
     Duration ttl = memory.longestTtl(state.config().timing().ttl());
-    return state.config().failsafeMode() || state.now().isBefore(memory.failsafeOffAt().plus(ttl));
+    return state.config().failsafeMode() || !s.reached(memory.failsafeOffAt().plus(ttl));
   }
 
   /** The right of a leader that fell silent for good is over then. */
-  public static MonoTime silenceCountsAt(NodeState state) {
+  private static MonoTime silenceCountsAt(NodeState state) {
     Duration ttl = state.memory().longestTtl(state.config().timing().ttl());
     return state.survey().noPrimarySince().plus(ttl);
   }

@@ -4,9 +4,11 @@ import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.FactSet;
 import io.matriarch.core.internal.state.LeaseState;
+import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
+import java.util.function.Function;
 
 /** Facts about the node's own lease and what it allows. */
 public final class PermitFacts implements FactFinder {
@@ -14,8 +16,8 @@ public final class PermitFacts implements FactFinder {
   @Override
   public FactSet find(Situation s) {
     LeaseState lease = s.state().lease();
-    MonoTime now = s.now();
-    boolean agreed = s.state().failsafe().validAt(now);
+
+    boolean agreed = agreed(s, LeaseTimes::validUntil);
     return FactSet.found()
         .with(Fact.LEASE_HELD, s.lease().isPresent())
         .with(
@@ -23,12 +25,12 @@ public final class PermitFacts implements FactFinder {
             // While all others stand still, nobody can have taken what was lost.
             lease instanceof LeaseState.None none && none.lost().isPresent() && !agreed)
         .with(Fact.PERMIT_VALID, s.permit().isPresent())
-        .with(Fact.PERMIT_BY_FAILSAFE, s.state().failsafe().safeAt(now))
+        .with(Fact.PERMIT_BY_FAILSAFE, agreed(s, LeaseTimes::stepDownAt))
         .with(Fact.FAILSAFE_CHECK_DUE, failsafeCheckDue(s))
         .with(Fact.STEP_DOWN_DUE, stepDownDue(s))
         .with(
             Fact.CLAIM_BACKOFF,
-            lease instanceof LeaseState.None none && now.isBefore(none.noClaimBefore()))
+            lease instanceof LeaseState.None none && !s.reached(none.noClaimBefore()))
         .with(Fact.CLAIM_OPEN, claimOpen(lease))
         .with(Fact.RELEASE_OPEN, lease instanceof LeaseState.Releasing)
         .toSet();
@@ -36,11 +38,10 @@ public final class PermitFacts implements FactFinder {
 
   /** Neither the lease nor the others' agreement leaves time to spare. */
   private static boolean stepDownDue(Situation s) {
-    MonoTime now = s.now();
-    boolean agreed = s.state().failsafe().validAt(now);
-    boolean ending =
-        s.lease().map(held -> now.hasReached(held.times().stepDownAt())).orElse(agreed);
-    return ending && !s.state().failsafe().safeAt(now);
+
+    boolean agreed = agreed(s, LeaseTimes::validUntil);
+    boolean ending = s.lease().map(held -> s.reached(held.times().stepDownAt())).orElse(agreed);
+    return ending && !agreed(s, LeaseTimes::stepDownAt);
   }
 
   private static boolean failsafeCheckDue(Situation s) {
@@ -51,10 +52,10 @@ public final class PermitFacts implements FactFinder {
             && s.report().filter(r -> r.running() == RunPhase.RUNNING).isPresent()
             && ResourceFacts.mayBeWritable(state)
             && !state.failsafe().running()
-            && s.now().hasReached(state.failsafe().askAgainAt(state.config().timing()));
+            && s.reached(state.failsafe().askAgainAt(state.config().timing()));
     return mayAsk
         && storeInTrouble(s)
-        && (s.lease().isPresent() || s.state().failsafe().safeAt(s.now()));
+        && (s.lease().isPresent() || agreed(s, LeaseTimes::stepDownAt));
   }
 
   /**
@@ -67,14 +68,19 @@ public final class PermitFacts implements FactFinder {
             .memory()
             .storeFailingSince()
             .map(since -> since.plus(s.state().config().timing().retryTimeout()))
-            .filter(s.now()::hasReached)
+            .filter(s::reached)
             .isPresent();
     return s.lease()
-        .map(held -> lasting || s.now().hasReached(held.times().askAt()))
+        .map(held -> lasting || s.reached(held.times().askAt()))
         .orElse(s.view().isEmpty() || claimOpen(s.state().lease()));
   }
 
   private static boolean claimOpen(LeaseState lease) {
     return lease instanceof LeaseState.Claiming || lease instanceof LeaseState.Doubtful;
+  }
+
+  /** The others have agreed to failsafe mode, and this end of their agreement has not come. */
+  private static boolean agreed(Situation s, Function<LeaseTimes, MonoTime> end) {
+    return !s.reached(s.state().failsafe().times().map(end).orElse(MonoTime.MIN));
   }
 }

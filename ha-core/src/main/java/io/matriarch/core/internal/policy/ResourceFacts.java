@@ -45,7 +45,7 @@ public final class ResourceFacts implements FactFinder {
         .with(Fact.DIVERGED, verdict.filter(v -> v.divergence() == Divergence.DIVERGED).isPresent())
         .with(Fact.TIMELINE_CURRENT, timelineCurrent(s, report))
         .with(Fact.TIMELINE_OUTDATED, timelineOutdated(s, report))
-        .with(Fact.ADOPTION_OVER, s.now().hasReached(s.state().memory().adoptedUntil()))
+        .with(Fact.ADOPTION_OVER, s.reached(s.state().memory().adoptedUntil()))
         .toSet();
   }
 
@@ -70,7 +70,7 @@ public final class ResourceFacts implements FactFinder {
     return s.state()
         .memory()
         .stalledSince()
-        .filter(since -> s.now().hasReached(since.plus(STALL)))
+        .filter(since -> s.reached(since.plus(STALL)))
         .isPresent();
   }
 

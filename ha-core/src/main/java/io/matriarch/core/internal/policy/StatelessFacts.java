@@ -30,7 +30,7 @@ public final class StatelessFacts implements FactFinder {
                     .memory()
                     .lastElection()
                     .map(last -> last.at().plus(policy.minimumBetween())))
-        .filter((MonoTime end) -> s.now().isBefore(end))
+        .filter((MonoTime end) -> !s.reached(end))
         .isPresent();
   }
 

@@ -19,7 +19,7 @@ public final class SyncFacts implements FactFinder {
             && s.report().filter(report -> report.running() == RunPhase.RUNNING).isPresent();
     return FactSet.found()
         .with(Fact.SYNC_PENDING, promotable && !SyncPlanner.mayOpen(s))
-        .with(Fact.SYNC_LEAVING, s.now().isBefore(SyncMembers.leavesAt(s.state())))
+        .with(Fact.SYNC_LEAVING, !s.reached(SyncMembers.leavesAt(s.state())))
         .with(Fact.SYNC_EXCLUDED, !s.state().stateless() && SyncMembers.excluded(s))
         .with(Fact.SYNC_REPLACED, !s.state().stateless() && SyncMembers.replaced(s))
         .toSet();

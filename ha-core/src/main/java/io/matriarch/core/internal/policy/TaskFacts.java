@@ -48,11 +48,11 @@ public final class TaskFacts implements FactFinder {
         .with(Fact.RESTART_ORDERED, s.state().requests().restart().isPresent())
         .with(Fact.REBUILD_ORDERED, s.state().requests().rebuild().isPresent())
         .with(Fact.TASK_CANCELLED, task.filter(TaskSlot.Running::cancelled).isPresent())
-        .with(Fact.TASK_OVERDUE, task.filter(t -> s.now().hasReached(t.deadline())).isPresent())
+        .with(Fact.TASK_OVERDUE, task.filter(t -> s.reached(t.deadline())).isPresent())
         .with(
             Fact.TASK_STUCK,
             task.flatMap(TaskSlot.Running::cancelledAt)
-                .filter(at -> s.now().hasReached(at.plus(TIME_TO_END)))
+                .filter(at -> s.reached(at.plus(TIME_TO_END)))
                 .isPresent())
         .with(
             Fact.TASK_OUTDATED,
@@ -61,12 +61,10 @@ public final class TaskFacts implements FactFinder {
         .with(Fact.REALIGN_FAILED, s.report().filter(ResourceReport::spoiled).isPresent())
         .with(Fact.SHUTDOWN_REQUESTED, s.state().memory().shutdownRequested())
         .with(Fact.INITIALIZATION_IS_OURS, creation.isPresent())
-        .with(Fact.CREATION_DOUBTFUL, creation.filter(c -> c.doubtfulAt(s.now())).isPresent())
+        .with(Fact.CREATION_DOUBTFUL, creation.filter(c -> s.reached(c.doubtfulAt())).isPresent())
         .with(
             Fact.CREATION_NOT_YET,
-            creation
-                .filter(c -> !c.permit().validAt(s.now()) || s.now().isBefore(c.from()))
-                .isPresent())
+            creation.filter(c -> s.reached(c.validUntil()) || !s.reached(c.from())).isPresent())
         .with(Fact.CREATION_UNFINISHED, creation.filter(Creation::unfinished).isPresent())
         .with(Fact.BOOTSTRAP_FAILED, failedAtLeast(failures, TaskSpec.Bootstrap.class, 1))
         .with(
@@ -74,7 +72,7 @@ public final class TaskFacts implements FactFinder {
             s.state().settings().bootstrapConfig().isPresent()
                 && !s.state().settings().tags().nofailover())
         .with(Fact.PROMOTE_FAILED, failedAtLeast(failures, TaskSpec.Promote.class, PROMOTIONS))
-        .with(Fact.PROMOTION_REFUSED, s.now().isBefore(s.state().memory().refusedUntil()))
+        .with(Fact.PROMOTION_REFUSED, !s.reached(s.state().memory().refusedUntil()))
         .with(Fact.START_GIVEN_UP, startGivenUp(s))
         .with(
             Fact.HANDOVER_READY,
@@ -102,7 +100,7 @@ public final class TaskFacts implements FactFinder {
   private static boolean startGivenUp(Situation s) {
     Optional<MonoTime> since = s.state().memory().startFailingSince();
     Duration patience = s.state().config().failover().primaryStartTimeout();
-    boolean timeIsUp = since.filter(at -> s.now().hasReached(at.plus(patience))).isPresent();
+    boolean timeIsUp = since.filter(at -> s.reached(at.plus(patience))).isPresent();
     return since.isPresent()
         && (timeIsUp || failedAtLeast(s.state().tasks().failures(), TaskSpec.Start.class, STARTS));
   }

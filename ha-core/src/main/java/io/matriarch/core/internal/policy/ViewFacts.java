@@ -47,7 +47,7 @@ public final class ViewFacts implements FactFinder {
             s.state()
                 .memory()
                 .standingClaim()
-                .filter(claim -> s.now().hasReached(claim.abandonedAt(s.ttl())))
+                .filter(claim -> s.reached(claim.abandonedAt(s.ttl())))
                 .isPresent())
         .with(
             Fact.DATA_FOREIGN,

@@ -89,9 +89,9 @@ public record Creation(
         : this;
   }
 
-  /** The claim has not been seen for so long that it may be another's by now. */
-  public boolean doubtfulAt(MonoTime now) {
-    return now.hasReached(MonoTime.later(wonAt.plus(GOOD_FOR), validUntil()));
+  /** From then on the claim has not been seen for so long that it may be another's. */
+  public MonoTime doubtfulAt() {
+    return MonoTime.later(wonAt.plus(GOOD_FOR), validUntil());
   }
 
   public Creation unfinished(boolean value) {

@@ -12,11 +12,7 @@ import java.time.Duration;
 public record InFlight(long id, MonoTime deadline) {
   private static final Duration GRACE = Duration.ofSeconds(1);
 
-  /** True if the completion is so late that it counts as failed; it is ignored should it come. */
-  public boolean overdueAt(MonoTime now) {
-    return now.hasReached(overdue());
-  }
-
+  /** From then on the request counts as failed, and its completion is ignored. */
   public MonoTime overdue() {
     return deadline.plus(GRACE);
   }

@@ -24,7 +24,7 @@ public final class Schedules {
   public static MonoTime monotonic(MonoTime now, Instant wallClock, OffsetDateTime at) {
     Duration left = Duration.between(wallClock, at.toInstant());
     if (left.isNegative()) {
-      return MonoTime.MAX;
+      return now;
     }
     return now.plus(left.compareTo(FAR) > 0 ? FAR : left);
   }

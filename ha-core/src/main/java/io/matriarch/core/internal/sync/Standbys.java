@@ -92,11 +92,7 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen) {
 
   /** A promotion was a moment ago. */
   static boolean inGrace(Situation s) {
-    return s.state()
-        .sync()
-        .openedAt()
-        .filter(since -> s.now().isBefore(since.plus(GRACE)))
-        .isPresent();
+    return s.state().sync().openedAt().filter(since -> !s.reached(since.plus(GRACE))).isPresent();
   }
 
   /** It runs as a replica, and did not leave the last question unanswered. */
