@@ -1,4 +1,4 @@
-# Debian packages, unpacked below the cache folder instead of being installed: nothing on the machine
+# Debian and conda-forge packages, unpacked below the cache folder instead of being installed: nothing on the machine
 # changes, no service is set up, and root is not needed. To be sourced after lib.sh.
 
 if is_root; then
@@ -70,4 +70,13 @@ make_program() {
   local file=$1
   shift
   mkdir -p "${file%/*}" && printf '#!/bin/sh\nexec %s "$@"\n' "$*" >"$file" && chmod 755 "$file"
+}
+
+# from_conda_forge FOLDER PACKAGE...: with whichever client this machine has.
+from_conda_forge() {
+  local client folder=$1
+  shift
+  client=$(type -P micromamba mamba conda | head -n 1) || true
+  [ -n "$client" ] || { say "there is no micromamba, mamba or conda"; return 1; }
+  rm -rf "$folder" && "$client" create -y -p "$folder" --override-channels -c conda-forge "$@"
 }

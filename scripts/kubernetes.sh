@@ -1,14 +1,5 @@
 # Kubernetes' own programs, from conda-forge. To be sourced after fetch.sh.
 
-# from_conda_forge FOLDER PACKAGE...: with whichever client this machine has.
-from_conda_forge() {
-  local client folder=$1
-  shift
-  client=$(type -P micromamba mamba conda | head -n 1) || true
-  [ -n "$client" ] || { say "there is no micromamba, mamba or conda"; return 1; }
-  rm -rf "$folder" && "$client" create -y -p "$folder" --override-channels -c conda-forge "$@"
-}
-
 kube_apiserver() { say "${MATRIARCH_KUBE_APISERVER:-$(type -P kube-apiserver || say "$cache/kubernetes/bin/kube-apiserver")}"; }
 
 usable_kubernetes() { "$(kube_apiserver)" --version >/dev/null 2>&1; }

@@ -1,6 +1,7 @@
-# What the two commands need on the machine. To be sourced after lib.sh.
+# What the two commands need on the machine. To be sourced with lib.sh and fetch.sh.
 
 OLDEST_POSTGRES=13
+NEWEST_POSTGRES=18
 
 require_java_and_maven() {
   local java=java version
@@ -46,18 +47,52 @@ install_postgres() {
   apt_install -o Dpkg::Options::=--force-confold postgresql
 }
 
+# ensure_newest_postgres LOG: exports the place of its programs.
+ensure_newest_postgres() {
+  local dir fetched=$cache/postgresql-$NEWEST_POSTGRES
+  for dir in "/usr/lib/postgresql/$NEWEST_POSTGRES/bin" "/usr/pgsql-$NEWEST_POSTGRES/bin" "$fetched/bin"; do
+    [ "$(postgres_major "$dir")" != "$NEWEST_POSTGRES" ] || { export MATRIARCH_NEWEST_POSTGRES_BIN=$dir && return; }
+  done
+  [ -n "$(type -P micromamba mamba conda)" ] || return 1
+  quietly "$1" "Fetching PostgreSQL $NEWEST_POSTGRES into $cache (nothing is installed or started)" \
+    from_conda_forge "$fetched" "postgresql=$NEWEST_POSTGRES" && export MATRIARCH_NEWEST_POSTGRES_BIN=$fetched/bin
+}
+
+unpack_postgres() { look_at_suite "$(own_suite)" && unpack_with_missing "$cache/postgresql" postgresql; }
+
+# postgres_in_cache LOG: sets MATRIARCH_POSTGRES_BIN to programs that need no installation.
+postgres_in_cache() {
+  local libraries
+  if ensure_newest_postgres "$1"; then
+    MATRIARCH_POSTGRES_BIN=$MATRIARCH_NEWEST_POSTGRES_BIN
+  else
+    [ -d "$cache/postgresql" ] ||
+      { is_debian && quietly "$1" "Fetching PostgreSQL into $cache (nothing is installed or started)" unpack_postgres; } || return 1
+    MATRIARCH_POSTGRES_BIN=$(say "$cache"/postgresql/usr/lib/postgresql/*/bin)
+    libraries=$(library_path "$cache/postgresql")
+    [ -z "$libraries" ] || export LD_LIBRARY_PATH=$libraries${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}
+  fi
+  say "No PostgreSQL is installed: using the programs in $MATRIARCH_POSTGRES_BIN"
+}
+
 # Makes sure there is a server, and exports its place for the programs that are started; otherwise
 # sets postgres_missing to what to do, and fails.
 ensure_postgres() {
   postgres_missing=
+  if [ -n "${MATRIARCH_POSTGRES_BIN:-}" ]; then
+    [ -n "$(postgres_major "$MATRIARCH_POSTGRES_BIN")" ] ||
+      die "MATRIARCH_POSTGRES_BIN: '$MATRIARCH_POSTGRES_BIN' has no program postgres; name its directory, or unset it"
+    return 0
+  fi
   if ! find_postgres >/dev/null && is_root && is_debian; then
     quietly "$1" "Installing PostgreSQL's server package (no cluster is created or started)" install_postgres ||
       say "PostgreSQL could not be installed; see $1"
   fi
-  if ! find_postgres >/dev/null; then
+  MATRIARCH_POSTGRES_BIN=$(find_postgres) || postgres_in_cache "$1" || true
+  if [ -z "$(postgres_major "$MATRIARCH_POSTGRES_BIN")" ]; then
+    unset MATRIARCH_POSTGRES_BIN
     postgres_missing="no PostgreSQL server ($OLDEST_POSTGRES or newer, with pg_rewind) found: install your system's package for it (Debian, Ubuntu: postgresql; Red Hat: postgresql-server) or put its bin directory on the PATH"
     return 1
   fi
-  MATRIARCH_POSTGRES_BIN=$(find_postgres)
   export MATRIARCH_POSTGRES_BIN
 }

@@ -65,6 +65,8 @@ final class Launch {
             config.cluster(),
             config.name());
         reloader.handTo(fresh -> rest.reconfigure(fresh.rest()));
+        // Before the store answers: systemd would end an agent that waits for it.
+        Systemd.ready();
         return run(config, server, proxy, rest);
       }
     } finally {
@@ -92,16 +94,16 @@ final class Launch {
     Incarnation incarnation =
         Incarnation.of(config.cluster(), config.name(), config.postgres().dataDir());
     DynamicConfigCache cache = new DynamicConfigCache(config.postgres().dataDir());
-    StateFiles keepsakes = new StateFiles(cache, incarnation);
+    StateFiles stateFiles = new StateFiles(cache, incarnation);
     HaNode node =
         assembly.build(
             store,
             resource,
-            WatchdogAssembly.of(config, keepsakes::ttl, ticker),
+            WatchdogAssembly.of(config, stateFiles::ttl, ticker),
             incarnation.leftLeaderKey(view.get()),
             cache.read(),
-            keepsakes);
-    keepsakes.of(node);
+            stateFiles);
+    stateFiles.of(node);
     if (!signals.endBy(() -> end(node))) {
       node.close();
       return 0;
@@ -135,6 +137,7 @@ final class Launch {
 
   /** On the shutdown thread. */
   private static int end(HaNode node) {
+    Systemd.stopping();
     node.close();
     ExitReason open = new ExitReason(1, "the node did not end in time");
     return node.ended().toCompletableFuture().getNow(open).code();

@@ -86,6 +86,7 @@ final class Reloader implements AutoCloseable {
       return;
     }
     Before was = before.get();
+    Systemd.reloading();
     try {
       AgentConfig fresh = AgentConfigReader.read(source.read(), was.stores());
       apply(was, fresh);
@@ -95,6 +96,8 @@ final class Reloader implements AutoCloseable {
     } catch (RuntimeException | OutOfMemoryError e) {
       LOG.error("the configuration could not be read again and stays as it was: {}", e.toString());
       LOG.debug("it failed here", e);
+    } finally {
+      Systemd.ready();
     }
   }
 

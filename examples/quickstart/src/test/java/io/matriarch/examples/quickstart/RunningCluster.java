@@ -10,6 +10,7 @@ import io.matriarch.examples.quickstart.cluster.Timing;
 import io.matriarch.examples.quickstart.cluster.TrialException;
 import io.matriarch.examples.quickstart.cluster.WorkDirectory;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Optional;
 
 /** A cluster for tests: its processes and files go away with it, also when the tests are killed. */
@@ -40,7 +41,13 @@ public final class RunningCluster {
   /** The same with another store; skips the test without a server for it. */
   public static RunningCluster prepare(Timing timing, int nodes, StoreKind store)
       throws IOException, InterruptedException {
-    Optional<ServerPrograms> programs = ServerPrograms.find();
+    // Clusters on ZooKeeper run the machine's PostgreSQL, and those on other stores the newest.
+    Optional<ServerPrograms> programs =
+        Optional.ofNullable(System.getenv("MATRIARCH_NEWEST_POSTGRES_BIN"))
+            .filter(any -> store != StoreKind.ZOOKEEPER)
+            .map(Path::of)
+            .flatMap(ServerPrograms::in)
+            .or(ServerPrograms::find);
     assumeTrue(programs.isPresent(), "no PostgreSQL server, 13 or newer, found");
     try {
       store.version();
