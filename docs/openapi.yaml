@@ -383,6 +383,7 @@ components:
             paused: {type: boolean}
         sync_standby: {type: boolean}
         quorum_standby: {type: boolean}
+        logical_slots: {type: array, items: {type: string}, description: The logical slots that a consumer could use if this member were the primary.}
         synchronous:
           type: object
           description: In synchronous mode; counted since the agent started.

@@ -48,6 +48,7 @@ public final class PostgresConfigBuilder {
   private Optional<Script> prePromote = Optional.empty();
   private Optional<Script> beforeStop = Optional.empty();
   private List<ReplicaMethod> createReplicaMethods = List.of();
+  private List<ReplicaMethod> knownReplicaMethods = List.of();
   private List<String> basebackup = List.of();
   private List<String> rewindOptions = List.of();
   private boolean removeOnRewindFailure;
@@ -279,6 +280,12 @@ public final class PostgresConfigBuilder {
     return this;
   }
 
+  /** Methods that are tried only if the dynamic configuration names them; default: none. */
+  public PostgresConfigBuilder knownReplicaMethods(List<ReplicaMethod> value) {
+    knownReplicaMethods = value;
+    return this;
+  }
+
   /** Default: none. */
   public PostgresConfigBuilder basebackup(List<String> options) {
     basebackup = options;
@@ -366,7 +373,8 @@ public final class PostgresConfigBuilder {
             rewindOptions,
             removeOnRewindFailure,
             removeOnDivergedTimelines,
-            copyPatience),
+            copyPatience,
+            knownReplicaMethods),
         new NewCluster(bootstrapMethod, postBootstrap));
   }
 

@@ -5,6 +5,7 @@ import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.ParameterChange;
 import io.matriarch.core.model.Position;
+import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.resource.Confirmations;
@@ -195,7 +196,7 @@ final class PostgresReporter {
     attributes.putAll(unconfirmed.seen(status, confirmations));
     return new ResourceReport(
         DataState.PRESENT,
-        Optional.empty(),
+        unconfirmed.hindrance(),
         Optional.of(status.systemId()),
         RunPhase.RUNNING,
         primary ? Role.PRIMARY : Role.REPLICA,
@@ -203,7 +204,15 @@ final class PostgresReporter {
         primary ? OptionalLong.empty() : OptionalLong.of(status.receiveLsn().bytes()),
         primary ? OptionalLong.empty() : OptionalLong.of(status.replayLsn().bytes()),
         false,
-        primary ? Optional.empty() : ConnInfo.address(status.primaryConnInfo()),
+        primary
+            ? Optional.empty()
+            : ConnInfo.address(status.primaryConnInfo())
+                .or(
+                    () ->
+                        instance
+                            .files()
+                            .followed()
+                            .filter(ReplicationSource.ARCHIVE.address()::equals)),
         !primary && status.streaming(),
         primary ? Optional.empty() : replicationState(status),
         checkpointPending,
@@ -235,7 +244,7 @@ final class PostgresReporter {
     try {
       return status.standbyNamesOf().equals(instance.files().self())
           || !status.standbyNames().isEmpty()
-              && instance.files().standbyNames(instance.memory().settings()).isPresent();
+              && instance.files().standbyNames(instance.settings()).isPresent();
     } catch (ResourceException notReadable) {
       return false;
     }
@@ -265,7 +274,7 @@ final class PostgresReporter {
   }
 
   private boolean rewindPossible(boolean hintsLogged) {
-    return instance.memory().settings().useRewind()
+    return instance.settings().useRewind()
         && hintsLogged
         && !instance.memory().rewindRefused(instance.ticker().now());
   }
@@ -286,7 +295,7 @@ final class PostgresReporter {
   private SortedMap<String, Long> slots(ServerStatus status, Lsn lsn) {
     SortedMap<String, Long> slots = new TreeMap<>(status.slots());
     slots.keySet().retainAll(replicationSlots.names());
-    if (!status.inRecovery()) {
+    if (!status.inRecovery() || instance.kind() == Role.STANDBY_LEADER) {
       slots.put(SlotNames.of(instance.config().name()), lsn.bytes());
     }
     return slots;
@@ -302,6 +311,9 @@ final class PostgresReporter {
       if (status.latestEndLsn().bytes() != 0) {
         attributes.put("latest_end_lsn", status.latestEndLsn().bytes());
       }
+    }
+    if (!status.logicalSlots().isEmpty()) {
+      attributes.put("logical_slots", status.logicalSlots());
     }
     if (!status.replication().isEmpty()) {
       attributes.put("replication", status.replication());
@@ -393,6 +405,6 @@ final class PostgresReporter {
         Optional.empty(),
         Map.of(),
         false,
-        state == DataState.EMPTY && !instance.config().copying().withoutLeader().isEmpty());
+        state == DataState.EMPTY && !instance.settings().copying().withoutLeader().isEmpty());
   }
 }

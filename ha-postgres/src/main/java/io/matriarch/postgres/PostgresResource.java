@@ -16,6 +16,7 @@ import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.ResourceListener;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
+import io.matriarch.core.resource.StandbyClusterResource;
 import io.matriarch.core.resource.StartRequest;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.SynchronousResource;
@@ -53,7 +54,10 @@ import org.slf4j.LoggerFactory;
  * server that runs already is adopted as it is. Threads as the interfaces say.
  */
 public final class PostgresResource
-    implements SynchronousResource, BootstrappableResource, ConfigurableResource {
+    implements SynchronousResource,
+        StandbyClusterResource,
+        BootstrappableResource,
+        ConfigurableResource {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresResource.class);
 
   private final List<ResourceListener> listeners = new CopyOnWriteArrayList<>();
@@ -99,7 +103,7 @@ public final class PostgresResource
   public ResourceReport observe(Call call) {
     ResourceReport report = reporter.look(call);
     if (report.running() == RunPhase.RUNNING) {
-      instance.callbacks().seen(report.role());
+      instance.callbacks().seen(report.role() == Role.PRIMARY ? Role.PRIMARY : instance.kind());
     }
     return report;
   }
@@ -223,7 +227,7 @@ public final class PostgresResource
     ControlledParameters.ignored(fresh).stream()
         .filter(line -> !known.contains(line))
         .forEach(LOG::warn);
-    instance.configure(instance.memory().settings().clusterConfig());
+    instance.configure(instance.settings().clusterConfig());
     try {
       instance.files().renewPasswords();
     } catch (ResourceException e) {

@@ -43,7 +43,7 @@ final class UnconfirmedCommits {
       LOG.warn("cannot let applications in: {}", e.getMessage());
     }
     boolean synchronous =
-        instance.memory().settings().synchronous().mode() != SynchronousReplication.Mode.OFF;
+        instance.settings().synchronous().mode() != SynchronousReplication.Mode.OFF;
     boolean waits = confirmations.standbys().filter(standbys -> standbys.count() > 0).isPresent();
     measure(synchronous && !status.inRecovery() && !waits);
     return synchronous
@@ -55,6 +55,11 @@ final class UnconfirmedCommits {
                     "cancelled_waits", instance.postmaster().cancelledWaits(),
                     "hiding_unconfirmed", hiddenUpTo.isPresent())))
         : Map.of();
+  }
+
+  /** Why applications cannot connect. */
+  Optional<String> hindrance() {
+    return hiddenUpTo.map(lsn -> "applications are kept out until replicas have confirmed " + lsn);
   }
 
   /** A server that does not run acknowledges nothing. */
@@ -83,7 +88,7 @@ final class UnconfirmedCommits {
     }
     if (hiddenUpTo.isPresent()
         && (status.inRecovery()
-            || !instance.memory().settings().hideUnconfirmed()
+            || !instance.settings().hideUnconfirmed()
             || isConfirmed(hiddenUpTo.get(), status))) {
       instance.files().keepApplicationsOut(false);
       instance.postmaster().signal(Signals.Signal.HUP);

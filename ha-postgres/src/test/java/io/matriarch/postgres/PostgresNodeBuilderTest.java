@@ -51,8 +51,8 @@ class PostgresNodeBuilderTest {
         node -> node.maximumLag(-1),
         "maximum_lag_on_failover: '-1' is not a usable number; write bytes as a plain number");
     assertRefused(
-        node -> node.configuration("{\"standby_cluster\": {\"host\": \"far\"}}"),
-        "standby_cluster: is not there yet; switch it off");
+        node -> node.configuration("{\"citus\": {\"group\": 0}}"),
+        "citus: is not there yet; switch it off");
     assertRefused(
         node -> node.parameter("max_connections", "many"),
         "postgresql.parameters.max_connections: 'many' is not a number from 25 to 262143;"

@@ -21,13 +21,18 @@ final class CopiesReader {
               ? new CopiesSection.Method(name, "", false, false, false, Map.of())
               : method(section.section(name), name));
     }
+    List<CopiesSection.Method> known = new ArrayList<>();
+    for (String name : section.keysWith("command")) {
+      known.add(method(section.section(name), name));
+    }
     return new CopiesSection(
         methods,
         OptionsReader.read(section, CopiesSection.BASEBACKUP),
         OptionsReader.read(section, "rewind"),
         section.flag("remove_data_directory_on_rewind_failure").orElse(false),
         section.flag("remove_data_directory_on_diverged_timelines").orElse(false),
-        section.integer("copy_patience", "s").stream().mapToObj(Duration::ofSeconds).findFirst());
+        section.integer("copy_patience", "s").stream().mapToObj(Duration::ofSeconds).findFirst(),
+        known);
   }
 
   /** The second key is the older name of the first. */

@@ -16,6 +16,7 @@ import java.util.Optional;
  * @param removeOnRewindFailure whether data that could not be rewound are removed
  * @param removeOnDivergedTimelines whether data that cannot be rewound are removed
  * @param patience how long a rewind or a copy may show no progress
+ * @param known all sections with a command, which the dynamic configuration may name
  */
 public record CopiesSection(
     List<Method> methods,
@@ -23,13 +24,15 @@ public record CopiesSection(
     List<String> rewind,
     boolean removeOnRewindFailure,
     boolean removeOnDivergedTimelines,
-    Optional<Duration> patience) {
+    Optional<Duration> patience,
+    List<Method> known) {
 
   /** {@code pg_basebackup}, which needs no section. */
   public static final String BASEBACKUP = "basebackup";
 
   public CopiesSection {
     methods = List.copyOf(methods);
+    known = List.copyOf(known);
     basebackup = List.copyOf(basebackup);
     rewind = List.copyOf(rewind);
   }

@@ -171,4 +171,11 @@ final class Section {
     }
     throw wrong(key, "has an entry that is not simple text", "use text, a number or a boolean");
   }
+
+  /** The sections in here that have this key. None counts as read for it. */
+  List<String> keysWith(String inner) {
+    return keys().stream()
+        .filter(key -> values.get(key) instanceof Map<?, ?> map && map.get(inner) != null)
+        .toList();
+  }
 }

@@ -110,7 +110,10 @@ final class HealthRules {
   private int primary() {
     return byRole()
         ? answer(at.role() == Role.PRIMARY)
-        : answer(at.leads() && at.role() != Role.STANDBY_LEADER);
+        : answer(
+            at.leads()
+                && at.role() != Role.STANDBY_LEADER
+                && (at.role() == Role.PRIMARY || at.status().config().standbyCluster().isEmpty()));
   }
 
   private int standbyLeader() {

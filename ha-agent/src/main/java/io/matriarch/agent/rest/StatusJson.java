@@ -87,6 +87,7 @@ final class StatusJson {
         "timeline", report.position().map(Position::epoch).filter(epoch -> epoch > 0).orElse(null));
     report.replicationState().ifPresent(state -> json.put("replication_state", state));
     value(report, SYNCHRONOUS).ifPresent(figures -> json.put(SYNCHRONOUS, figures));
+    value(report, "logical_slots").ifPresent(names -> json.put("logical_slots", names));
     value(report, REPLICATION).ifPresent(peers -> json.put(REPLICATION, peers));
   }
 

@@ -2,6 +2,8 @@ package io.matriarch.cli.command;
 
 import io.matriarch.cli.CtlException;
 import io.matriarch.cli.cluster.Cluster;
+import io.matriarch.cli.rest.RestException;
+import io.matriarch.core.config.Json;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import java.time.OffsetDateTime;
@@ -60,6 +62,46 @@ record MoveDialog(Session session, String action, boolean force) {
     }
     candidate.ifPresent(name -> check(cluster, name, possible));
     return candidate;
+  }
+
+  /**
+   * Says which of the leader's logical slots a candidate lacks. Patroni members do not tell theirs.
+   */
+  void warnOfLostSlots(Cluster cluster, Optional<String> candidate) {
+    List<Object> slots = cluster.leader().flatMap(this::logicalSlots).orElse(List.of());
+    for (MemberRecord member : cluster.members()) {
+      if (slots.isEmpty()
+          || cluster.isLeader(member)
+          || member.tags().nofailover()
+          || !candidate.map(member.name().value()::equals).orElse(true)) {
+        continue;
+      }
+      Optional<List<Object>> theirs = logicalSlots(member);
+      String lost =
+          slots.stream()
+              .filter(slot -> !theirs.orElse(List.of()).contains(slot))
+              .map(String::valueOf)
+              .collect(Collectors.joining(", "));
+      if (!lost.isEmpty()) {
+        session
+            .terminal()
+            .error(
+                "Warning: these logical slots %s not survive a %s to %s: %s"
+                    .formatted(
+                        theirs.isPresent() ? "would" : "might", action, member.name(), lost));
+      }
+    }
+  }
+
+  private Optional<List<Object>> logicalSlots(MemberRecord member) {
+    try {
+      return member.native_()
+          ? Json.object(session.rest().get(member, "patroni").body())
+              .map(status -> Json.asArray(status.get("logical_slots")).orElse(List.of()))
+          : Optional.empty();
+    } catch (RestException silent) {
+      return Optional.empty();
+    }
   }
 
   private String asked(List<String> possible) {

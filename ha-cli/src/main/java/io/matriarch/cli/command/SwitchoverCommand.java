@@ -39,6 +39,7 @@ final class SwitchoverCommand implements Runnable {
     if (at.isPresent() && cluster.isPaused()) {
       throw new CtlException("Can't schedule switchover in the paused state");
     }
+    dialog.warnOfLostSlots(cluster, to);
     dialog.confirm(cluster, at);
     new Move(ACTION, Optional.of(from), to, at).carryOut(session, cluster);
   }

@@ -242,11 +242,11 @@ class TroubleTest {
 
   @Test
   void a_mode_is_switched_on_where_all_members_know_it() {
-    String[] command = {"edit-config", "--force", "-s", "standby_cluster.host=far"};
+    String[] command = {"edit-config", "--force", "-s", "citus.group=0"};
     batman.member("pg0", batman.primary(0, ",\"matriarch\":\"0.1.0\""));
 
     assertThat(run(1, command).errors())
-        .isEqualTo("Error: standby_cluster: is not supported yet; leave it out\n");
+        .isEqualTo("Error: citus: is not supported yet; leave it out\n");
 
     batman.member("pg0", batman.primary(0, ""));
     assertThat(run(0, command).printed()).endsWith("Configuration changed\n");
@@ -280,5 +280,21 @@ class TroubleTest {
     FakeTerminal terminal = new FakeTerminal();
     assertThat(batman.run(terminal, arguments)).as(terminal.shown()).isEqualTo(exit);
     return terminal;
+  }
+
+  @Test
+  void a_switchover_says_which_slots_would_not_survive() {
+    batman.member("pg0", batman.primary(0, ",\"matriarch\":\"0.1.0\""));
+    batman.member("pg1", batman.replica(1, RecordedMembers.POSITION, ",\"matriarch\":\"0.1.0\""));
+    batman
+        .api(0)
+        .answers("GET /patroni", 200, "{\"logical_slots\": [\"kept\", \"lost\"]}")
+        .answers("POST /switchover", 200, "done");
+    batman.api(1).answers("GET /patroni", 200, "{\"logical_slots\": [\"kept\"]}");
+
+    assertThat(run(0, "switchover", "--force").errors().lines())
+        .containsExactly(
+            "Warning: these logical slots would not survive a switchover to pg1: lost",
+            "Warning: these logical slots might not survive a switchover to pg2: kept, lost");
   }
 }

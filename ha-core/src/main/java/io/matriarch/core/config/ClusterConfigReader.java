@@ -38,7 +38,7 @@ final class ClusterConfigReader {
   }
 
   private ClusterConfig toConfig(String text) {
-    Optional<StandbyCluster> standbyCluster = standbyCluster();
+
     return new ClusterConfig(
         text,
         mixed,
@@ -47,8 +47,8 @@ final class ClusterConfigReader {
         flag("pause"),
         flag("failsafe_mode"),
         synchronous(),
-        standbyCluster,
-        unbuiltModes(standbyCluster),
+        standbyCluster(),
+        document.get("citus") instanceof Map ? List.of("citus") : List.of(),
         problems);
   }
 
@@ -78,17 +78,6 @@ final class ClusterConfigReader {
                 Integer.MAX_VALUE));
   }
 
-  private List<String> unbuiltModes(Optional<StandbyCluster> standbyCluster) {
-    List<String> modes = new ArrayList<>();
-    if (standbyCluster.isPresent()) {
-      modes.add("standby_cluster");
-    }
-    if (document.get("citus") instanceof Map) {
-      modes.add("citus");
-    }
-    return modes;
-  }
-
   private SynchronousReplication synchronous() {
     boolean quorum = "quorum".equalsIgnoreCase(String.valueOf(document.get("synchronous_mode")));
     Mode mode = quorum ? Mode.QUORUM : flag("synchronous_mode") ? Mode.ON : Mode.OFF;
@@ -106,7 +95,16 @@ final class ClusterConfigReader {
 
   /** One without a place to follow is none; a port that cannot be read is a place all the same. */
   private Optional<StandbyCluster> standbyCluster() {
-    return Json.asObject(document.get("standby_cluster"))
+    Object given = document.get("standby_cluster");
+    if (!(given instanceof Map) && !text(given).isEmpty()) {
+      unusable(
+          "standby_cluster",
+          given,
+          "is not an object",
+          "none",
+          "write host, port or restore_command below it");
+    }
+    return Json.asObject(given)
         .filter(
             section ->
                 Stream.of("host", "port", "restore_command")
@@ -123,9 +121,20 @@ final class ClusterConfigReader {
     return value == null || value.equals(false) || value.equals(0) ? "" : value.toString();
   }
 
-  private static OptionalInt port(Object value) {
+  private OptionalInt port(Object value) {
     long number = Values.integer(value, "").orElse(0);
-    return number < 1 || number > 65535 ? OptionalInt.empty() : OptionalInt.of((int) number);
+    if (number >= 1 && number <= 65535) {
+      return OptionalInt.of((int) number);
+    }
+    if (!text(value).isEmpty()) {
+      unusable(
+          "standby_cluster.port",
+          value,
+          "is not a port",
+          "5432",
+          "write one number, or host:port in standby_cluster.host");
+    }
+    return OptionalInt.empty();
   }
 
   private boolean flag(String key) {

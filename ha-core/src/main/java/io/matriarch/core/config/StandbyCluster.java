@@ -1,5 +1,6 @@
 package io.matriarch.core.config;
 
+import io.matriarch.core.model.ReplicationSource;
 import java.util.OptionalInt;
 
 /**
@@ -10,4 +11,11 @@ import java.util.OptionalInt;
  * @param port of that server; absent: the usual one
  * @param restoreCommand how its archive is read; may be empty
  */
-public record StandbyCluster(String host, OptionalInt port, String restoreCommand) {}
+public record StandbyCluster(String host, OptionalInt port, String restoreCommand) {
+  /** {@return what the standby leader follows} */
+  public ReplicationSource source() {
+    return host.isEmpty() && port.isEmpty()
+        ? ReplicationSource.ARCHIVE
+        : ReplicationSource.remote(host.isEmpty() ? "localhost" : host, port.orElse(5432));
+  }
+}

@@ -25,7 +25,8 @@ public record TaskStage(Kind kind, String detail, Optional<Position> position) {
   }
 
   /**
-   * {@return a stage for people to read}
+   * {@return a stage for people to read} During a copy, a share such as {@code 40 %} in it is
+   * published as the tag {@code copied}.
    *
    * @param detail one line
    */

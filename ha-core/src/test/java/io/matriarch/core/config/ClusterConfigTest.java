@@ -152,14 +152,22 @@ class ClusterConfigTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "{\"standby_cluster\":{\"host\":\"far\"}}                 | standby_cluster",
-        "{\"standby_cluster\":{\"port\":5432}}                    | standby_cluster",
-        "{\"standby_cluster\":{\"port\":\"5432x\"}}               | standby_cluster",
-        "{\"standby_cluster\":{\"restore_command\":\"cp %f %p\"}} | standby_cluster",
-        "{\"citus\":{\"group\":0}}                                | citus",
+        "{\"standby_cluster\":{\"host\":\"far\"}}                 | far:5432",
+        "{\"standby_cluster\":{\"host\":\"a, b:7,[::1]:8,::2\",\"port\":6}} | a:6,b:7,::1:8,::2:6",
+        "{\"standby_cluster\":{\"port\":5432}}                    | localhost:5432",
+        "{\"standby_cluster\":{\"port\":\"5432x\"}}               | localhost:5432",
+        "{\"standby_cluster\":{\"restore_command\":\"cp %f %p\"}} | archive",
       })
-  void aModeThatIsNotBuiltIsNamed(String json, String mode) {
-    assertThat(ClusterConfig.parse(json).unbuiltModes()).containsExactly(mode);
+  void aStandbyClusterNamesItsSource(String json, String address) {
+    ClusterConfig config = ClusterConfig.parse(json);
+    assertThat(config.standbyCluster().orElseThrow().source().address()).isEqualTo(address);
+    assertThat(config.unbuiltModes()).isEmpty();
+  }
+
+  @Test
+  void aModeThatIsNotBuiltIsNamed() {
+    assertThat(ClusterConfig.parse("{\"citus\":{\"group\":0}}").unbuiltModes())
+        .containsExactly("citus");
   }
 
   @Test

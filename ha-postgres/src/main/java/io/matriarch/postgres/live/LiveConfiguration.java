@@ -49,7 +49,8 @@ public final class LiveConfiguration {
         FROM (
           SELECT f.sourcefile, f.sourceline, COALESCE(f.name || ': ', '') || f.error
             FROM pg_file_settings f LEFT JOIN pg_settings s ON s.name = lower(f.name)
-           WHERE f.error IS NOT NULL AND s.context IS DISTINCT FROM 'postmaster'
+           WHERE f.error IS NOT NULL AND f.sourcefile IS NOT NULL
+                AND s.context IS DISTINCT FROM 'postmaster'
           UNION ALL
           SELECT current_setting('hba_file'), line_number, error
             FROM pg_hba_file_rules WHERE error IS NOT NULL) p (file, line, error)
@@ -96,7 +97,7 @@ public final class LiveConfiguration {
     }
     Optional<String> names = standbys.map(StandbyNames::text);
     int major = instance.programs().major(call.deadline());
-    EffectiveSettings settings = instance.memory().settings();
+    EffectiveSettings settings = instance.settings();
     MonoTime limit = MonoTime.earlier(call.deadline(), instance.in(TAKEN_OVER_WITHIN));
     try {
       boolean written = instance.files().rewrite(settings, instance.role(), major, false, names);

@@ -111,6 +111,12 @@ public final class ConfigurationFiles {
       throws InterruptedException {
     Map<String, String> parameters = new TreeMap<>(settings.parameters(role));
     parameters.putAll(settings.recovery());
+    if (role == ServerRole.STANDBY_LEADER) {
+      settings
+          .standby()
+          .flatMap(StandbySettings::applyDelay)
+          .ifPresent(delay -> parameters.put("recovery_min_apply_delay", delay));
+    }
     Map<String, String> usable = check.usable(parameters);
     if (standbyNames.isPresent()) {
       usable.put(STANDBY_NAMES, standbyNames.get());
@@ -147,7 +153,13 @@ public final class ConfigurationFiles {
   public synchronized void write(
       EffectiveSettings settings, ServerRole role, Optional<ReplicationSource> source, int major)
       throws ResourceException, InterruptedException {
-    write(settings, role, source, major, false, standbyNames(settings));
+    write(
+        settings,
+        role == ServerRole.PRIMARY ? role : ServerRole.following(source),
+        source,
+        major,
+        false,
+        standbyNames(settings));
   }
 
   /**
@@ -175,7 +187,7 @@ public final class ConfigurationFiles {
       Optional<String> standbyNames)
       throws ResourceException, InterruptedException {
     Optional<ReplicationSource> source =
-        role == ServerRole.PRIMARY ? Optional.empty() : writtenSource();
+        role == ServerRole.PRIMARY ? Optional.empty() : writtenSource(settings);
     return write(settings, role, source, major, always, standbyNames);
   }
 
@@ -370,12 +382,27 @@ public final class ConfigurationFiles {
 
   /** How the server that runs connects to this source. */
   public String connInfo(ReplicationSource source, int major) {
-    return ConnInfo.replication(local.get(), source, major, services.getAsBoolean());
+    return source.servers().isEmpty()
+        ? ""
+        : ConnInfo.replication(local.get(), source, major, services.getAsBoolean());
   }
 
   /** Whom the file that is there tells the server to follow, whoever wrote it. */
   public synchronized Optional<ReplicationSource> writtenSource() throws ResourceException {
     return source(lines(main()));
+  }
+
+  /** Likewise, and a remote primary is told from a member by its address. */
+  public Optional<ReplicationSource> writtenSource(EffectiveSettings settings)
+      throws ResourceException {
+    return source(lines(main()))
+        .map(
+            written ->
+                settings
+                    .standby()
+                    .map(StandbySettings::source)
+                    .filter(remote -> remote.address().equals(written.address()))
+                    .orElse(written));
   }
 
   private static List<String> lines(Path file) throws ResourceException {
@@ -387,7 +414,9 @@ public final class ConfigurationFiles {
   }
 
   static Optional<ReplicationSource> source(List<String> conf) {
-    return value(conf, "primary_conninfo").flatMap(ConnInfo::source);
+    return conf.contains(ServerConf.FOLLOWS_ARCHIVE)
+        ? Optional.of(ReplicationSource.ARCHIVE)
+        : value(conf, "primary_conninfo").flatMap(ConnInfo::source);
   }
 
   /** The last line counts. */

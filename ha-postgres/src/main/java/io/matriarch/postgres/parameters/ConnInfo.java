@@ -12,6 +12,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Connection strings in libpq's notation. They never hold a password; a pass file does. The
@@ -35,22 +36,39 @@ public final class ConnInfo {
   public static String replication(
       PostgresConfig config, ReplicationSource source, int major, boolean services) {
     Credentials role = config.replication();
+    // The remote cluster may have a synchronous standby of this member's name. No member has a
+    // slash.
+    String name =
+        (source.kind() == ReplicationSource.Kind.MEMBER ? "" : "standby/") + config.name();
     Map<String, String> pairs = new LinkedHashMap<>();
     pairs.put("dbname", config.database());
     pairs.put("user", role.user());
     if (role.password().isPresent()) {
       pairs.put("passfile", config.passFile().toString());
     }
-    pairs.put("host", source.host());
-    pairs.put("port", Integer.toString(source.port()));
+    putServers(pairs, source);
     putFiles(pairs, role, major);
     if (services && role.connection().containsKey("sslpassword")) {
       pairs.remove("sslpassword");
       pairs.put("service", PassFile.REPLICATION);
     }
-    pairs.put("application_name", StandbyNames.streamed(config.name().value()));
+    pairs.put("application_name", StandbyNames.streamed(name));
     putProtection(pairs, config, role, major);
     return format(pairs);
+  }
+
+  private static void putServers(Map<String, String> pairs, ReplicationSource source) {
+    List<ReplicationSource> servers = source.servers();
+    pairs.put(
+        "host", servers.stream().map(ReplicationSource::host).collect(Collectors.joining(",")));
+    pairs.put(
+        "port",
+        servers.stream()
+            .map(server -> Integer.toString(server.port()))
+            .collect(Collectors.joining(",")));
+    if (servers.size() > 1) {
+      pairs.put("target_session_attrs", "read-write");
+    }
   }
 
   private static void putFiles(Map<String, String> pairs, Credentials role, int major) {
@@ -128,8 +146,7 @@ public final class ConnInfo {
     Map<String, String> pairs = new LinkedHashMap<>();
     pairs.put("dbname", config.database());
     pairs.put("user", role.user());
-    pairs.put("host", source.host());
-    pairs.put("port", Integer.toString(source.port()));
+    putServers(pairs, source);
     if (security.remove("sslpassword") != null) {
       pairs.put("service", service);
     }
@@ -157,19 +174,33 @@ public final class ConnInfo {
   public static Optional<String> address(String connInfo) {
     Map<String, String> pairs = parse(connInfo);
     String host = pairs.getOrDefault("host", "");
+    if (host.contains(",")) {
+      return source(connInfo).map(ReplicationSource::address);
+    }
     return host.isEmpty()
         ? Optional.empty()
         : Optional.of(host + ":" + pairs.getOrDefault("port", "5432"));
   }
 
-  /** Whom a connection string leads to, named by its host; empty if that is not one host. */
+  /** Whom a connection string leads to, named by its host; empty if it names none. */
   static Optional<ReplicationSource> source(String connInfo) {
     Map<String, String> pairs = parse(connInfo);
     try {
       String host = pairs.getOrDefault("host", "");
+      if (host.contains(",")) {
+        String[] hosts = host.split(",");
+        String[] ports = pairs.getOrDefault("port", "5432").split(",", -1);
+        return Optional.of(
+            ReplicationSource.remote(
+                IntStream.range(0, hosts.length)
+                    .mapToObj(
+                        i -> "[" + hosts[i].strip() + "]:" + ports[Math.min(i, ports.length - 1)])
+                    .collect(Collectors.joining(",")),
+                5432));
+      }
       int port = Integer.parseInt(pairs.getOrDefault("port", "5432"));
       return Optional.of(new ReplicationSource(NodeName.of(host), host, port));
-    } catch (IllegalArgumentException noneOrSeveral) {
+    } catch (IllegalArgumentException none) {
       return Optional.empty();
     }
   }

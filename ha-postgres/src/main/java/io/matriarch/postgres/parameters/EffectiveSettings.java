@@ -2,6 +2,9 @@ package io.matriarch.postgres.parameters;
 
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.SynchronousReplication;
+import io.matriarch.core.config.Values;
+import io.matriarch.postgres.CopySettings;
+import io.matriarch.postgres.Hooks;
 import io.matriarch.postgres.PostgresConfig;
 import io.matriarch.postgres.RoleVariants;
 import java.time.Duration;
@@ -34,6 +37,9 @@ import java.util.TreeMap;
  * @param synchronous when commits wait for replicas
  * @param hideUnconfirmed a primary that starts keeps applications out until replicas have its
  *     commits
+ * @param standby present in a standby cluster
+ * @param hooks the operator's scripts
+ * @param copying how a replica gets its data
  * @param pgCtlTimeout how long a start or a promotion may take
  */
 public record EffectiveSettings(
@@ -51,6 +57,9 @@ public record EffectiveSettings(
     SlotSettings slots,
     SynchronousReplication synchronous,
     boolean hideUnconfirmed,
+    Optional<StandbySettings> standby,
+    Hooks hooks,
+    CopySettings copying,
     Duration pgCtlTimeout) {
 
   /** Those of recovery that may be configured; the others follow from the node's role. */
@@ -82,6 +91,8 @@ public record EffectiveSettings(
     List<String> pgHba = postgresql.lines("pg_hba");
     List<String> pgIdent = postgresql.lines("pg_ident");
     ClusterConfig common = ClusterConfig.parse(clusterConfig);
+    Optional<StandbySettings> standby = StandbySettings.of(common, cluster);
+    standby.ifPresent(section -> recovery.putAll(section.archive()));
     return new EffectiveSettings(
         clusterConfig,
         problems,
@@ -94,10 +105,14 @@ public record EffectiveSettings(
         local.files().customConf().or(() -> postgresql.text("custom_conf")),
         local.useRewind().orElse(useRewind),
         useSlots,
-        SlotSettings.of(cluster, common.permanentSlots()),
+        SlotSettings.of(cluster, common),
         common.synchronous(),
         cluster.flag("synchronous_hide_unconfirmed", common.synchronous().strict())
             && common.synchronous().mode() != SynchronousReplication.Mode.OFF,
+        standby,
+        ClusterScripts.hooks(local.hooks(), postgresql),
+        ClusterScripts.copying(
+            local.copying(), postgresql, standby.map(any -> cluster.section("standby_cluster"))),
         local
             .ownPgCtlTimeout()
             .or(() -> postgresql.time("pg_ctl_timeout"))
@@ -138,7 +153,7 @@ public record EffectiveSettings(
   Map<String, String> parameters(ServerRole role) {
     Map<String, String> all = new TreeMap<>(parameters);
     all.putAll(uncontrolled(variants.parameters().getOrDefault(role, Map.of())));
-    if (useSlots && !slots.logical().isEmpty()) {
+    if (useSlots && (!slots.logical().isEmpty() || serverSyncsSlots())) {
       // The primary must keep the catalog rows that the replicas' copies of these slots need.
       all.put("hot_standby_feedback", "on");
     }
@@ -147,6 +162,11 @@ public record EffectiveSettings(
       all.put("restart_after_crash", "off");
     }
     return all;
+  }
+
+  /** PostgreSQL 17 or newer is told to synchronize failover slots by itself. */
+  public boolean serverSyncsSlots() {
+    return Values.bool(parameters.get("sync_replication_slots")).orElse(false);
   }
 
   List<String> pgHba(ServerRole role) {

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Writes the files from which the server and its programs take passwords, mode 0600: those of roles
@@ -51,6 +52,10 @@ public final class PassFile {
   }
 
   String content(ReplicationSource source) {
+    return source.servers().stream().map(this::lines).collect(Collectors.joining());
+  }
+
+  private String lines(ReplicationSource source) {
     PostgresConfig config = local.get();
     Set<String> lines = new LinkedHashSet<>();
     // A socket in the folder that libpq was built for is looked up by this name only.

@@ -1,5 +1,8 @@
 package io.matriarch.postgres.parameters;
 
+import io.matriarch.core.model.ReplicationSource;
+import java.util.Optional;
+
 /** What a server is, as far as its configuration may differ for it. */
 public enum ServerRole {
   PRIMARY("primary"),
@@ -19,5 +22,12 @@ public enum ServerRole {
 
   public static ServerRole of(boolean replica) {
     return replica ? REPLICA : PRIMARY;
+  }
+
+  /** The role of a server in recovery that follows this source. */
+  public static ServerRole following(Optional<ReplicationSource> source) {
+    return source.filter(from -> from.kind() != ReplicationSource.Kind.MEMBER).isPresent()
+        ? STANDBY_LEADER
+        : REPLICA;
   }
 }

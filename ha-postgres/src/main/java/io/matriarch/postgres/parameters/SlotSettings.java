@@ -1,5 +1,6 @@
 package io.matriarch.postgres.parameters;
 
+import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Values;
 import java.time.Duration;
@@ -50,9 +51,10 @@ public record SlotSettings(
         .anyMatch(matcher -> attributes.entrySet().containsAll(matcher.entrySet()));
   }
 
-  static SlotSettings of(ClusterSection cluster, Map<String, Object> slots) {
+  static SlotSettings of(ClusterSection cluster, ClusterConfig common) {
+    Map<String, Object> slots = common.permanentSlots();
     refuseUnusable(cluster);
-    String place = cluster.get("standby_cluster") == null ? "primary" : "standby";
+    String place = common.standbyCluster().isEmpty() ? "primary" : "standby";
     Set<String> physical = new TreeSet<>(slots.keySet());
     physical.removeIf(name -> !name.matches(NAME) || !isPhysical(slots.get(name), place));
     Map<String, Logical> logical = new TreeMap<>();
@@ -62,11 +64,11 @@ public record SlotSettings(
             asLogical(slot).ifPresent(kind -> logical.put(name, kind));
           }
         });
-    boolean paused = Values.bool(cluster.get("pause")).orElse(false);
+
     return new SlotSettings(
         physical,
         logical,
-        paused ? EVERYTHING : matchers(cluster.get("ignore_slots")),
+        common.paused() ? EVERYTHING : matchers(cluster.get("ignore_slots")),
         cluster.time(TTL).orElse(Duration.ofMinutes(30)));
   }
 

@@ -2,6 +2,8 @@ package io.matriarch.postgres.process;
 
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -25,8 +27,15 @@ public final class ScriptProcess {
     return process.toHandle();
   }
 
-  /** Calls back with the result once it has ended, on a thread that may be blocked for a moment. */
-  public void whenEnded(Consumer<CommandResult> action) {
+  /**
+   * Calls back with the result once it has ended, on a thread that may be blocked for a moment. At
+   * the limit it is killed.
+   */
+  public void whenEnded(Duration limit, Consumer<CommandResult> action) {
+    process
+        .onExit()
+        .completeOnTimeout(process, limit.toMillis(), TimeUnit.MILLISECONDS)
+        .thenRun(this::kill);
     process
         .onExit()
         .thenAccept(

@@ -10,12 +10,18 @@ import java.lang.ProcessBuilder.Redirect;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Runs programs of the operator's, as the user that PostgreSQL runs as. Any thread. */
 public final class Scripts {
   /** For a shell: runs its arguments in a session of their own, where the system can do that. */
   static final String APART = "command -v setsid >/dev/null && set -- setsid \"$@\"; exec \"$@\"";
+
+  private static final Logger LOG = LoggerFactory.getLogger(Scripts.class);
+  private static final int MOST_LINES = 200;
 
   private final OsUser user;
   private final Ticker ticker;
@@ -55,7 +61,7 @@ public final class Scripts {
     Environment.cleanForScripts(builder.environment(), user.isOther());
     builder.environment().putAll(environment);
     try {
-      return new ScriptProcess(builder.start(), lines);
+      return new ScriptProcess(builder.start(), lines.andThen(logged(words.get(0))));
     } catch (IOException e) {
       throw new ResourceException("cannot run " + words.get(0) + ": " + e.getMessage(), e);
     }
@@ -113,5 +119,18 @@ public final class Scripts {
     } finally {
       script.kill();
     }
+  }
+
+  private static Consumer<String> logged(String program) {
+    AtomicLong count = new AtomicLong();
+    return line -> {
+      long number = line.isBlank() ? Long.MAX_VALUE : count.incrementAndGet();
+      if (number <= MOST_LINES) {
+        LOG.info("{}: {}", program, line.replaceAll("\\p{Cntrl}", " "));
+      }
+      if (number == MOST_LINES) {
+        LOG.info("{}: further output is not logged", program);
+      }
+    };
   }
 }

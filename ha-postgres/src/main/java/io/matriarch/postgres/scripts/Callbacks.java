@@ -9,7 +9,7 @@ import static io.matriarch.postgres.CallbackAction.ON_STOP;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.wire.RoleNames;
 import io.matriarch.postgres.CallbackAction;
-import io.matriarch.postgres.PostgresConfig;
+import io.matriarch.postgres.Hooks;
 import io.matriarch.postgres.Script;
 import io.matriarch.postgres.process.Scripts;
 import java.util.ArrayList;
@@ -22,14 +22,16 @@ import java.util.function.Supplier;
  * another one is told of a change of roles, and of nothing else. Thread safe; calls return at once.
  */
 public final class Callbacks implements AutoCloseable {
-  private final Supplier<PostgresConfig> config;
+  private final Supplier<Hooks> hooks;
+  private final String scope;
   private final ScriptSlot events;
   private final ScriptSlot reloads;
   private Optional<Role> told = Optional.empty();
   private boolean mayAttach = true;
 
-  public Callbacks(Supplier<PostgresConfig> config, Scripts scripts) {
-    this.config = config;
+  public Callbacks(Supplier<Hooks> hooks, String scope, Scripts scripts) {
+    this.hooks = hooks;
+    this.scope = scope;
     this.events = new ScriptSlot(scripts, "postgres-callbacks");
     this.reloads = new ScriptSlot(scripts, "postgres-reload-callback");
   }
@@ -68,6 +70,15 @@ public final class Callbacks implements AutoCloseable {
     tell(ON_ROLE_CHANGE, role);
   }
 
+  /** A replica follows another source, which may begin or end its time as standby leader. */
+  public synchronized void followed(Role role) {
+    if (told.equals(Optional.of(Role.STANDBY_LEADER)) != (role == Role.STANDBY_LEADER)) {
+      changed(role);
+    } else {
+      reloaded(role);
+    }
+  }
+
   /** The server was told to read its configuration again. */
   public void reloaded(Role role) {
     run(ON_RELOAD, role, reloads);
@@ -79,11 +90,11 @@ public final class Callbacks implements AutoCloseable {
   }
 
   private void run(CallbackAction action, Role role, ScriptSlot slot) {
-    PostgresConfig now = config.get();
-    Script script = now.hooks().callbacks().get(action);
+
+    Script script = hooks.get().callbacks().get(action);
     if (script != null) {
       List<String> words = new ArrayList<>(script.words());
-      words.addAll(List.of(action.word(), RoleNames.text(role), now.scope()));
+      words.addAll(List.of(action.word(), RoleNames.text(role), scope));
       slot.run("callback " + action.word() + " (" + script + ")", words);
     }
   }

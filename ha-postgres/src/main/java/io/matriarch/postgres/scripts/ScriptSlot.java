@@ -3,6 +3,7 @@ package io.matriarch.postgres.scripts;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.postgres.process.ScriptProcess;
 import io.matriarch.postgres.process.Scripts;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,6 +21,7 @@ import org.slf4j.LoggerFactory;
 final class ScriptSlot implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ScriptSlot.class);
   private static final long IDLE_SECONDS = 5;
+  private static final Duration LONGEST = Duration.ofHours(1);
 
   private final Scripts scripts;
   private final ThreadPoolExecutor starter;
@@ -61,6 +63,7 @@ final class ScriptSlot implements AutoCloseable {
       ScriptProcess started = scripts.start(words, Map.of());
       running = Optional.of(started);
       started.whenEnded(
+          LONGEST,
           result -> {
             boolean replaced = running.filter(now -> now == started).isEmpty();
             if (!result.succeeded() && !replaced) {

@@ -7,7 +7,7 @@ import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
 import io.matriarch.core.resource.TaskStage;
-import io.matriarch.postgres.PostgresConfig;
+import io.matriarch.postgres.Hooks;
 import io.matriarch.postgres.Script;
 import io.matriarch.postgres.process.CommandResult;
 import io.matriarch.postgres.process.Scripts;
@@ -23,12 +23,12 @@ import org.slf4j.LoggerFactory;
 public final class TaskScripts {
   private static final Logger LOG = LoggerFactory.getLogger(TaskScripts.class);
 
-  private final Supplier<PostgresConfig> config;
+  private final Supplier<Hooks> hooks;
   private final Scripts scripts;
   private final Ticker ticker;
 
-  public TaskScripts(Supplier<PostgresConfig> config, Scripts scripts, Ticker ticker) {
-    this.config = config;
+  public TaskScripts(Supplier<Hooks> hooks, Scripts scripts, Ticker ticker) {
+    this.hooks = hooks;
     this.scripts = scripts;
     this.ticker = ticker;
   }
@@ -40,7 +40,7 @@ public final class TaskScripts {
    */
   public void beforePromotion(TaskContext task)
       throws PromotionRefused, TaskCancelled, InterruptedException {
-    Optional<Script> script = config.get().hooks().prePromote();
+    Optional<Script> script = hooks.get().prePromote();
     if (script.isEmpty()) {
       return;
     }
@@ -74,7 +74,7 @@ public final class TaskScripts {
    */
   public void beforeStop(BooleanSupplier alive, TaskContext task)
       throws TaskCancelled, InterruptedException {
-    Optional<Script> script = config.get().hooks().beforeStop();
+    Optional<Script> script = hooks.get().beforeStop();
     if (script.isEmpty()) {
       return;
     }

@@ -81,9 +81,11 @@ public final class LogicalSlots implements AutoCloseable {
     if (closed || worker != null && worker.isAlive()) {
       return;
     }
-    SlotSettings settings = instance.memory().settings().slots();
+    SlotSettings settings = instance.settings().slots();
     noteCreated(published, settings);
-    if (!wanted.isEmpty() || mayHaveSlots && !droppable.isEmpty()) {
+    if (!wanted.isEmpty()
+        || instance.settings().serverSyncsSlots()
+        || mayHaveSlots && !droppable.isEmpty()) {
       worker = new Thread(() -> round(settings, wanted, droppable), "postgres-logical-slots");
       worker.setDaemon(true);
       worker.start();
@@ -126,6 +128,9 @@ public final class LogicalSlots implements AutoCloseable {
     Map<String, Copy> ready = new HashMap<>();
     try {
       boolean primary = ask("SELECT 1 WHERE NOT pg_is_in_recovery()").isPresent();
+      if (!primary && serverSyncs()) {
+        dropUnsynchronized(settings);
+      }
       Map<String, LogicalSlot> own = instance.admin().call(instance.in(CONNECT), LogicalSlot::of);
       mayHaveSlots = !own.isEmpty() || !wanted.isEmpty();
       Set<String> created =
@@ -160,6 +165,31 @@ public final class LogicalSlots implements AutoCloseable {
     }
   }
 
+  private boolean serverSyncs() throws SQLException {
+    return instance.settings().serverSyncsSlots()
+        && ask("SELECT 1 WHERE current_setting('server_version_num')::int >= 170000").isPresent();
+  }
+
+  /**
+   * A former primary's failover slots keep WAL, and stop the server from synchronizing any slot.
+   */
+  private void dropUnsynchronized(SlotSettings settings) throws SQLException {
+    for (LogicalSlot slot : instance.admin().call(instance.in(CONNECT), LogicalSlot::of).values()) {
+      if (slot.failover()
+          && !settings.ignores(slot.name(), slot.kind())
+          && ask(
+                  """
+            SELECT pg_drop_replication_slot(s.slot_name) FROM pg_replication_slots s
+            WHERE s.slot_name = ? AND NOT s.synced AND NOT s.active
+              AND EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming')
+            """,
+                  slot.name())
+              .isPresent()) {
+        info(slot.name(), "dropped, so that PostgreSQL synchronizes it from the new primary");
+      }
+    }
+  }
+
   private void onPrimary(String name, Logical kind, Optional<LogicalSlot> slot, boolean created)
       throws SQLException {
     safeFromXmin.remove(name);
@@ -169,7 +199,12 @@ public final class LogicalSlots implements AutoCloseable {
           name,
           "is missing on the primary, so its consumer misses changes; create it with pg_create_logical_replication_slot and synchronize the consumer anew");
     } else if (slot.isEmpty()) {
-      inDatabase(kind, "SELECT pg_create_logical_replication_slot(?, ?)", name, kind.plugin());
+      inDatabase(
+          kind,
+          "SELECT pg_create_logical_replication_slot(?, ?"
+              + (serverSyncs() ? ", failover => true)" : ")"),
+          name,
+          kind.plugin());
       LOG.info("logical slot {}: created", name);
       instance.hint().run();
     } else if (unproven.remove(name)) {
@@ -201,7 +236,14 @@ public final class LogicalSlots implements AutoCloseable {
       if (theirs == null || !theirs.valid()) {
         warn(name, "has no usable original on " + source.get().address());
       } else if (theirs.failover()) {
-        warn(name, "is a failover slot, which PostgreSQL synchronizes; remove it from slots");
+        if (own.isPresent()) {
+          drop(own.get());
+        }
+        if (!serverSyncs()) {
+          warn(
+              name,
+              "is a failover slot, which only PostgreSQL synchronizes; set sync_replication_slots");
+        }
       } else if (own.isEmpty()) {
         fetch(name, remote, source.get(), ready);
       } else if (!own.get().valid() || !own.get().kind().equals(theirs.kind())) {
@@ -298,7 +340,7 @@ public final class LogicalSlots implements AutoCloseable {
   private void drop(LogicalSlot slot) throws SQLException {
     if (!slot.active()
         && !slot.failover()
-        && !instance.memory().settings().slots().ignores(slot.name(), slot.kind())) {
+        && !instance.settings().slots().ignores(slot.name(), slot.kind())) {
       ask("SELECT pg_drop_replication_slot(?)", slot.name());
       info(slot.name(), "dropped");
     }
@@ -322,7 +364,7 @@ public final class LogicalSlots implements AutoCloseable {
   }
 
   private String controlled(String parameter) {
-    return instance.memory().settings().controlled().get(parameter);
+    return instance.settings().controlled().get(parameter);
   }
 
   private Optional<String> ask(String sql, Object... values) throws SQLException {

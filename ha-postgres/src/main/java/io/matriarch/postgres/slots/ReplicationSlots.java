@@ -73,7 +73,7 @@ public final class ReplicationSlots {
   /** Does nothing if the cluster uses no slots. Repeating it is free. */
   public void keepFor(Set<Follower> followers, Map<String, Long> leaderSlots, Call call)
       throws ResourceException {
-    if (!instance.memory().settings().useSlots()) {
+    if (!instance.settings().useSlots()) {
       return;
     }
     Map<String, Need> wanted = new TreeMap<>();
@@ -83,12 +83,12 @@ public final class ReplicationSlots {
                 SlotNames.of(f.name()),
                 new Need(f.position().stream().mapToObj(Lsn::new).findAny(), f.cascading()),
                 Need::and));
-    EffectiveSettings settings = instance.memory().settings();
-    boolean primary = instance.role() == ServerRole.PRIMARY;
+    EffectiveSettings settings = instance.settings();
+    boolean primary = instance.role() != ServerRole.REPLICA;
     for (String name : settings.slots().physical()) {
       Optional<Lsn> published = Optional.ofNullable(leaderSlots.get(name)).map(Lsn::new);
       if (primary || published.isPresent()) {
-        wanted.putIfAbsent(name, new Need(published, false));
+        wanted.putIfAbsent(name, new Need(published.filter(any -> !primary), false));
       }
     }
     String own = SlotNames.of(instance.config().name());

@@ -8,9 +8,11 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -119,12 +121,47 @@ public final class Connections {
   /** To another member, as the role that {@code pg_rewind} uses. */
   public Connection remote(ReplicationSource source, Duration within) throws SQLException {
     Properties properties = statements(local.get().rewind(), "matriarch", within);
-    return connect(source.host(), source.port(), properties);
+    return connect(source, properties);
   }
 
   /** For the replication protocol, to another member. */
-  public Connection replication(String host, int port, Duration within) throws SQLException {
-    return connect(host, port, replication(within));
+  public Connection replication(ReplicationSource source, Duration within) throws SQLException {
+    return connect(source, replication(within));
+  }
+
+  /** Of several servers, the one that accepts writes. */
+  private Connection connect(ReplicationSource source, Properties properties) throws SQLException {
+    List<ReplicationSource> servers = source.servers();
+    if (servers.size() == 1) {
+      return connect(servers.get(0).host(), servers.get(0).port(), properties);
+    }
+    SQLException failure =
+        new SQLException("no server of " + source.address() + " is a primary", "08001");
+    // A silent server must leave time for the others.
+    properties.setProperty("loginTimeout", "1.5");
+    for (ReplicationSource server : servers) {
+      try {
+        Connection connection = connect(server.host(), server.port(), properties);
+        if (isWritable(connection)) {
+          return connection;
+        }
+        connection.close();
+      } catch (SQLException e) {
+        failure = SqlFailure.of(e) == SqlFailure.NOT_ALLOWED ? e : failure;
+      }
+    }
+    throw failure;
+  }
+
+  private static boolean isWritable(Connection connection) {
+    try (Statement statement = connection.createStatement()) {
+      connection.setNetworkTimeout(Runnable::run, (int) LONGEST_CONNECT.toMillis());
+      try (ResultSet row = statement.executeQuery("SHOW transaction_read_only")) {
+        return row.next() && row.getString(1).equals("off");
+      }
+    } catch (SQLException e) {
+      return false;
+    }
   }
 
   private Properties replication(Duration within) {

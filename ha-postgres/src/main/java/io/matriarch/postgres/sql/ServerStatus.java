@@ -34,6 +34,7 @@ import java.util.stream.Stream;
  * @param restoreCommand how it asks the archive
  * @param hintsLogged {@code pg_rewind} can work with this server's data
  * @param slots by name: restart LSN of a physical slot, confirmed LSN of a logical one
+ * @param logicalSlots the logical slots that a consumer could use, were this server the primary
  * @param senders processes that send WAL, with all that is known of them
  * @param standbyNames for whom commits wait: {@code synchronous_standby_names}
  * @param standbyNamesOf the member that has set these, by its slot's name; empty: none
@@ -58,6 +59,7 @@ public record ServerStatus(
     String restoreCommand,
     boolean hintsLogged,
     SortedMap<String, Long> slots,
+    List<String> logicalSlots,
     List<Map<String, Object>> senders,
     String standbyNames,
     String standbyNamesOf) {

@@ -4,9 +4,9 @@ import io.matriarch.core.config.Json;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.postgres.parameters.ConfigurationFiles;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -52,6 +52,9 @@ public final class StatusQuery {
                WHERE NOT temporary AND restart_lsn IS NOT NULL
                  AND (slot_type = 'physical' OR confirmed_flush_lsn IS NOT NULL)
              )::text AS slots
+           , ARRAY(SELECT slot_name::text FROM pg_get_replication_slots()
+                   WHERE NOT temporary AND confirmed_flush_lsn IS NOT NULL AND wal_status <> 'lost'
+                   ORDER BY 1) AS logical_slots
            , (SELECT json_agg(r) FROM
                (SELECT usename, application_name, host(client_addr) AS client_addr, state
                      , sync_state, sync_priority, pid
@@ -71,8 +74,9 @@ public final class StatusQuery {
   private StatusQuery() {}
 
   public static ServerStatus ask(Connection connection) throws SQLException {
-    try (Statement statement = connection.createStatement();
-        ResultSet row = statement.executeQuery(SQL)) {
+    // Prepared, so that the server does not plan it for each look.
+    try (PreparedStatement statement = connection.prepareStatement(SQL);
+        ResultSet row = statement.executeQuery()) {
       row.next();
       return new ServerStatus(
           row.getBoolean("recovery"),
@@ -94,6 +98,7 @@ public final class StatusQuery {
           row.getString("restore_command"),
           row.getBoolean("hints"),
           slots(row.getString("slots")),
+          List.of((String[]) row.getArray("logical_slots").getArray()),
           senders(row.getString("senders")),
           row.getString("standby_names"),
           row.getString("standby_names_of"));

@@ -66,8 +66,7 @@ final class BaseBackup {
 
   /** A wrong role or password stays wrong; anything else that keeps us out may pass. */
   void refuseIfNotLetIn(ReplicationSource source) throws ResourceException {
-    try (Connection connection =
-        instance.connections().replication(source.host(), source.port(), LONGEST_CONNECT)) {
+    try (Connection connection = instance.connections().replication(source, LONGEST_CONNECT)) {
       LOG.debug("let in by {}: {}", source.name(), connection);
     } catch (SQLException e) {
       String line = e.getMessage().replaceAll("\\s+", " ");
@@ -109,7 +108,7 @@ final class BaseBackup {
                 command,
                 environment,
                 new ProgressMonitor(
-                    Sign.OUTPUT, instance.config().copying().patience(), instance.ticker()),
+                    Sign.OUTPUT, instance.settings().copying().patience(), instance.ticker()),
                 progress::hear,
                 task.deadline());
     if (!result.succeeded()) {
@@ -118,6 +117,7 @@ final class BaseBackup {
   }
 
   private static void report(ReplicationSource source, String text, TaskContext task) {
+    LOG.info("copying from {}: {}", source.name(), text);
     task.stage(TaskStage.progress("copying from " + source.name() + ": " + text));
   }
 }

@@ -49,7 +49,7 @@ final class CopyPreflight {
     try {
       options =
           new LinkedDirectories(instance.config())
-              .options(instance.config().copying().basebackup(), there.tablespaces());
+              .options(instance.settings().copying().basebackup(), there.tablespaces());
     } catch (IOException e) {
       noPlace = Optional.of("no place for WAL or a tablespace: " + Disk.reason(e));
     }

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 /** Tells now and then how far {@code pg_basebackup} is, from what it says. One thread. */
 final class CopyProgress {
   private static final Pattern LINE = Pattern.compile("\\s*(\\d+)/(\\d+) kB \\((\\d+)%\\).*");
-  private static final Duration BETWEEN = Duration.ofSeconds(30);
+  private static final Duration BETWEEN = Duration.ofSeconds(10);
 
   private final Ticker ticker;
   private final Consumer<String> told;

@@ -80,7 +80,7 @@ final class CrashRecovery {
                 "template1"),
             environment,
             new ProgressMonitor(
-                Sign.WORK, instance.config().copying().patience(), instance.ticker()),
+                Sign.WORK, instance.settings().copying().patience(), instance.ticker()),
             line -> {},
             task.deadline());
   }

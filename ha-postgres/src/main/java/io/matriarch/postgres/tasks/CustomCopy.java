@@ -94,7 +94,7 @@ final class CustomCopy {
                 words,
                 environment(),
                 ProgressMonitor.ofUnknown(
-                    instance.config().copying().patience(), instance.ticker()),
+                    instance.settings().copying().patience(), instance.ticker()),
                 task.deadline(),
                 () -> {
                   task.checkCancelled();
@@ -135,7 +135,10 @@ final class CustomCopy {
       parameters.put("datadir", instance.data().path().toString());
       parameters.put(
           "connstring",
-          source.map(from -> ConnInfo.copy(instance.config(), from, major)).orElse(""));
+          source
+              .filter(from -> !from.servers().isEmpty())
+              .map(from -> ConnInfo.copy(instance.config(), from, major))
+              .orElse(""));
     }
     return parameters;
   }

@@ -35,12 +35,13 @@ public final class FollowTask {
     if (!instance.postmaster().alive() || !instance.data().hasStandbySignal()) {
       throw new ResourceException("cannot follow: PostgreSQL does not run as a replica");
     }
+    Role before = instance.kind();
     EffectiveSettings settings = instance.configure(request.clusterConfig());
     int major = instance.programs().major(task.deadline());
     instance.files().write(settings, ServerRole.REPLICA, Optional.of(request.source()), major);
     String wanted = instance.files().connInfo(request.source(), major);
     MonoTime limit = MonoTime.earlier(task.deadline(), instance.in(APPLIED_WITHIN));
-    boolean again = isApplied(wanted, limit, task);
+    boolean again = before == instance.kind() && isApplied(wanted, limit, task);
     // Also if nothing has changed: a server that pauses between two attempts to connect wakes up.
     instance.postmaster().signal(Signal.HUP);
     if (again) {
@@ -50,7 +51,7 @@ public final class FollowTask {
       throw new ResourceException(
           "the server did not take over primary_conninfo: " + instance.postmaster().complaint());
     }
-    instance.callbacks().reloaded(Role.REPLICA);
+    instance.callbacks().followed(instance.kind());
   }
 
   private boolean isApplied(String wanted, MonoTime limit, TaskContext task)

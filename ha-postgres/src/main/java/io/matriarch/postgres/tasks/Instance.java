@@ -3,7 +3,9 @@ package io.matriarch.postgres.tasks;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskContext;
+import io.matriarch.postgres.Hooks;
 import io.matriarch.postgres.PostgresConfig;
 import io.matriarch.postgres.control.ControlFileReader;
 import io.matriarch.postgres.control.DataDirectory;
@@ -26,6 +28,7 @@ import io.matriarch.postgres.scripts.TaskScripts;
 import io.matriarch.postgres.sql.AdminConnection;
 import io.matriarch.postgres.sql.Connections;
 import java.time.Duration;
+import java.util.function.Supplier;
 
 /**
  * One PostgreSQL instance: everything that tasks and reports share. All parts are thread safe.
@@ -66,6 +69,8 @@ public record Instance(
     Connections connections = new Connections(local, postmaster::address);
     Scripts scripts = new Scripts(user, ticker);
     PassFile passFile = new PassFile(local, data);
+    InstanceState state = new InstanceState(local);
+    Supplier<Hooks> hooks = () -> state.settings().hooks();
     return new Instance(
         local,
         ticker,
@@ -86,17 +91,22 @@ public record Instance(
             new ParameterCheck(data, programs, runner, ticker),
             postmaster::knowsItsEnvironment),
         passFile,
-        new InstanceState(local),
+        state,
         new CommitWait(postmaster::pid),
         scripts,
-        new Callbacks(local, scripts),
-        new TaskScripts(local, scripts, ticker),
+        new Callbacks(hooks, config.scope(), scripts),
+        new TaskScripts(hooks, scripts, ticker),
         hint);
   }
 
   /** The node's own configuration as it is now. */
   public PostgresConfig config() {
     return local.get();
+  }
+
+  /** The node's own and the cluster's configuration together. */
+  public EffectiveSettings settings() {
+    return memory.settings();
   }
 
   /** Takes over what the cluster configures now. */
@@ -106,12 +116,19 @@ public record Instance(
 
   /** What a running server is, and what a stopped one would be. */
   public ServerRole role() {
-    return ServerRole.of(data.hasStandbySignal());
+    boolean replica = data.hasStandbySignal();
+    try {
+      return replica && settings().standby().isPresent()
+          ? ServerRole.following(files.writtenSource(settings()))
+          : ServerRole.of(replica);
+    } catch (ResourceException notReadable) {
+      return ServerRole.REPLICA;
+    }
   }
 
   /** Likewise, as others speak of it. */
   public Role kind() {
-    return role() == ServerRole.PRIMARY ? Role.PRIMARY : Role.REPLICA;
+    return Role.valueOf(role().name());
   }
 
   /** When a task must be done: its own deadline, or the configured timeout from now on. */

@@ -78,7 +78,7 @@ public final class PromoteTask {
           instance
               .files()
               .rewrite(
-                  instance.memory().settings(),
+                  instance.settings(),
                   ServerRole.PRIMARY,
                   instance.programs().major(task.deadline()),
                   false);

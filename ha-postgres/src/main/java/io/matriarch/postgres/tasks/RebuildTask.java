@@ -11,6 +11,7 @@ import io.matriarch.postgres.CopySettings;
 import io.matriarch.postgres.ReplicaMethod;
 import io.matriarch.postgres.parameters.ServerRole;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -40,7 +41,7 @@ public final class RebuildTask {
     task.checkCancelled();
     interrupted.recover();
     Replacement place = Replacement.of(instance);
-    List<ReplicaMethod> methods = instance.config().copying().methods();
+    List<ReplicaMethod> methods = methodsFor(request);
     instance.passFile().write(request.source());
     CopyPreflight.Finding first = prepare(methods, request.source(), place, task);
     stop.run(StopMode.IMMEDIATE, task);
@@ -53,13 +54,28 @@ public final class RebuildTask {
     old.ifPresent(former -> retire(place, former, worthKeeping));
   }
 
+  private List<ReplicaMethod> methodsFor(FollowRequest request) throws ResourceException {
+    List<ReplicaMethod> methods =
+        new ArrayList<>(instance.configure(request.clusterConfig()).copying().methods());
+    methods.removeIf(method -> method.isBaseBackup() && request.source().servers().isEmpty());
+    if (methods.isEmpty()) {
+      throw new ResourceException(
+          "standby_cluster has no host to copy from; name one, or a method in standby_cluster.create_replica_methods");
+    }
+    return methods;
+  }
+
   /** Makes the first copy by the first method that succeeds without anybody to copy from. */
   public void restore(String clusterConfig, TaskContext task)
       throws ResourceException, TaskCancelled, InterruptedException {
     task.checkCancelled();
     interrupted.recover();
     Replacement place = Replacement.of(instance);
-    Iterator<ReplicaMethod> methods = instance.config().copying().withoutLeader().iterator();
+    Iterator<ReplicaMethod> methods =
+        instance.configure(clusterConfig).copying().withoutLeader().iterator();
+    if (!methods.hasNext()) {
+      throw new ResourceException("no replica method has no_leader any more");
+    }
     for (boolean done = false; !done; ) {
       ReplicaMethod method = methods.next();
       try {
@@ -105,7 +121,7 @@ public final class RebuildTask {
     task.stage(
         TaskStage.plan(
             RejoinPlan.copy(first, source, finding)
-                + RejoinPlan.bound(instance.config().copying().patience())
+                + RejoinPlan.bound(instance.settings().copying().patience())
                 + (methods.size() > 1 ? "; if that fails by " + methods.get(1).name() : "")
                 + "; the former data stay until it is complete"));
     if (methods.size() == 1) {
@@ -142,7 +158,7 @@ public final class RebuildTask {
       return true;
     }
     if (spoiled
-        && instance.config().copying().removeOnRewindFailure()
+        && instance.settings().copying().removeOnRewindFailure()
         && !instance.postmaster().alive()) {
       LOG.warn("{}: the data that could not be rewound are removed", finding.objection().get());
       place.clear();
@@ -181,7 +197,7 @@ public final class RebuildTask {
 
   /** The setting that would allow to remove the data that are there, if it does not. */
   private Optional<String> worthKeeping() {
-    CopySettings settings = instance.config().copying();
+    CopySettings settings = instance.settings().copying();
     if (instance.workMark().forbidsUse()) {
       return settings.removeOnRewindFailure()
           ? Optional.empty()

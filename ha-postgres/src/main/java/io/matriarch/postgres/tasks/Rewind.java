@@ -67,7 +67,7 @@ final class Rewind {
                   command(request, settings, major),
                   environment,
                   new ProgressMonitor(
-                      Sign.WORK, instance.config().copying().patience(), instance.ticker()),
+                      Sign.WORK, instance.settings().copying().patience(), instance.ticker()),
                   line -> hear(line, task),
                   task.deadline());
       succeeded = result.succeeded();
@@ -110,7 +110,7 @@ final class Rewind {
     if (restores(settings)) {
       restoreOptions(major).forEach(command::add);
     }
-    command.addAll(RewindOptions.usable(instance.config().copying().rewind()));
+    command.addAll(RewindOptions.usable(instance.settings().copying().rewind()));
     return command;
   }
 

@@ -74,7 +74,7 @@ public final class RewindTask {
         new RewindPreflight(instance, comparison)
             .look(source, Rewind.restores(settings), instance.limit(task));
     Replacement place = Replacement.of(instance);
-    ReplicaMethod method = instance.config().copying().methods().get(0);
+    ReplicaMethod method = instance.settings().copying().methods().get(0);
     CopyPreflight copies = new CopyPreflight(instance);
     CopyPreflight.Finding copy =
         method.isBaseBackup()
@@ -89,7 +89,7 @@ public final class RewindTask {
         TaskStage.plan(
             "rewind from "
                 + source.name()
-                + RejoinPlan.bound(instance.config().copying().patience())
+                + RejoinPlan.bound(instance.settings().copying().patience())
                 + "; if that fails "
                 + then));
     Optional<String> noRoom = RejoinPlan.rewindRoom(rewind.there(), instance.data().path());

@@ -55,7 +55,7 @@ public final class StartTask {
     instance.callbacks().taskBegins();
     try {
       perform(request, fences, task);
-      return request.permit().isPresent() ? Role.PRIMARY : Role.REPLICA;
+      return request.permit().isPresent() ? Role.PRIMARY : instance.kind();
     } catch (ResourceException e) {
       if (request.permit().isPresent()) {
         instance.callbacks().changed(Role.DEMOTED);
@@ -86,6 +86,11 @@ public final class StartTask {
       instance.files().keepApplicationsOut(true);
     }
     signalFile(asReplica);
+    if (!replicaData
+        && control.isShutDownAsPrimary()
+        && instance.role() == ServerRole.STANDBY_LEADER) {
+      new UnarchivedWal(instance).archiveUpTo(control, task);
+    }
     Optional<Permit> permit = request.permit();
     if (permit.isPresent()) {
       task.passPointOfNoReturn(permit.get());

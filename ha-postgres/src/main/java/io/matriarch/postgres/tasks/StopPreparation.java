@@ -40,7 +40,7 @@ final class StopPreparation {
       left = task.deadline().since(now).dividedBy(2);
     }
     MonoTime limit =
-        MonoTime.earlier(now.plus(left), instance.in(instance.memory().settings().pgCtlTimeout()));
+        MonoTime.earlier(now.plus(left), instance.in(instance.settings().pgCtlTimeout()));
     long before = Long.MAX_VALUE;
     for (int round = 1; round <= ROUNDS; round++) {
       task.stage(TaskStage.progress("checkpoint before the stop"));

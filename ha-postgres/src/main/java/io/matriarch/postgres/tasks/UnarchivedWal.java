@@ -5,14 +5,18 @@ import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
 import io.matriarch.core.resource.TaskStage;
+import io.matriarch.postgres.control.ControlFile;
+import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.process.CommandResult;
 import io.matriarch.postgres.process.ProgressMonitor;
 import io.matriarch.postgres.process.ProgressMonitor.Sign;
+import io.matriarch.postgres.timeline.Fork;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -36,6 +40,28 @@ final class UnarchivedWal {
     this.instance = instance;
   }
 
+  /**
+   * For a primary that becomes a standby leader. A server never archives its shutdown checkpoint,
+   * and a cluster that takes over from the archive needs it, or this one could not follow it.
+   */
+  void archiveUpTo(ControlFile shutdown, TaskContext task)
+      throws ResourceException, TaskCancelled, InterruptedException {
+    if (command(instance.in(ASKING)).isEmpty()) {
+      return;
+    }
+    String segment =
+        String.format(Locale.ROOT, "%08X", shutdown.end().epoch())
+            + Fork.segmentName(shutdown.checkpoint(), shutdown.segmentBytes());
+    try {
+      instance
+          .data()
+          .write(instance.data().path().resolve("pg_wal/archive_status/" + segment + ".ready"), "");
+    } catch (IOException e) {
+      LOG.warn("the shutdown checkpoint is not archived: {}", Disk.reason(e));
+    }
+    archive(task);
+  }
+
   void archive(TaskContext task) throws TaskCancelled, InterruptedException {
     List<Path> ready = List.of();
     int done = 0;
@@ -45,7 +71,7 @@ final class UnarchivedWal {
       if (command.isEmpty()) {
         return;
       }
-      task.stage(TaskStage.progress("archiving " + ready.size() + " WAL files before pg_rewind"));
+      task.stage(TaskStage.progress("archiving " + ready.size() + " WAL files"));
       for (; done < ready.size(); done++) {
         task.checkCancelled();
         archive(ready.get(done), command, task);
@@ -111,7 +137,7 @@ final class UnarchivedWal {
 
   private CommandResult run(List<String> command, TaskContext task)
       throws ResourceException, InterruptedException {
-    Duration patience = instance.config().copying().patience();
+    Duration patience = instance.settings().copying().patience();
     return instance
         .runner()
         .run(

@@ -36,6 +36,9 @@ public final class Comparison {
 
   /** Never throws for a source that cannot be asked: that is {@link Divergence#UNKNOWN}. */
   public Divergence with(ReplicationSource source, Call call) {
+    if (source.kind() == ReplicationSource.Kind.ARCHIVE) {
+      return Divergence.UNKNOWN;
+    }
     try {
       Side side = local(call.deadline());
       return judge(side, source, call.deadline());
@@ -69,8 +72,7 @@ public final class Comparison {
    * @throws ResourceException it cannot be asked
    */
   public long timeline(ReplicationSource source, MonoTime deadline) throws ResourceException {
-    try (Connection connection =
-        instance.connections().replication(source.host(), source.port(), left(deadline))) {
+    try (Connection connection = instance.connections().replication(source, left(deadline))) {
       connection.setNetworkTimeout(Runnable::run, (int) left(deadline).toMillis());
       return ReplicationProtocol.identify(connection).timeline();
     } catch (SQLException e) {
@@ -85,8 +87,7 @@ public final class Comparison {
    */
   public Optional<Fork> fork(ReplicationSource source, MonoTime deadline)
       throws ResourceException, InterruptedException {
-    try (Connection connection =
-        instance.connections().replication(source.host(), source.port(), left(deadline))) {
+    try (Connection connection = instance.connections().replication(source, left(deadline))) {
       connection.setNetworkTimeout(Runnable::run, (int) left(deadline).toMillis());
       long own = local(deadline).end().epoch();
       long theirs = ReplicationProtocol.identify(connection).timeline();
@@ -151,15 +152,21 @@ public final class Comparison {
 
   private Divergence judge(Side side, ReplicationSource source, MonoTime deadline)
       throws SQLException {
-    try (Connection connection =
-        instance.connections().replication(source.host(), source.port(), left(deadline))) {
+    try (Connection connection = instance.connections().replication(source, left(deadline))) {
       connection.setNetworkTimeout(Runnable::run, (int) left(deadline).toMillis());
       ReplicationProtocol.Identity leader = ReplicationProtocol.identify(connection);
       if (!leader.systemId().equals(side.systemId())) {
         LOG.warn("{} belongs to another cluster: {}", source.name(), leader.systemId());
         return Divergence.UNKNOWN;
       }
-      if (isInRecovery(source, deadline)) {
+      boolean remote = source.kind() == ReplicationSource.Kind.REMOTE;
+      boolean standbyCluster = remote || instance.settings().standby().isPresent();
+      if (standbyCluster && side.end().epoch() >= leader.timeline()) {
+        // The source may have yet to catch up, or be the wrong server. That is no reason to undo
+        // anything.
+        return Divergence.IN_LINE;
+      }
+      if ((remote || !standbyCluster) && isInRecovery(source, deadline)) {
         LOG.info("cannot compare with {}: it is not writable yet", source.name());
         return Divergence.UNKNOWN;
       }

@@ -1,5 +1,6 @@
 package io.matriarch.postgres.timeline;
 
+import io.matriarch.core.model.Lsn;
 import io.matriarch.postgres.sql.Connections;
 import io.matriarch.postgres.sql.ReplicationProtocol;
 import io.matriarch.postgres.sql.ServerStatus;
@@ -16,6 +17,7 @@ public final class LocalTimeline {
   private final Connections connections;
   private String serverStart = "";
   private long known;
+  private Lsn askedAt = new Lsn(0);
 
   public LocalTimeline(Connections connections) {
     this.connections = connections;
@@ -31,8 +33,11 @@ public final class LocalTimeline {
     }
     if (status.receivedTimeline() != 0) {
       known = Math.max(known, status.receivedTimeline());
-    } else if (known == 0) {
-      known = ask(within);
+    } else if (known == 0
+        || !status.restoreCommand().isEmpty() && !status.replayLsn().equals(askedAt)) {
+      // The archive may have brought another timeline.
+      askedAt = status.replayLsn();
+      known = Math.max(known, ask(within));
     }
     return Math.max(known, status.checkpointTimeline());
   }

@@ -2,8 +2,11 @@ package io.matriarch.postgres.parameters;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.matriarch.postgres.CallbackAction;
 import io.matriarch.postgres.PostgresConfig;
 import io.matriarch.postgres.PostgresConfigBuilder;
+import io.matriarch.postgres.ReplicaMethod;
+import io.matriarch.postgres.Script;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -199,5 +202,33 @@ class EffectiveSettingsTest {
     assertThat(merge(cluster).pgIdent()).containsExactly("own");
     assertThat(merge(cluster).pgHba(ServerRole.PRIMARY)).containsExactly("own");
     assertThat(merge(cluster).parameters(ServerRole.REPLICA)).containsEntry("work_mem", "3MB");
+  }
+
+  @Test
+  void scriptsAndMethodsComeFromTheClusterUnlessTheNodeHasItsOwn() {
+    String cluster =
+        """
+        {"postgresql": {"callbacks": {"on_start": "told 'a b'"}, "pre_promote": "ask", "basebackup": [{"max-rate": "1M"}],
+          "create_replica_methods": ["tape"], "tape": {"command": "load", "no_leader": true, "fast": true},
+          "remove_data_directory_on_diverged_timelines": true}}
+        """;
+    assertThat(merge(cluster).hooks().callbacks().get(CallbackAction.ON_START).words())
+        .containsExactly("told", "a b");
+    assertThat(merge(cluster).copying().withoutLeader())
+        .containsExactly(
+            new ReplicaMethod(
+                "tape", Script.of("load"), false, true, false, Map.of("fast", "True")));
+    assertThat(merge(cluster).copying().basebackup()).containsExactly("max-rate=1M");
+    assertThat(merge(cluster).copying().removeOnDivergedTimelines()).isFalse();
+
+    local.prePromote(Script.of("own")).createReplicaMethods(List.of(ReplicaMethod.BASEBACKUP));
+    assertThat(merge(cluster).hooks().prePromote()).contains(Script.of("own"));
+    assertThat(merge(cluster).copying().methods()).containsExactly(ReplicaMethod.BASEBACKUP);
+  }
+
+  @Test
+  void aMisspeltRemoteHostIsRefusedBecauseItWouldPromote() {
+    assertThat(merge("{\"standby_cluster\": {\"hots\": \"far\"}}").problems())
+        .containsExactly("standby_cluster.hots: is not known; did you mean host?");
   }
 }

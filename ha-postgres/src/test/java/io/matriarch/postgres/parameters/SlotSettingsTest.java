@@ -10,8 +10,7 @@ class SlotSettingsTest {
 
   private static SlotSettings of(String cluster) {
     return SlotSettings.of(
-        ClusterSection.of(cluster, new ArrayList<>()),
-        ClusterConfig.parse(cluster).permanentSlots());
+        ClusterSection.of(cluster, new ArrayList<>()), ClusterConfig.parse(cluster));
   }
 
   @Test
@@ -26,7 +25,7 @@ class SlotSettingsTest {
                 .physical())
         .containsExactlyInAnyOrder("a", "b", "c", "d", "i");
     assertThat(
-            of("{\"standby_cluster\": {}, \"slots\": {\"h\": {\"cluster_type\": \"standby\"}}}")
+            of("{\"standby_cluster\": {\"port\": 1}, \"slots\": {\"h\": {\"cluster_type\": \"standby\"}}}")
                 .physical())
         .containsExactly("h");
   }

@@ -63,4 +63,9 @@ class RuleTableTest {
   void nothingIsBegunInPauseUnlessSomebodyAskedForIt() {
     assertThat(checks.begunInPause()).isEmpty();
   }
+
+  @Test
+  void nothingIsMadePrimaryInAStandbyCluster() {
+    assertThat(checks.primaryInStandbyCluster()).isEmpty();
+  }
 }

@@ -161,6 +161,13 @@ final class TableChecks {
   }
 
   /** Whom a replica follows is not its role: that is kept up to date in pause. */
+  List<String> primaryInStandbyCluster() {
+    return dangerous(
+        plan -> plan.intent() instanceof Intent.Run run && run.spec().makesPrimary(),
+        with(FactSet.of(Fact.STANDBY_CLUSTER), FactSet.EMPTY),
+        "makes a primary");
+  }
+
   private static boolean leavesTheResourceAsItIs(Intent intent) {
     return intent instanceof Intent.Hold
         || intent instanceof Intent.Cancel

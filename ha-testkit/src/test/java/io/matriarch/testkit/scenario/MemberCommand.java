@@ -35,7 +35,9 @@ final class MemberCommand implements Command {
             ReportCommand.url(name.value()),
             "http://" + name + ":8008/patroni",
             words.has("starting") ? RunState.STARTING : RunState.RUNNING,
-            words.has("primary") ? Role.PRIMARY : Role.REPLICA,
+            words.has("primary")
+                ? Role.PRIMARY
+                : words.has("standby-leader") ? Role.STANDBY_LEADER : Role.REPLICA,
             "4.1.0",
             tags(words),
             offset,

@@ -2,6 +2,7 @@ package io.matriarch.testkit.scenario;
 
 import io.matriarch.core.api.NodeSettings;
 import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.internal.state.Capabilities;
 import io.matriarch.core.internal.state.ElectionPolicy;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.Tags;
@@ -46,6 +47,9 @@ final class NodeCommand implements Command {
     if (words.has("judges")) {
       stage.traits =
           new StoreTraits("scripted", StoreTraits.ExpirySide.OBSERVER, Stage.UNHURRIED, true);
+    }
+    if (words.has("standby-capable")) {
+      stage.capabilities = new Capabilities(true, true);
     }
     if (words.has("paused")) {
       stage.config = ClusterConfig.parse("{\"pause\": true}");

@@ -18,6 +18,7 @@ import io.matriarch.core.internal.event.TimerEvent;
 import io.matriarch.core.internal.machine.HaMachine;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.plan.FactSet;
+import io.matriarch.core.internal.state.Capabilities;
 import io.matriarch.core.internal.state.ElectionPolicy;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.model.MonoTime;
@@ -53,6 +54,7 @@ final class Stage {
   final Set<FactSet> situations = new LinkedHashSet<>();
   StoreTraits traits = new StoreTraits("scripted", StoreTraits.ExpirySide.SERVER, UNHURRIED, true);
   ClusterConfig config = ClusterConfig.DEFAULT;
+  Capabilities capabilities = new Capabilities(true, false);
   Optional<ElectionPolicy> election = Optional.empty();
   Optional<NodeSettings> settings = Optional.empty();
 
@@ -72,7 +74,7 @@ final class Stage {
     NodeState fresh =
         NodeState.initial(settings.orElseThrow(), traits, first, election, now)
             .watchedBy(watchdog.need)
-            .synchronizing(true);
+            .capableOf(capabilities);
     state = Optional.of(watchdog.inherited.map(fresh::inheriting).orElse(fresh));
     step(new TimerEvent.Woke());
   }

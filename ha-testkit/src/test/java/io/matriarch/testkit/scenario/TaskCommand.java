@@ -22,6 +22,8 @@ final class TaskCommand implements Command {
               new TaskEvent.Progressed(
                   task.id(),
                   new TaskStage(TaskStage.Kind.POINT_OF_NO_RETURN, "no return", Optional.empty())));
+      case "says" ->
+          stage.happens(new TaskEvent.Progressed(task.id(), TaskStage.progress(words.from(2))));
       case "writes-shutdown-checkpoint" ->
           stage.happens(
               new TaskEvent.Progressed(

@@ -90,6 +90,7 @@ final class PostgresAssembly {
   private static void copies(CopiesSection copies, PostgresConfigBuilder builder) {
     builder
         .createReplicaMethods(copies.methods().stream().map(PostgresAssembly::method).toList())
+        .knownReplicaMethods(copies.known().stream().map(PostgresAssembly::method).toList())
         .basebackup(copies.basebackup())
         .rewindOptions(copies.rewind())
         .removeDataDirectoryOnRewindFailure(copies.removeOnRewindFailure())

@@ -38,7 +38,11 @@ final class UnknownKeys {
     section.forEach(
         (name, value) -> {
           String key = String.valueOf(name);
-          if (value != null && !known.contains(key)) {
+          boolean method =
+              prefix.endsWith("postgresql.")
+                  && value instanceof Map<?, ?> map
+                  && map.containsKey("command");
+          if (value != null && !method && !known.contains(key)) {
             found.put(prefix + ValueText.oneLine(key), message(prefix, key, known));
           } else if (value instanceof Map<?, ?> inner) {
             visit(prefix + key + ".", inner);

@@ -136,7 +136,7 @@ class ValidationTest {
           data_dir:  | data_dri:         | postgresql.data_dri: is not known and has no effect; did you mean data_dir?
           loop_wait: | loopwait:         | bootstrap.dcs.loopwait: is not known and has no effect; did you mean loop_wait?
           hosts:     | colour: 1, hosts: | zookeeper.colour: is not known and has no effect; remove it
-          parameters: | callbacks:       | bootstrap.dcs.postgresql.callbacks: has no effect in the dynamic configuration; set it in each node's file
+          parameters: | bin_name:        | bootstrap.dcs.postgresql.bin_name: has no effect in the dynamic configuration; set it in each node's file
           thread_stack_size: | ttl:      | ttl: is not read here; set it below bootstrap.dcs or in the dynamic configuration
           """)
   void aKeyWithoutEffectIsNamedOnce(String key, String replacement, String warning)

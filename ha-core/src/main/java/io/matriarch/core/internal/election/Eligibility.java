@@ -76,8 +76,11 @@ public final class Eligibility {
   /** Why this node cannot carry a mode out. */
   public static String unsupported(String mode) {
     return mode
-        + (mode.equals("synchronous_mode")
-            ? " is on, which needs a SynchronousResource and a SynchronousStore"
-            : " is on and this version does not implement it");
+        + switch (mode) {
+          case "synchronous_mode" ->
+              " is on, which needs a SynchronousResource and a SynchronousStore";
+          case "standby_cluster" -> " is on, which needs a StandbyClusterResource";
+          default -> " is on and this version does not implement it";
+        };
   }
 }

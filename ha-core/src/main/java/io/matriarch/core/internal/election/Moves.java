@@ -123,11 +123,17 @@ public final class Moves {
             .anyMatch(peer -> objection(s, peer).isEmpty());
   }
 
-  /** Without a stream it would never get the last of what this leader has written. */
+  /**
+   * Without a stream it would never get the last of what this leader has written. A standby leader
+   * writes nothing.
+   */
   private static Optional<String> objection(Situation s, PeerStatus peer) {
     return MovePreflight.objection(s, peer, true)
         .or(() -> Optional.of("is no synchronous member").filter(any -> mayLack(s, peer)))
-        .or(() -> Optional.of("does not stream").filter(any -> !mayStream(peer)));
+        .or(
+            () ->
+                Optional.of("does not stream")
+                    .filter(any -> !mayStream(peer) && !s.state().inStandbyCluster()));
   }
 
   private static boolean mayLack(Situation s, PeerStatus peer) {

@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.election;
 
+import io.matriarch.core.config.StandbyCluster;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.state.Creation;
 import io.matriarch.core.internal.state.LeaseState;
@@ -106,7 +107,9 @@ public final class Situation {
 
   /** The cluster's timeline by the history document; 0 if unknown. */
   public long clusterTimeline() {
-    return view().isPresent() ? state.store().documents().clusterTimeline() : 0;
+    return view().isPresent() && !state.inStandbyCluster()
+        ? state.store().documents().clusterTimeline()
+        : 0;
   }
 
   /** The request to move leadership that stands in the store. */
@@ -180,16 +183,44 @@ public final class Situation {
     return leaderMember;
   }
 
-  /** Where to stream from: another leader that runs as primary and tells its address. */
+  /** Where to stream from: another leader that runs in its role and tells its address. */
   public Optional<ReplicationSource> source() {
     if (source == null) {
       source =
           leaderMember()
               .filter(member -> !state.stateless())
-              .filter(member -> member.role() == Role.PRIMARY && member.state() == RunState.RUNNING)
+              .filter(member -> member.role() == leaderRole() && member.state() == RunState.RUNNING)
               .flatMap(this::asSource);
     }
     return source;
+  }
+
+  /** What a leader says that it is once it can be followed. */
+  public Role leaderRole() {
+    return state.inStandbyCluster() ? Role.STANDBY_LEADER : Role.PRIMARY;
+  }
+
+  /** What the leader of a standby cluster follows. */
+  public Optional<ReplicationSource> remote() {
+    return state
+        .config()
+        .standbyCluster()
+        .filter(any -> state.inStandbyCluster())
+        .map(StandbyCluster::source);
+  }
+
+  /** The resource runs as a replica and is set to follow {@link #remote}. */
+  public boolean followsRemote() {
+    return state.inStandbyCluster()
+        && running(Role.REPLICA)
+        && report()
+            .flatMap(ResourceReport::sourceAddress)
+            .equals(remote().map(ReplicationSource::address));
+  }
+
+  /** The resource runs as a leader's does. */
+  public boolean runsAsLeader() {
+    return running(Role.PRIMARY) || followsRemote();
   }
 
   /** A member of the view as a source of replication. */
@@ -216,10 +247,10 @@ public final class Situation {
         .orElse(new Permit.BootstrapPermit(MonoTime.MIN));
   }
 
-  /** The permit that the lease gives right now. */
+  /** The permit that the lease gives right now. In a standby cluster it gives none. */
   public Optional<Permit> permit() {
     return lease()
-        .filter(held -> !reached(held.times().stepDownAt()))
+        .filter(held -> !state.inStandbyCluster() && !reached(held.times().stepDownAt()))
         .map(held -> new Permit.LeasePermit(held.token().term(), held.times().validUntil()));
   }
 
@@ -266,6 +297,11 @@ public final class Situation {
   /** With the leader's history; to be asked for only while there is a source. */
   public FollowRequest leaderRequest() {
     return new FollowRequest(source().orElseThrow(), state.config().text());
+  }
+
+  /** With the history of a primary: in a standby cluster that is the remote one. */
+  public FollowRequest primaryRequest() {
+    return new FollowRequest(remote().or(this::source).orElseThrow(), state.config().text());
   }
 
   /** With the stream that this replica is to receive; only while there is one. */

@@ -18,9 +18,12 @@ public final class Upstream {
   /**
    * Nobody, if it lives on the archive alone; the member that the tag {@code replicatefrom} names,
    * if that one runs and does not in the end stream from this node; else the leader. Absent, too,
-   * as long as no leader is ready.
+   * as long as no leader is ready. A standby leader follows the remote cluster.
    */
   public static Optional<ReplicationSource> of(Situation s) {
+    if (s.state().inStandbyCluster() && s.lease().isPresent()) {
+      return s.remote();
+    }
     Tags tags = s.state().settings().tags();
     if (tags.nostream() || s.source().isEmpty()) {
       return Optional.empty();

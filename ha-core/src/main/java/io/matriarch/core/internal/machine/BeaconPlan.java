@@ -20,10 +20,7 @@ final class BeaconPlan {
   /** Where the primary is; until it is one, what was published before. */
   static LeaderBeacon beacon(Draft draft, LeaderBeacon before) {
     Optional<ResourceReport> primary =
-        draft
-            .resource
-            .report()
-            .filter(report -> report.running().alive() && report.role() == Role.PRIMARY);
+        draft.resource.report().filter(report -> draft.situation().runsAsLeader());
     LeaderBeacon beacon =
         primary
             .flatMap(

@@ -11,6 +11,7 @@ import io.matriarch.core.internal.state.StandingClaim;
 import io.matriarch.core.internal.state.SurveyState;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
@@ -32,11 +33,11 @@ final class ConditionTimers {
         situation.lease().isPresent()
             && situation.report().filter(report -> isDown(report.running(), draft)).isPresent();
     boolean stalled =
-        ResourceFacts.followsLeader(situation)
+        expectsStream(situation)
             && situation
                 .report()
                 .filter(report -> report.running().alive() && report.role() == Role.REPLICA)
-                .filter(report -> !report.streaming() && !draft.settings.tags().nostream())
+                .filter(report -> !report.streaming())
                 .isPresent();
     boolean leaderKnown = situation.leader().isPresent();
     boolean leaderless = situation.view().isPresent() && !leaderKnown;
@@ -74,6 +75,13 @@ final class ConditionTimers {
       forgetOldVerdict(draft);
     }
     draft.memory.returning().ifPresent(returning -> mayEnd(draft, returning));
+  }
+
+  private static boolean expectsStream(Situation s) {
+    return s.upstream()
+            .filter(source -> source.kind() != ReplicationSource.Kind.ARCHIVE)
+            .isPresent()
+        && (ResourceFacts.followsLeader(s) || s.lease().isPresent() && s.followsRemote());
   }
 
   private static Optional<StandingClaim> standingClaim(
@@ -117,7 +125,9 @@ final class ConditionTimers {
   /** Until the cluster exists, or somebody else may have taken the right over. */
   private static boolean lasts(Creation creation, Situation situation) {
     boolean elsewhere = situation.view().filter(view -> !creation.standsIn(view)).isPresent();
-    return !situation.initialized() && !(elsewhere && situation.reached(creation.doubtfulAt()));
+    return !situation.initialized()
+        && !situation.state().inStandbyCluster()
+        && !(elsewhere && situation.reached(creation.doubtfulAt()));
   }
 
   /** It is back, or nobody is there to hand over to: then the request has had its chance. */

@@ -8,6 +8,7 @@ import io.matriarch.core.internal.effect.NodeEffect;
 import io.matriarch.core.internal.effect.StoreEffect;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.plan.Decision;
+import io.matriarch.core.internal.state.Capabilities;
 import io.matriarch.core.internal.state.ElectionPolicy;
 import io.matriarch.core.internal.state.FailsafeState;
 import io.matriarch.core.internal.state.InFlight;
@@ -43,6 +44,7 @@ final class Draft {
 
   NodeSettings settings;
   final StoreTraits traits;
+  final Capabilities capabilities;
   final Optional<ElectionPolicy> election;
   final MonoTime now;
   final Instant wallClock;
@@ -69,6 +71,7 @@ final class Draft {
   Draft(NodeState before, MonoTime now, Instant wallClock) {
     this.settings = before.settings();
     this.traits = before.traits();
+    this.capabilities = before.capabilities();
     this.election = before.election();
     this.now = now;
     this.wake = new WakeTime(now);
@@ -189,8 +192,26 @@ final class Draft {
     if (frozen == null || !isStill(frozen)) {
       frozen =
           new NodeState(
-              settings, traits, config, election, store, leader, lease, resource, tasks, survey,
-              memory, requests, failsafe, watchdog, sync, decision, decidedAt, now, wallClock,
+              settings,
+              traits,
+              capabilities,
+              config,
+              election,
+              store,
+              leader,
+              lease,
+              resource,
+              tasks,
+              survey,
+              memory,
+              requests,
+              failsafe,
+              watchdog,
+              sync,
+              decision,
+              decidedAt,
+              now,
+              wallClock,
               nextId);
     }
     return frozen;

@@ -69,6 +69,7 @@ public class HaMachine {
     ConditionTimers.update(draft);
     CommandHandlers.progress(draft);
     ObservationScheduler.schedule(draft);
+    Maintenance.configureStopped(draft);
     decide(draft, occurrence).ifPresent(decision -> carryOut(draft, decision));
     leases.reconcile(draft);
     Maintenance.plan(draft, synchronizing);

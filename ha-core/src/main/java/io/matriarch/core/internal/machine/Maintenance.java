@@ -24,6 +24,7 @@ import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.Follower;
+import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
 import io.matriarch.core.store.Expected;
 import java.time.Duration;
@@ -70,7 +71,7 @@ final class Maintenance {
    */
   private static Optional<Write> synchronize(
       Draft draft, Function<Situation, Optional<SyncStep>> planner) {
-    if (!draft.sync.possible()
+    if (!draft.capabilities.synchronous()
         || !draft.store.showsOwnWrites()
         || draft.resource.barrier().isPresent()
         || draft.tasks.running().isPresent()) {
@@ -164,11 +165,11 @@ final class Maintenance {
   /** A changed configuration is applied to what runs; what is started brings its own along. */
   private static void configure(Draft draft) {
     ResourceState resource = draft.resource;
-    boolean running = resource.report().filter(r -> r.running() == RunPhase.RUNNING).isPresent();
+
     boolean changed = !resource.configured().equals(Optional.of(draft.config.text()));
     if (draft.store.view().isEmpty()
-        || !running
         || !changed
+        || !resource.report().filter(report -> takesConfiguration(report, draft)).isPresent()
         || draft.tasks.running().isPresent()
         || resource.configuring().isPresent()
         || !draft.reached(resource.configureAt())) {
@@ -179,6 +180,25 @@ final class Maintenance {
     boolean always = resource.configured().isEmpty();
     draft.resource = resource.configuring(draft.inFlight(id, call), draft.config.text());
     draft.emit(new ResourceEffect.Configure(id, draft.config.text(), always, call));
+  }
+
+  /** Before anything else is asked of a stopped resource. */
+  static void configureStopped(Draft draft) {
+    if (draft.resource.report().filter(report -> !report.running().alive()).isPresent()) {
+      configure(draft);
+    }
+  }
+
+  private static boolean takesConfiguration(ResourceReport report, Draft draft) {
+    boolean standby = draft.freeze().inStandbyCluster();
+    if (report.running() == RunPhase.RUNNING) {
+      // A standby leader keeps its archive until the promotion has replayed all of it.
+      return standby || report.role() != Role.REPLICA || draft.situation().lease().isEmpty();
+    }
+    // The configuration also says how a copy is made, and what it is compared with.
+    return !report.running().alive()
+        && !draft.config.paused()
+        && draft.capabilities.standbyCluster();
   }
 
   private static void retain(Draft draft, SortedSet<Follower> followers) {

@@ -11,6 +11,7 @@ import io.matriarch.core.internal.sync.SyncPlanner;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
@@ -87,14 +88,14 @@ final class ObservationScheduler {
         resource
             .endedAt()
             .plus(
-                draft.sync.possible() && SyncPlanner.awaits(draft.situation())
+                draft.capabilities.synchronous() && SyncPlanner.awaits(draft.situation())
                     ? UNTIL_CONFIRMED
                     : restless(resource) || lacksStandbys(draft) ? AFTER_FAILURE : loopWait(draft));
     return MonoTime.later(gap, MonoTime.earlier(due, surveyed(draft)));
   }
 
   private static boolean lacksStandbys(Draft draft) {
-    return draft.sync.possible() && SyncPlanner.lacksSome(draft.situation());
+    return draft.capabilities.synchronous() && SyncPlanner.lacksSome(draft.situation());
   }
 
   private static Duration loopWait(Draft draft) {
@@ -159,7 +160,10 @@ final class ObservationScheduler {
   private static boolean awaitsStream(ResourceReport report) {
     return report.running() == RunPhase.RUNNING
         && report.role() == Role.REPLICA
-        && report.sourceAddress().isPresent()
+        && report
+            .sourceAddress()
+            .filter(address -> !address.equals(ReplicationSource.ARCHIVE.address()))
+            .isPresent()
         && !report.streaming();
   }
 

@@ -5,6 +5,7 @@ import io.matriarch.core.internal.effect.NodeEffect;
 import io.matriarch.core.internal.effect.ResourceEffect;
 import io.matriarch.core.internal.effect.StoreEffect;
 import io.matriarch.core.internal.effect.TaskEffect;
+import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.plan.Decision;
 import io.matriarch.core.internal.plan.Intent;
 import io.matriarch.core.internal.plan.TaskSpec;
@@ -15,10 +16,11 @@ import io.matriarch.core.internal.state.RestartOrder;
 import io.matriarch.core.internal.state.TaskSlot;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ClusterView;
-import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Permit;
 import io.matriarch.core.model.ReplicationSource;
+import io.matriarch.core.model.Term;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.StopMode;
@@ -74,14 +76,16 @@ final class PlanExecutor {
     if (unknownJustNow || draft.resource.comparing().isPresent()) {
       return;
     }
-    LeaderRecord leader = draft.situation().leader().orElseThrow();
+    Situation s = draft.situation();
+    // A standby leader's own view may not show its lease yet.
+    Optional<Term> own = s.lease().map(held -> held.token().term());
+    NodeName leader = own.isPresent() ? s.self() : s.leader().orElseThrow().holder();
+    Term term = own.orElseGet(() -> s.leader().orElseThrow().term());
     Call call = draft.call(LONGEST_COMPARISON);
     long id = draft.newId();
     draft.resource =
         draft.resource.withComparing(
-            Optional.of(
-                new ResourceState.Comparison(
-                    draft.inFlight(id, call), leader.holder(), leader.term())));
+            Optional.of(new ResourceState.Comparison(draft.inFlight(id, call), leader, term)));
     draft.emit(new ResourceEffect.Compare(id, source, call));
   }
 

@@ -1,6 +1,7 @@
 package io.matriarch.core.internal.machine;
 
 import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.StandbyCluster;
 import io.matriarch.core.internal.event.StoreEvent;
 import io.matriarch.core.internal.state.Creation;
 import io.matriarch.core.internal.state.InFlight;
@@ -82,6 +83,7 @@ final class StoreFold {
   }
 
   private static void readConfig(Draft draft, ClusterView view) {
+    Optional<StandbyCluster> followed = draft.config.standbyCluster();
     boolean wasPaused = draft.config.paused();
     boolean wasFailsafe = draft.config.failsafeMode();
     draft.memory = draft.memory.hadTtl(draft.config.timing().ttl());
@@ -92,7 +94,12 @@ final class StoreFold {
             .orElse(draft.config.text());
     if (!text.equals(draft.config.text()) || view.isMixed() != draft.config.mixed()) {
       ClusterConfig read = ClusterConfig.parse(text, view.isMixed());
-      draft.config = draft.election.map(policy -> policy.over(read)).orElse(draft.sync.over(read));
+      draft.config =
+          draft.election.map(policy -> policy.over(read)).orElse(draft.capabilities.over(read));
+    }
+    if (draft.capabilities.standbyCluster() && !followed.equals(draft.config.standbyCluster())) {
+      // The same leader goes on with another history.
+      draft.resource = draft.resource.judged(Optional.empty());
     }
     if (wasFailsafe && !draft.config.failsafeMode()) {
       draft.memory = draft.memory.withFailsafeOffAt(draft.now);

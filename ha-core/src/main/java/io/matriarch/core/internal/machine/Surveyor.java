@@ -107,7 +107,7 @@ final class Surveyor {
     boolean writable =
         draft.memory.moveDueSince().isPresent()
             && draft.tasks.running().isEmpty()
-            && draft.situation().running(Role.PRIMARY);
+            && draft.situation().runsAsLeader();
     boolean late =
         draft
             .survey

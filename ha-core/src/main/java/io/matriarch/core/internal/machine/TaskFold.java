@@ -74,8 +74,10 @@ final class TaskFold {
                       verdict ->
                           new ResourceState.Verdict(
                               Divergence.IN_LINE, verdict.leader(), verdict.term(), draft.now)));
-    } else if (task.spec().makesPrimary() || task.spec() instanceof TaskSpec.Restore) {
-      // It may have begun, or brought, a history of its own.
+    } else if (task.spec().makesPrimary()
+        || task.spec() instanceof TaskSpec.Restore
+        || !done && draft.freeze().inStandbyCluster()) {
+      // It may have begun, or brought, a history of its own. A remote one changes unannounced.
       draft.resource = draft.resource.judged(Optional.empty());
     }
     if (done && task.spec() instanceof TaskSpec.Bootstrap) {

@@ -47,7 +47,8 @@ final class WatchdogManager {
 
   /** Whoever has no right to be writable may shorten what was said before, never lengthen it. */
   private static GuardOrders wanted(Draft draft) {
-    if (draft.config.paused()) {
+    if (draft.config.paused()
+        || draft.freeze().inStandbyCluster() && GuardPlan.of(draft).equals(GuardOrders.NONE)) {
       return GuardOrders.NONE;
     }
     Optional<LeaseTimes> right = GuardPlan.right(draft);

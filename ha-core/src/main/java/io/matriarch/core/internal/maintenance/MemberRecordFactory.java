@@ -1,6 +1,8 @@
 package io.matriarch.core.internal.maintenance;
 
+import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.plan.TaskSpec;
+import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.TaskSlot;
 import io.matriarch.core.model.MemberRecord;
@@ -18,9 +20,13 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** What a node says of itself, to the store and on its status pages. */
 public final class MemberRecordFactory {
+  private static final Pattern PERCENT = Pattern.compile("\\b\\d{1,3} %");
+
   private MemberRecordFactory() {}
 
   public static MemberRecord of(NodeState state) {
@@ -41,7 +47,7 @@ public final class MemberRecordFactory {
         runState,
         role(state),
         Versions.PROTOCOL,
-        leaving(state, state.settings().tags()),
+        published(state),
         positions ? number(position.map(Position::offset)) : OptionalLong.empty(),
         positions && replica ? report.get().received() : OptionalLong.empty(),
         positions && replica ? report.get().replayed() : OptionalLong.empty(),
@@ -63,7 +69,7 @@ public final class MemberRecordFactory {
    * writable: that is in everybody's way, whatever it is worth.
    */
   public static Tags tags(NodeState state) {
-    Tags configured = leaving(state, state.settings().tags());
+    Tags configured = published(state);
     boolean mustNotLead =
         state
             .resource()
@@ -79,14 +85,27 @@ public final class MemberRecordFactory {
     return new Tags(values);
   }
 
-  /** Nobody is to wait for a replica that is about to stop. */
-  private static Tags leaving(NodeState state, Tags tags) {
-    if (state.sync().leavingSince().isEmpty()) {
+  /** No commit is to wait for a replica that is about to stop, and lists show how far a copy is. */
+  private static Tags published(NodeState state) {
+    Tags tags = state.settings().tags();
+    Optional<String> copied =
+        state
+            .tasks()
+            .running()
+            .filter(task -> makesCopy(task.spec()))
+            .map(task -> PERCENT.matcher(task.stage()))
+            .filter(Matcher::find)
+            .map(Matcher::group);
+    boolean leaving = state.sync().leavingSince().isPresent();
+    if (!leaving && copied.isEmpty()) {
       return tags;
     }
     Map<String, Object> values = new LinkedHashMap<>(tags.values());
-    values.put("nosync", true);
-    values.put("sync_priority", 0);
+    copied.ifPresent(share -> values.put("copied", share));
+    if (leaving) {
+      values.put("nosync", true);
+      values.put("sync_priority", 0);
+    }
     return new Tags(values);
   }
 
@@ -148,6 +167,11 @@ public final class MemberRecordFactory {
             .isPresent();
     if (promoting || promotedUnseen(state)) {
       return Role.PROMOTED;
+    }
+    if (state.inStandbyCluster()
+        && state.lease() instanceof LeaseState.Held
+        && new Situation(state, state.now()).followsRemote()) {
+      return Role.STANDBY_LEADER;
     }
     return state
         .resource()

@@ -206,6 +206,18 @@ public enum Fact {
   /** By the store another node was the last that began to lead in this mode. */
   SYNC_REPLACED,
 
+  // Standby clusters.
+  /** The cluster follows another one. Its lease gives no permit. */
+  STANDBY_CLUSTER,
+  /** No other member has data or is making some. */
+  FIRST_MEMBER,
+  /** The replica is set to follow the remote cluster. */
+  FOLLOWS_REMOTE,
+  /** Under this lease the remote cluster was asked for its history, whether it answered or not. */
+  REMOTE_COMPARED,
+  /** The copy has what the remote primary never had. */
+  REMOTE_DIVERGED,
+
   // The watchdog.
 
   /** It has not confirmed yet that it would end the resource in time. */

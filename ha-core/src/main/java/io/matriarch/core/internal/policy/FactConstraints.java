@@ -58,7 +58,8 @@ public final class FactConstraints {
   private static final List<List<Clause>> LEASE =
       List.of(
           whenever(LEASE_HELD).then(LEADER_IS_ME),
-          whenever(LEASE_HELD).oneOf(PERMIT_VALID, STEP_DOWN_DUE, PERMIT_BY_FAILSAFE),
+          whenever(LEASE_HELD)
+              .oneOf(PERMIT_VALID, STEP_DOWN_DUE, PERMIT_BY_FAILSAFE, STANDBY_CLUSTER),
           whenever(PERMIT_VALID).then(LEASE_HELD),
           whenever(STEP_DOWN_DUE).neither(PERMIT_VALID, PERMIT_BY_FAILSAFE, LEASE_LOST),
           // The others' agreement is only asked for by what runs as primary, and not in pause.
@@ -90,7 +91,8 @@ public final class FactConstraints {
           whenever(TIMELINE_OUTDATED).neither(TIMELINE_CURRENT),
           whenever(REALIGN_POSSIBLE).then(REPORT_KNOWN),
           whenever(FOLLOWS_LEADER).then(SOURCE_KNOWN, REPORT_KNOWN),
-          whenever(STALLED).then(FOLLOWS_LEADER, ALIVE),
+          whenever(STALLED).then(ALIVE),
+          whenever(STALLED).oneOf(FOLLOWS_LEADER, FOLLOWS_REMOTE),
           whenever(SOURCE_RETURNED).then(FOLLOWS_LEADER, RUNNING),
           whenever(DIVERGED).then(DIVERGENCE_KNOWN),
           // A verdict is about the other node that leads now.
@@ -170,8 +172,17 @@ public final class FactConstraints {
           whenever(SYNC_EXCLUDED).then(SYNC_REPLACED),
           whenever(SYNC_EXCLUDED).neither(ELIGIBLE, REQUEST_NAMES_ME));
 
+  /** StandbyFacts, and the two ways to a primary that are closed in a standby cluster. */
+  private static final List<List<Clause>> STANDBY =
+      List.of(
+          whenever(STANDBY_CLUSTER).neither(PERMIT_VALID, INITIALIZATION_IS_OURS, STATELESS),
+          whenever(FIRST_MEMBER).then(STANDBY_CLUSTER, VIEW_KNOWN),
+          whenever(FOLLOWS_REMOTE).then(STANDBY_CLUSTER, ALIVE),
+          whenever(REMOTE_COMPARED).then(STANDBY_CLUSTER, LEASE_HELD),
+          whenever(REMOTE_DIVERGED).then(REMOTE_COMPARED));
+
   public static final List<Clause> ALL =
-      Stream.of(VIEW, LEASE, RESOURCE, TASKS, ELECTION, SYNC, STATELESS_ELECTIONS)
+      Stream.of(VIEW, LEASE, RESOURCE, TASKS, ELECTION, SYNC, STANDBY, STATELESS_ELECTIONS)
           .flatMap(List::stream)
           .flatMap(List::stream)
           .toList();

@@ -6,6 +6,7 @@ import io.matriarch.core.internal.plan.FactSet;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.ResourceState;
 import io.matriarch.core.internal.state.TaskSlot;
+import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.ResourceReport;
@@ -40,7 +41,10 @@ public final class ResourceFacts implements FactFinder {
         .with(Fact.FOLLOWS_LEADER, followsLeader(s))
         .with(Fact.SOURCE_RETURNED, sourceReturned(s))
         .with(Fact.STALLED, stalled(s))
-        .with(Fact.REALIGN_POSSIBLE, report.filter(ResourceReport::realignPossible).isPresent())
+        .with(
+            Fact.REALIGN_POSSIBLE,
+            report.filter(ResourceReport::realignPossible).isPresent()
+                && !s.remote().equals(Optional.of(ReplicationSource.ARCHIVE)))
         .with(Fact.DIVERGENCE_KNOWN, verdict.isPresent())
         .with(Fact.DIVERGED, verdict.filter(v -> v.divergence() == Divergence.DIVERGED).isPresent())
         .with(Fact.TIMELINE_CURRENT, timelineCurrent(s, report))
@@ -93,13 +97,14 @@ public final class ResourceFacts implements FactFinder {
     if (s.state().settings().tags().nostream()) {
       return s.source().isPresent() && report.isPresent();
     }
-    return s.upstream()
-        .flatMap(
-            source ->
-                report
-                    .flatMap(ResourceReport::sourceAddress)
-                    .filter(address -> address.equals(source.address())))
-        .isPresent();
+    return s.source().isPresent()
+        && s.upstream()
+            .flatMap(
+                source ->
+                    report
+                        .flatMap(ResourceReport::sourceAddress)
+                        .filter(address -> address.equals(source.address())))
+            .isPresent();
   }
 
   private static Optional<ResourceState.Verdict> verdictOnPresentLeader(Situation s) {

@@ -8,6 +8,7 @@ import io.matriarch.core.internal.state.Creation;
 import io.matriarch.core.internal.state.Returning;
 import io.matriarch.core.internal.state.TaskSlot;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.resource.ResourceReport;
 import java.time.Duration;
 import java.util.Optional;
@@ -92,6 +93,7 @@ public final class TaskFacts implements FactFinder {
   private static boolean needsWhoIsGone(TaskSpec spec, Situation s) {
     return s.source().isPresent()
         && spec.source()
+            .filter(source -> source.kind() == ReplicationSource.Kind.MEMBER)
             .filter(source -> s.view().flatMap(view -> view.member(source.name())).isEmpty())
             .isPresent();
   }

@@ -7,7 +7,6 @@ import io.matriarch.core.internal.plan.FactSet;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderRecord;
-import io.matriarch.core.model.Role;
 import java.util.Optional;
 
 /** Facts about what the store says. */
@@ -38,7 +37,7 @@ public final class ViewFacts implements FactFinder {
         .with(
             Fact.SOURCE_CHECKPOINTED,
             s.leaderMember()
-                .filter(member -> member.role() == Role.PRIMARY && !member.checkpointPending())
+                .filter(member -> member.role() == s.leaderRole() && !member.checkpointPending())
                 .isPresent())
         .with(Fact.INITIALIZED, initialized)
         .with(Fact.INITIALIZE_CLAIMED, s.initializeClaimed())

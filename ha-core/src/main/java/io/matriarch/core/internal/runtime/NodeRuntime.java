@@ -72,7 +72,7 @@ public final class NodeRuntime implements HaNode {
   private final Dispatcher dispatcher;
   private final StepLog log;
   private final Refusals refusals = new Refusals();
-  private final JournalWriter chronicler = new JournalWriter();
+  private final JournalWriter journalWriter = new JournalWriter();
   private final Journal journal = new Journal();
 
   /** Elections are many in a program, and nobody could ask them for it. */
@@ -161,12 +161,12 @@ public final class NodeRuntime implements HaNode {
     this.state =
         NodeState.initial(settings, plugins.store().traits(), config, election, ticker.now())
             .watchedBy(plugins.watchdogNeed())
-            .synchronizing(plugins.synchronizes());
+            .capableOf(plugins.capabilities());
     this.wakeAt = state.now();
     this.edits =
         new ConfigEdits(
             plugins.resource(),
-            state.sync()::over,
+            state.capabilities()::over,
             this::reread,
             (text, expected) ->
                 requests.ask(id -> new CommandEvent.StoreConfig(id, text, expected)));
@@ -340,7 +340,7 @@ public final class NodeRuntime implements HaNode {
     Optional<String> refusal = refusals.news(state, event, step.next());
     refusal.ifPresent(log::refused);
     recorder.ifPresent(kept -> kept.stepped(state, occurrence, step));
-    List<JournalEntry> news = chronicler.entries(state, event, step, refusal);
+    List<JournalEntry> news = journalWriter.entries(state, event, step, refusal);
     journal.add(news);
     counters.stepped(state, event, step.next(), news);
     state = step.next();

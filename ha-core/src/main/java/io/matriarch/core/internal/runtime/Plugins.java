@@ -1,9 +1,11 @@
 package io.matriarch.core.internal.runtime;
 
+import io.matriarch.core.internal.state.Capabilities;
 import io.matriarch.core.internal.state.WatchdogState;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.peer.PeerGateway;
 import io.matriarch.core.resource.ManagedResource;
+import io.matriarch.core.resource.StandbyClusterResource;
 import io.matriarch.core.resource.SynchronousResource;
 import io.matriarch.core.resource.Watchdog;
 import io.matriarch.core.store.ClusterStore;
@@ -24,9 +26,10 @@ public record Plugins(
     boolean watchdogRequired,
     Ticker ticker) {
 
-  /** Commits can wait for replicas, and the store keeps for which. */
-  boolean synchronizes() {
-    return store instanceof SynchronousStore && resource instanceof SynchronousResource;
+  Capabilities capabilities() {
+    return new Capabilities(
+        store instanceof SynchronousStore && resource instanceof SynchronousResource,
+        resource instanceof StandbyClusterResource);
   }
 
   WatchdogState.Need watchdogNeed() {

@@ -14,6 +14,7 @@ import io.matriarch.core.internal.state.ResourceState;
 import io.matriarch.core.internal.state.StoreState;
 import io.matriarch.core.internal.state.TaskSlot;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.resource.ResourceReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -67,6 +68,13 @@ final class StatusBuilder {
         decision.map(d -> d.rule().id()).orElse("000.00"),
         decision.map(d -> d.rule().title()).orElse("Nothing has been decided yet"),
         refusal
+            .or(
+                () ->
+                    state
+                        .resource()
+                        .report()
+                        .filter(report -> report.running() == ResourceReport.RunPhase.RUNNING)
+                        .flatMap(ResourceReport::problem))
             .filter(text -> !reason.contains(text))
             .map(text -> reason + "; " + text)
             .orElse(reason),

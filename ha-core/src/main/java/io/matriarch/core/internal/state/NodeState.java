@@ -16,6 +16,7 @@ import java.util.Optional;
  *
  * @param settings what it was told about itself
  * @param traits what its store promises
+ * @param capabilities the modes that it can carry out
  * @param config dynamic configuration in force
  * @param election present: the resource has no data, so all nodes are equally fit
  * @param store what it knows of the store
@@ -39,6 +40,7 @@ import java.util.Optional;
 public record NodeState(
     NodeSettings settings,
     StoreTraits traits,
+    Capabilities capabilities,
     ClusterConfig config,
     Optional<ElectionPolicy> election,
     StoreState store,
@@ -98,7 +100,8 @@ public record NodeState(
         .requests(OpenRequests.EMPTY)
         .failsafe(FailsafeState.NONE)
         .watchdog(WatchdogState.of(WatchdogState.Need.NONE))
-        .sync(SyncState.of(false))
+        .sync(SyncState.initial())
+        .capabilities(Capabilities.NONE)
         .decidedAt(MonoTime.MIN)
         .now(now)
         .wallClock(Instant.EPOCH)
@@ -120,10 +123,14 @@ public record NodeState(
     return withWatchdog(WatchdogState.of(need));
   }
 
-  /** The same node; whether its commits can wait for replicas. */
-  public NodeState synchronizing(boolean possible) {
-    SyncState known = SyncState.of(possible);
-    return with().sync(known).config(known.over(config)).build();
+  /** The same node with a store and a resource that can do this. */
+  public NodeState capableOf(Capabilities modes) {
+    return with().capabilities(modes).config(modes.over(config)).build();
+  }
+
+  /** The cluster follows another one, so no member becomes primary. */
+  public boolean inStandbyCluster() {
+    return capabilities.standbyCluster() && config.standbyCluster().isPresent();
   }
 
   /**

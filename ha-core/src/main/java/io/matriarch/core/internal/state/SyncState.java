@@ -1,8 +1,5 @@
 package io.matriarch.core.internal.state;
 
-import io.matriarch.core.config.ClusterConfig;
-import io.matriarch.core.config.SynchronousReplication;
-import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
@@ -11,9 +8,7 @@ import io.matriarch.core.resource.Confirmations;
 import io.matriarch.core.resource.ResourceReport;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -22,7 +17,6 @@ import java.util.TreeMap;
 /**
  * What a node remembers of those who confirm its commits.
  *
- * @param possible the store and the resource can do it
  * @param marks where the primary was when it was first seen to wait for a replica, by that one's
  *     name: what was acknowledged without it lies before
  * @param openedAt since when the resource is seen as a primary
@@ -36,7 +30,6 @@ import java.util.TreeMap;
  */
 @RecordBuilder
 public record SyncState(
-    boolean possible,
     SortedMap<String, Long> marks,
     Optional<MonoTime> openedAt,
     Optional<MonoTime> leavingSince,
@@ -47,11 +40,9 @@ public record SyncState(
     MonoTime orderAt)
     implements SyncStateBuilder.With {
   private static final Duration AGAIN = Duration.ofSeconds(1);
-  private static final String KEY = "synchronous_mode";
 
-  public static SyncState of(boolean possible) {
+  public static SyncState initial() {
     return SyncStateBuilder.builder()
-        .possible(possible)
         .marks(Collections.emptySortedMap())
         .told("")
         .orderedAt(MonoTime.MIN)
@@ -106,25 +97,5 @@ public record SyncState(
   public boolean confirmed(String name, Confirmations seen) {
     Long mark = marks.get(name);
     return mark != null && seen.confirmed().getOrDefault(name, -1L) >= mark;
-  }
-
-  /** The configuration as far as it can be carried out here. */
-  public ClusterConfig over(ClusterConfig read) {
-    if (possible || read.synchronous().mode() == Mode.OFF) {
-      return read;
-    }
-    List<String> unbuilt = new ArrayList<>(read.unbuiltModes());
-    unbuilt.add(KEY);
-    return new ClusterConfig(
-        read.text(),
-        read.mixed(),
-        read.timing(),
-        read.failover(),
-        read.paused(),
-        read.failsafeMode(),
-        SynchronousReplication.OFF,
-        read.standbyCluster(),
-        unbuilt,
-        read.problems());
   }
 }

@@ -75,7 +75,7 @@ public final class SyncPlanner {
    * resource waits for whom it has to}
    */
   public static boolean mayOpen(Situation s) {
-    if (!s.state().sync().possible()) {
+    if (!s.state().capabilities().synchronous()) {
       return true;
     }
     if (s.state().config().synchronous().mode() == Mode.OFF) {
@@ -130,7 +130,9 @@ public final class SyncPlanner {
 
   private static Optional<Confirmations> confirmations(Situation s) {
     return s.report()
-        .filter(report -> s.state().sync().possible() && report.running() == RunPhase.RUNNING)
+        .filter(
+            report ->
+                s.state().capabilities().synchronous() && report.running() == RunPhase.RUNNING)
         .flatMap(ResourceReport::confirmations);
   }
 

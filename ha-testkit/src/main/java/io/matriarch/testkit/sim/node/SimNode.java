@@ -8,6 +8,7 @@ import io.matriarch.core.internal.event.CommandEvent;
 import io.matriarch.core.internal.event.ResourceEvent;
 import io.matriarch.core.internal.event.StoreEvent;
 import io.matriarch.core.internal.machine.HaMachine;
+import io.matriarch.core.internal.state.Capabilities;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.WatchdogState;
 import io.matriarch.core.model.NodeName;
@@ -130,7 +131,7 @@ public final class SimNode {
                 config,
                 clock.now())
             .watchedBy(watchdog)
-            .synchronizing(true);
+            .capableOf(new Capabilities(true, false));
     Agent started =
         new Agent(
             this,

@@ -72,7 +72,8 @@ public final class FaultsMain {
             StoreFaults.all(),
             LinkFaults.all(),
             OtherFaults.all(),
-            ClockFaults.all())
+            ClockFaults.all(),
+            List.of(Downstream.FAULT))
         .flatMap(List::stream)
         .toList();
   }
@@ -123,7 +124,8 @@ public final class FaultsMain {
 
   private Optional<String> obstacle(Fault fault) {
     boolean ofStore =
-        StoreFaults.all().stream().anyMatch(other -> other.name().equals(fault.name()));
+        fault.equals(Downstream.FAULT)
+            || StoreFaults.all().stream().anyMatch(other -> other.name().equals(fault.name()));
     if (!options.store().hasEnsemble() && (ofStore || fault.kind() == Fault.Kind.PLACE)) {
       return Optional.of("on " + options.store().title() + " there is one server, on loopback");
     }

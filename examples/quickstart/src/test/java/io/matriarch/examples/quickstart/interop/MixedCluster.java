@@ -225,4 +225,13 @@ final class MixedCluster {
     }
     return names;
   }
+
+  /** Changes the nodes' files before they start. */
+  static void edit(List<DemoNode> nodes, String text, String replacement) throws IOException {
+    for (DemoNode node : nodes) {
+      Path file = node.spec().configuration();
+      assertThat(file).content().contains(text);
+      Files.writeString(file, Files.readString(file).replace(text, replacement));
+    }
+  }
 }

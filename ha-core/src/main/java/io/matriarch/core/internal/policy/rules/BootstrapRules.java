@@ -55,7 +55,7 @@ final class BootstrapRules {
               .then(s -> Plan.hold(NONE, WAITING)),
           row("400.37", "Somebody began to create the cluster and never ended: begin anew")
               .when(Fact.INITIALIZE_STALE, Fact.INITIALIZE_CLAIMED, Fact.MAY_BOOTSTRAP)
-              .unless(Fact.MODE_NOT_BUILT)
+              .unless(Fact.MODE_NOT_BUILT, Fact.STANDBY_CLUSTER)
               .then(s -> takeOver("trying to bootstrap a new cluster in its place")),
           row("400.40", "Somebody began to create the cluster and never ended")
               .when(Fact.INITIALIZE_STALE, Fact.INITIALIZE_CLAIMED)
@@ -85,7 +85,7 @@ final class BootstrapRules {
               .then(s -> Plan.hold(NONE, WAITING)),
           row("400.70", "Race to create the cluster")
               .when(Fact.MAY_BOOTSTRAP)
-              .unless(Fact.MODE_NOT_BUILT)
+              .unless(Fact.MODE_NOT_BUILT, Fact.STANDBY_CLUSTER)
               .then(
                   s ->
                       Plan.of(
@@ -93,7 +93,7 @@ final class BootstrapRules {
                           new Intent.ClaimInitialization(),
                           "trying to bootstrap a new cluster")),
           row("400.80", "A cluster in a mode that is not built is not created here")
-              .when(Fact.MAY_BOOTSTRAP)
+              .when(Fact.MAY_BOOTSTRAP, Fact.MODE_NOT_BUILT)
               .then(s -> Plan.hold(NONE, WAITING + ": " + LeadingRules.modes(s))),
           row("400.90", "Wait for others").then(s -> Plan.hold(NONE, WAITING)));
 

@@ -12,6 +12,7 @@ import io.matriarch.core.internal.policy.PermitFacts;
 import io.matriarch.core.internal.policy.ResourceFacts;
 import io.matriarch.core.internal.policy.Rule;
 import io.matriarch.core.internal.policy.Section;
+import io.matriarch.core.internal.policy.StandbyFacts;
 import io.matriarch.core.internal.policy.StatelessFacts;
 import io.matriarch.core.internal.policy.SyncFacts;
 import io.matriarch.core.internal.policy.TaskFacts;
@@ -45,6 +46,7 @@ public record HaPolicy(List<FactFinder> finders, Section fencing, List<Section> 
             new WatchdogFacts(),
             new ElectionFacts(),
             new SyncFacts(),
+            new StandbyFacts(),
             new StatelessFacts()),
         RuleTable.FENCING,
         RuleTable.SECTIONS);

@@ -53,7 +53,7 @@ final class LeaderlessRules {
                       Plan.hold(
                           NONE, "leaving the leader race to others: the promotion was refused")),
           row("600.25", "A replica alone cannot tell whose cluster this is")
-              .unless(Fact.INITIALIZED, Fact.PRIMARY, Fact.STATELESS)
+              .unless(Fact.INITIALIZED, Fact.PRIMARY, Fact.STATELESS, Fact.STANDBY_CLUSTER)
               .then(
                   s ->
                       Plan.hold(

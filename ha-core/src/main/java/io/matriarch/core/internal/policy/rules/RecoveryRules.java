@@ -179,8 +179,8 @@ final class RecoveryRules {
   static Plan realign(Situation s) {
     return Plan.of(
         NONE,
-        new Intent.Run(new TaskSpec.Realign(s.leaderRequest())),
-        "running pg_rewind from " + s.leaderName());
+        new Intent.Run(new TaskSpec.Realign(s.primaryRequest())),
+        "running pg_rewind from " + s.primaryRequest().source().name());
   }
 
   static Plan rebuild(Situation s) {
@@ -190,13 +190,12 @@ final class RecoveryRules {
         "my history diverged from that of " + s.leaderName() + ": copying afresh");
   }
 
-  private static Intent start(
-      Situation s, Optional<Permit> permit, Optional<ReplicationSource> source) {
+  static Intent start(Situation s, Optional<Permit> permit, Optional<ReplicationSource> source) {
     return new Intent.Run(
         new TaskSpec.Start(new StartRequest(permit, source, s.state().config().text())));
   }
 
-  private static String failure(Situation s) {
+  static String failure(Situation s) {
     return s.state().tasks().failures().map(TaskSlot.Failures::message).orElse("unknown cause");
   }
 }

@@ -34,11 +34,41 @@ public final class RuleTable {
               on(Fact.REBUILD_ORDERED, Fact.SOURCE_KNOWN),
               off(Fact.LEASE_HELD),
               OrderRules.REBUILD),
+          section(
+              "standby leader",
+              on(Fact.STANDBY_CLUSTER, Fact.LEASE_HELD, Fact.RUNNING),
+              off(Fact.PRIMARY, Fact.DATA_FOREIGN),
+              StandbyRules.LEADING),
+          section(
+              "paused standby leader",
+              on(Fact.PAUSED, Fact.FOLLOWS_REMOTE, Fact.RUNNING, Fact.VIEW_KNOWN),
+              off(
+                  Fact.PRIMARY,
+                  Fact.SOURCE_KNOWN,
+                  Fact.DATA_FOREIGN,
+                  Fact.MODE_NOT_BUILT,
+                  Fact.REQUEST_FOR_ANOTHER),
+              StandbyRules.PAUSED),
           section("pause", on(Fact.PAUSED), off(Fact.RETURN_PENDING), PauseRules.ROWS),
           section("unseen", on(), off(Fact.REPORT_KNOWN), UnknownStateRules.UNSEEN),
           section("blind", on(), off(Fact.VIEW_KNOWN, Fact.LEASE_HELD), UnknownStateRules.ROWS),
           section("inaccessible", on(Fact.DATA_INACCESSIBLE), off(), IdentityRules.INACCESSIBLE),
           section("foreign", on(Fact.DATA_FOREIGN), off(), IdentityRules.FOREIGN),
+          section(
+              "first standby leader",
+              on(Fact.FIRST_MEMBER, Fact.DATA_EMPTY, Fact.MAY_BOOTSTRAP),
+              off(
+                  Fact.LEADER_KNOWN,
+                  Fact.LEASE_HELD,
+                  Fact.PRIMARY,
+                  Fact.TASK_HOPELESS,
+                  Fact.MODE_NOT_BUILT),
+              StandbyRules.FIRST_COPY),
+          section(
+              "becoming standby leader",
+              on(Fact.STANDBY_CLUSTER, Fact.LEASE_HELD),
+              off(),
+              StandbyRules.BECOMING),
           section(
               "creation",
               on(Fact.INITIALIZATION_IS_OURS),

@@ -1,0 +1,49 @@
+package io.matriarch.core.internal.policy;
+
+import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.plan.Fact;
+import io.matriarch.core.internal.plan.FactSet;
+import io.matriarch.core.internal.state.ResourceState;
+import io.matriarch.core.internal.state.StandingClaim;
+import io.matriarch.core.resource.Divergence;
+import java.util.Optional;
+
+/** Facts about a standby cluster. */
+public final class StandbyFacts implements FactFinder {
+  @Override
+  public FactSet find(Situation s) {
+    if (!s.state().inStandbyCluster()) {
+      return FactSet.EMPTY;
+    }
+    Optional<Divergence> compared =
+        s.lease()
+            .flatMap(
+                held ->
+                    s.state()
+                        .resource()
+                        .verdict()
+                        .filter(verdict -> verdict.term().equals(held.token().term())))
+            .map(ResourceState.Verdict::divergence);
+    return FactSet.found()
+        .with(Fact.STANDBY_CLUSTER, true)
+        .with(Fact.FIRST_MEMBER, isFirst(s))
+        .with(Fact.FOLLOWS_REMOTE, s.followsRemote())
+        .with(Fact.REMOTE_COMPARED, compared.isPresent())
+        .with(Fact.REMOTE_DIVERGED, compared.equals(Optional.of(Divergence.DIVERGED)))
+        .toSet();
+  }
+
+  private static boolean isFirst(Situation s) {
+    boolean abandoned =
+        s.state()
+            .memory()
+            .standingClaim()
+            .filter(claim -> s.reached(claim.abandonedAt(s.ttl())))
+            .isPresent();
+    return s.view().isPresent()
+        && (s.initialize().isEmpty() || abandoned)
+        && s.view().get().members().values().stream()
+            .filter(member -> !member.name().equals(s.self()))
+            .noneMatch(member -> StandingClaim.atWork(member, false));
+  }
+}

@@ -1,0 +1,72 @@
+package io.matriarch.postgres.parameters;
+
+import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.UnknownSettings;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.ReplicationSource;
+import io.matriarch.postgres.slots.SlotNames;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * The section {@code standby_cluster}.
+ *
+ * @param source what the standby leader follows
+ * @param slot its slot on the remote primary; empty: none
+ * @param archive parameters with which every member reads the remote cluster's archive
+ * @param applyDelay the standby leader's {@code recovery_min_apply_delay}
+ */
+public record StandbySettings(
+    ReplicationSource source,
+    String slot,
+    Map<String, String> archive,
+    Optional<String> applyDelay) {
+  private static final Set<String> KEYS =
+      Set.of(
+          "host",
+          "port",
+          "primary_slot_name",
+          "restore_command",
+          "archive_cleanup_command",
+          "recovery_min_apply_delay",
+          "create_replica_methods");
+
+  static Optional<StandbySettings> of(ClusterConfig common, ClusterSection cluster) {
+    if (!(cluster.get("standby_cluster") instanceof Map)) {
+      return Optional.empty();
+    }
+    ClusterSection section = cluster.section("standby_cluster");
+    // A misspelt host would promote the cluster.
+    section.values().keySet().stream()
+        .filter(key -> !KEYS.contains(key))
+        .forEach(key -> section.refuse(key, "is not known; " + UnknownSettings.remedy(key, KEYS)));
+    Object host = section.get("host");
+    if (host != null && !(host instanceof String text && text.matches("[\\w.:,%\\[\\] -]*"))) {
+      section.refuse(
+          "host", "is not a host; write a name or an address, or several with commas between them");
+    }
+    String slot = section.text("primary_slot_name").orElse("");
+    if (!slot.matches("[a-z0-9_]{0,63}")) {
+      section.refuse(
+          "primary_slot_name", slot, "is not a slot name; use a-z, 0-9 and _, at most 63 of them");
+    }
+    Map<String, String> archive = new TreeMap<>();
+    for (String key : List.of("restore_command", "archive_cleanup_command")) {
+      section.text(key).ifPresent(command -> archive.put(key, command));
+    }
+    Optional<String> delay =
+        Optional.ofNullable(section.get("recovery_min_apply_delay")).map(String::valueOf);
+    return common
+        .standbyCluster()
+        .map(
+            standby ->
+                new StandbySettings(
+                    standby.source(),
+                    slot.isEmpty() ? "" : SlotNames.of(NodeName.of(slot.replace('/', '_'))),
+                    archive,
+                    delay));
+  }
+}
