@@ -89,6 +89,7 @@
     <record-builder.version>52</record-builder.version>
 
     <!-- They wait for servers and leases most of the time. -->
+    <testcontainers.version>2.0.5</testcontainers.version>
     <test.classes.at.once>4</test.classes.at.once>
     <test.compiler.level>1</test.compiler.level>
 
@@ -627,6 +628,18 @@
   </build>
 
   <profiles>
+    <!-- For ./verify with containers. -->
+    <profile>
+      <id>containers</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.testcontainers</groupId>
+          <artifactId>testcontainers</artifactId>
+          <version>${testcontainers.version}</version>
+          <scope>provided</scope>
+        </dependency>
+      </dependencies>
+    </profile>
     <!-- Tells scripts/quick.sh where Error Prone is; no module is built with it. -->
     <profile>
       <id>error-prone</id>

@@ -56,3 +56,20 @@ slowest_tests() {
     sed -nE 's/.*<testcase name="([^"]*)" classname="([^"]*\.)?([^".]+)" time="([0-9.]+)".*/\4 s  \3.\1/p' |
     sort -rn | head -n "$1"
 }
+
+# The store conformance kit's results, one column for each store that it ran against.
+conformance_table() {
+  surefire_reports | grep -E '\.(InMemory|Sim|ZooKeeper|Etcd|Consul|ConfigMaps|Endpoints)ConformanceTest.xml$' | sort |
+    while read -r report; do cat "$report"; done | awk '
+    /<testsuite / { match($0, /[A-Za-z]+ConformanceTest/); name[++stores] = substr($0, RSTART, RLENGTH - 15) }
+    /<testcase / { cell["checks", stores]++ }
+    /<(failure|error)[ >]/ { cell["failed", stores]++ }
+    /<skipped/ { cell["skipped", stores]++ }
+    END {
+      for (row = 1; stores && row <= split("store checks failed skipped", rows); row++) {
+        printf "%-8s", rows[row]
+        for (i = 1; i <= stores; i++) printf " %10s", row == 1 ? name[i] : cell[rows[row], i] + 0
+        print ""
+      }
+    }'
+}

@@ -77,6 +77,7 @@ note_test_results() {
   each skipped_test < <(tests_with skipped)
   each "note unsteady" < <(failed_once)
   [ "$(noted unsteady | wc -l)" -le "$most_unsteady" ] || fail "more than $most_unsteady tests had to be run again"
+  each "note kit" < <(conformance_table)
   each "note slow" < <(slowest_tests 20)
   note about "$((counts[0] + counts[1])) tests of the modules"
 }

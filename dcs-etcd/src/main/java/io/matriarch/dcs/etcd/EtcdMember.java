@@ -29,6 +29,7 @@ final class EtcdMember {
   private final Calls calls;
   private final OwnRecord record;
   private Optional<Leases.Lease> lease = Optional.empty();
+  private volatile Optional<Leases.Alive> prolonged = Optional.empty();
   private Optional<Written> last = Optional.empty();
 
   EtcdMember(KeyLayout keys, Calls calls, OwnRecord record) {
@@ -50,6 +51,11 @@ final class EtcdMember {
       Leases.revoke(calls, before.get(), key, call);
     }
     return WriteResult.APPLIED;
+  }
+
+  /** The last keep-alive, if that was answered. Does not block. */
+  Optional<Leases.Alive> prolonged() {
+    return prolonged;
   }
 
   /** Takes the record away; nothing may be announced after. */
@@ -84,11 +90,12 @@ final class EtcdMember {
     return null;
   }
 
-  private static boolean isAlive(Attempt attempt, Leases.Lease lease) throws Failure {
+  private boolean isAlive(Attempt attempt, Leases.Lease lease) throws Failure {
     try {
-      Leases.prolong(attempt, lease);
+      prolonged = Optional.of(Leases.prolong(attempt, lease));
       return true;
     } catch (Failure failure) {
+      prolonged = Optional.empty();
       if (failure.is(Failure.Kind.LEASE_GONE)) {
         return false;
       }

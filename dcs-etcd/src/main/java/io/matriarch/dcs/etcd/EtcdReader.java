@@ -27,11 +27,12 @@ import java.util.function.Supplier;
 /** Reads a whole cluster in one request, to which the quorum agrees: no view is older than it. */
 final class EtcdReader {
 
-  private record Read(MonoTime sentAt, GetResponse answer) {}
+  private record Read(MonoTime sentAt, OptionalLong events, GetResponse answer) {}
 
   private final KeyLayout keys;
   private final Calls calls;
   private final OwnRecord own;
+  private volatile Optional<Read> last = Optional.empty();
   private final Supplier<OptionalLong> leaderLease;
 
   /**
@@ -44,7 +45,22 @@ final class EtcdReader {
     this.leaderLease = leaderLease;
   }
 
-  ClusterView read(Call call) throws StoreException {
+  /**
+   * The last view, if two witnesses agree that it stands: the watch has told nothing since, and a
+   * recent keep-alive found the same revision. So a silent watch is not believed for long.
+   */
+  Optional<ClusterView> unchanged(OptionalLong events, Leases.Alive alive) {
+    return last.filter(
+            read ->
+                events.isPresent()
+                    && events.equals(read.events())
+                    && alive.revision() == read.answer().getHeader().getRevision()
+                    && calls.ticker().now().isBefore(alive.sentAt().plus(alive.lasts())))
+        .map(this::view);
+  }
+
+  ClusterView read(OptionalLong events, Call call) throws StoreException {
+    last = Optional.empty();
     ByteSequence prefix = Bytes.of(keys.base() + "/");
     GetOption all = GetOption.builder().isPrefix(true).build();
     Read read =
@@ -54,8 +70,13 @@ final class EtcdReader {
             attempt -> {
               MonoTime sentAt = attempt.now();
               return new Read(
-                  sentAt, attempt.await(client -> client.getKVClient().get(prefix, all)));
+                  sentAt, events, attempt.await(client -> client.getKVClient().get(prefix, all)));
             });
+    last = Optional.of(read);
+    return view(read);
+  }
+
+  private ClusterView view(Read read) {
     Map<String, KeyValue> byKey = new HashMap<>();
     read.answer().getKvs().forEach(one -> byKey.put(Bytes.text(one.getKey()), one));
     own.read(byKey);

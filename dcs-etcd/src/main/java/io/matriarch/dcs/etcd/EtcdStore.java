@@ -76,7 +76,15 @@ public final class EtcdStore implements SynchronousStore, ClusterAdmin {
   @Override
   public ClusterView read(Call call) throws StoreException {
     checkOpen();
-    return reader.read(call);
+    return reader.read(watch.events(), call);
+  }
+
+  @Override
+  public ClusterView readRoutinely(Call call) throws StoreException {
+    checkOpen();
+    Optional<ClusterView> known =
+        member.prolonged().flatMap(alive -> reader.unchanged(watch.events(), alive));
+    return known.isPresent() ? known.get() : read(call);
   }
 
   @Override

@@ -9,10 +9,12 @@ import io.matriarch.core.store.WatchHandle;
 import io.matriarch.core.wire.KeyLayout;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Watches one cluster's keys on whichever server is asked at present, while there are listeners.
@@ -32,6 +34,7 @@ final class EtcdWatch {
   private final List<ChangeListener> listeners = new CopyOnWriteArrayList<>();
   private final Runnable moved = this::moved;
   private volatile Stream current;
+  private final AtomicLong events = new AtomicLong();
   private boolean closed;
 
   EtcdWatch(KeyLayout keys, Servers servers, ScheduledExecutorService timer, OwnRecord record) {
@@ -54,6 +57,12 @@ final class EtcdWatch {
       }
     }
     return () -> remove(own);
+  }
+
+  /** Grows with each change of any key, and after each gap; empty during one. */
+  OptionalLong events() {
+    Stream now = current;
+    return now != null && now.live ? OptionalLong.of(events.get()) : OptionalLong.empty();
   }
 
   synchronized void close() {
@@ -121,6 +130,7 @@ final class EtcdWatch {
     private Client client;
     private Watch.Watcher watcher;
     private boolean ended;
+    private volatile boolean live;
     private volatile Optional<Failure> failure = Optional.empty();
 
     private void open(Server at) {
@@ -157,6 +167,8 @@ final class EtcdWatch {
     @Override
     public void onNext(WatchResponse response) {
       boolean begins = response.isCreatedNotify();
+      events.incrementAndGet();
+      live = true;
       if (begins && isCurrent(this)) {
         record.watched(true);
       }
@@ -184,6 +196,7 @@ final class EtcdWatch {
 
     /** The library would go on by itself, on the same server; a new watch takes its place. */
     private void broken() {
+      live = false;
       if (isCurrent(this)) {
         record.watched(false);
         timer.execute(this::close);

@@ -30,8 +30,9 @@ final class Leases {
    * @param sentAt instant before the question was sent
    * @param raftTerm of the servers' leader when the question was taken up
    * @param lasts how long it lives from then on, at least
+   * @param revision of all keys at the server that answered
    */
-  record Alive(MonoTime sentAt, long raftTerm, Duration lasts) {}
+  record Alive(MonoTime sentAt, long raftTerm, Duration lasts, long revision) {}
 
   private Leases() {}
 
@@ -58,7 +59,11 @@ final class Leases {
       }
       throw failure;
     }
-    return new Alive(sentAt, alive.getHeader().getRaftTerm(), Duration.ofSeconds(alive.getTTL()));
+    return new Alive(
+        sentAt,
+        alive.getHeader().getRaftTerm(),
+        Duration.ofSeconds(alive.getTTL()),
+        alive.getHeader().getRevision());
   }
 
   /** The library does so only when a request of another kind than a keep-alive fails for it. */

@@ -14,6 +14,7 @@ import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.store.ClusterStore;
+import io.matriarch.core.store.LeaseClaim;
 import io.matriarch.core.store.LeaseResult;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreUnavailableException;
@@ -63,8 +64,13 @@ class EtcdConnectionTest {
 
   @Test
   void who_stops_renewing_loses_only_the_own_key() throws Exception {
-    claimAll(call());
-    LeaseResult.Held silent = leases.remove("y");
+    claimAll(lasting());
+    stores.get("y").release(leases.remove("y").token(), BEACON, lasting());
+    LeaseResult.Held silent =
+        (LeaseResult.Held)
+            stores
+                .get("y")
+                .acquire(new LeaseClaim(NodeName.of("a"), Optional.empty(), false), call());
 
     await()
         .atMost(Given.TTL.multipliedBy(3))
@@ -173,5 +179,27 @@ class EtcdConnectionTest {
 
   private static String path(String scope, String key) {
     return "/service/" + scope + "/" + key;
+  }
+
+  @Test
+  void a_routine_read_asks_only_when_something_has_changed() throws Exception {
+    ClusterStore store = stores.get("y");
+    store.watch(() -> {});
+    await()
+        .until(
+            () -> {
+              store.announce(member("a", 1), lasting());
+              return store.read(lasting()).equals(store.readRoutinely(lasting()));
+            });
+
+    store.announce(member("a", 2), lasting());
+
+    await()
+        .until(
+            () ->
+                store
+                    .readRoutinely(lasting())
+                    .members()
+                    .containsValue(store.read(lasting()).members().get(NodeName.of("a"))));
   }
 }

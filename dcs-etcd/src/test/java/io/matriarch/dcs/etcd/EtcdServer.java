@@ -6,6 +6,7 @@ import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KeyValue;
 import io.etcd.jetcd.options.GetOption;
 import io.matriarch.testkit.host.LoopbackPorts;
+import io.matriarch.testkit.server.ServerContainer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -32,6 +33,7 @@ final class EtcdServer {
   private final int port;
   private final Thread lastResort = new Thread(this::kill);
   private Process process;
+  private Runnable removeContainer = () -> {};
   private Client outside;
 
   private EtcdServer(Path binary, String name, Ports ports, String cluster, List<String> more)
@@ -99,6 +101,10 @@ final class EtcdServer {
   }
 
   void start() throws IOException {
+    if (ServerContainer.isWanted()) {
+      removeContainer = ServerContainer.start(command, folder);
+      return;
+    }
     process =
         new ProcessBuilder(command)
             .redirectErrorStream(true)
@@ -188,6 +194,7 @@ final class EtcdServer {
 
   /** As after kill -9; it can be started again with what it had. */
   void kill() {
+    removeContainer.run();
     if (process == null) {
       return;
     }

@@ -67,6 +67,9 @@ final class KubernetesStore extends RequestStore {
   private final Pods pods;
   private final KubernetesLease lease;
   private volatile boolean needsService;
+  private volatile Map<String, ApiObject> watched = Map.of();
+  private volatile Map<String, ApiObject> lastRead = Map.of();
+  private volatile MonoTime readAt = MonoTime.MIN;
 
   KubernetesStore(ApiClient api, SectionReader section, ClusterId cluster, NodeName node) {
     super(api.ticker);
@@ -87,7 +90,32 @@ final class KubernetesStore extends RequestStore {
   protected ClusterView view(Call call) throws StoreException {
     api.discoverServers(call);
     MonoTime sentAt = api.ticker.now();
-    Map<String, ApiObject> found = objects.read(call);
+    return withMembers(sentAt, objects.read(call), call);
+  }
+
+  /**
+   * A renewal that came by the watch, newer than all that was read, shows that the watch is live.
+   */
+  @Override
+  public ClusterView readRoutinely(Call call) throws StoreException {
+    checkOpen();
+    Map<String, ApiObject> told = watched;
+    boolean live =
+        !lastRead.isEmpty()
+            && lease.record(leader(told)).isPresent()
+            && lastRead.values().stream()
+                .allMatch(object -> revision(object) < revision(leader(told)));
+    return live ? withMembers(readAt, told, call) : read(call);
+  }
+
+  private static long revision(ApiObject object) {
+    return Values.integer(object.version(), "").orElse(0);
+  }
+
+  private ClusterView withMembers(MonoTime sentAt, Map<String, ApiObject> found, Call call)
+      throws StoreException {
+    lastRead = found;
+    readAt = sentAt;
     boolean leading =
         lease.record(leader(found)).filter(LeaderRecord::heldByThisSession).isPresent();
     return view(sentAt, found, pods.read(leading, call));
@@ -117,7 +145,11 @@ final class KubernetesStore extends RequestStore {
 
   @Override
   protected void follow(Consumer<ClusterView> views) throws StoreException {
-    objects.follow(found -> views.accept(view(api.ticker.now(), found, new TreeMap<>())));
+    objects.follow(
+        found -> {
+          watched = Map.copyOf(found);
+          views.accept(view(api.ticker.now(), found, new TreeMap<>()));
+        });
   }
 
   @Override

@@ -17,18 +17,26 @@ import io.matriarch.core.api.RevocationReason;
 import io.matriarch.core.api.Stores;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.Call;
+import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.store.ClusterStore;
 import io.matriarch.core.store.LeaseClaim;
+import io.matriarch.core.store.LeaseResult;
+import io.matriarch.core.store.LeaseToken;
 import io.matriarch.core.store.StoreConnection;
 import io.matriarch.core.wire.MemberCodec;
+import io.matriarch.dcs.support.SectionReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -149,6 +157,48 @@ class KubernetesStoreTest {
       await().atMost(SOON).untilTrue(theyLead);
       theirs.cancel(true);
     }
+  }
+
+  @Test
+  void aRoutineReadBelievesTheWatchOnlyAfterARenewal() throws Exception {
+    try (ClusterStore store = fixture.open(scope, "a", section)) {
+      store.watch(() -> {});
+      LeaseToken token =
+          ((LeaseResult.Held)
+                  store.acquire(new LeaseClaim(NodeName.of("a"), Optional.empty(), false), call()))
+              .token();
+      MonoTime read = store.read(call()).sentAt();
+      assertThat(store.readRoutinely(call()).sentAt()).isGreaterThan(read);
+
+      await()
+          .atMost(SOON)
+          .until(
+              () -> {
+                MonoTime before = store.read(call()).sentAt();
+                store.renew(token, LeaderBeacon.EMPTY, call());
+                store.renew(token, LeaderBeacon.EMPTY, call());
+                return store.readRoutinely(call()).sentAt().equals(before);
+              });
+    }
+  }
+
+  @Test
+  void aWatchFromAVersionThatIsGoneEndsSoThatANewListIsTaken() throws Exception {
+    ApiClient api = new ApiClient(new SectionReader("kubernetes", section), fixture.ticker());
+    List<String> codes = new CopyOnWriteArrayList<>();
+    try {
+      await()
+          .atMost(SOON)
+          .untilAsserted(
+              () ->
+                  api.watch(
+                      api.path("configmaps") + "?labelSelector=a",
+                      "1",
+                      event -> codes.add(event.part("object").text("code"))));
+    } finally {
+      api.close();
+    }
+    assertThat(codes).containsExactly("410");
   }
 
   private void lead(ClusterStore store, String name) throws Exception {

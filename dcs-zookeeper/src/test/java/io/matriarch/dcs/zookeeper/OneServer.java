@@ -2,10 +2,14 @@ package io.matriarch.dcs.zookeeper;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.matriarch.testkit.server.ServerContainer;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -26,12 +30,29 @@ final class OneServer {
 
   private final TestingServer server;
   private final ZooKeeper outside;
+  private Runnable removeContainer = () -> {};
 
   OneServer() throws Exception {
     File folder = DirectoryUtils.createTempDirectory();
     int tick = (int) Given.TICK.toMillis();
     InstanceSpec spec = new InstanceSpec(folder, -1, -1, -1, true, 1, tick, 0);
-    server = new TestingServer(spec, true);
+    server = new TestingServer(spec, !ServerContainer.isWanted());
+    if (ServerContainer.isWanted()) {
+      Path settings =
+          Files.writeString(
+              folder.toPath().resolve("zoo.cfg"),
+              "clientPortAddress=127.0.0.1\nclientPort=%d\ndataDir=%s\ntickTime=%d\nmaxClientCnxns=0\nadmin.enableServer=false\n"
+                  .formatted(spec.getPort(), folder, tick));
+      removeContainer =
+          ServerContainer.start(
+              List.of(
+                  "java",
+                  "-cp",
+                  "/usr/share/java/zookeeper.jar",
+                  "org.apache.zookeeper.server.ZooKeeperServerMain",
+                  settings.toString()),
+              folder.toPath());
+    }
     outside = client(server.getConnectString());
   }
 
@@ -132,6 +153,7 @@ final class OneServer {
 
   void stop() throws Exception {
     outside.close();
+    removeContainer.run();
     server.close();
   }
 }

@@ -34,6 +34,19 @@ public interface ClusterStore extends AutoCloseable {
   ClusterView read(Call call) throws StoreException;
 
   /**
+   * Reads when nothing but time asks for it. A store that has evidence of its watch being live may
+   * answer from what that has told, dated as the last {@link #read}. By default it reads. A node
+   * never claims the lock on such a view.
+   *
+   * @param call until when
+   * @return what stands there
+   * @throws StoreException nothing is known beyond what was known before
+   */
+  default ClusterView readRoutinely(Call call) throws StoreException {
+    return read(call);
+  }
+
+  /**
    * Takes the leader key if nobody has it. Re-entrant: if this client's live leader session already
    * holds the key the answer is {@link LeaseResult.Held} with fresh validity. Takes over a record
    * of the own name from a dead session only if {@link LeaseClaim#adoptOwnRecord()} says so, and

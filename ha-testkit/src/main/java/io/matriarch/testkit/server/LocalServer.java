@@ -28,6 +28,7 @@ public abstract class LocalServer implements AutoCloseable {
   final Path directory;
   final int port = new LoopbackPorts().next();
   private final List<Process> processes = new CopyOnWriteArrayList<>();
+  private final List<Runnable> containers = new CopyOnWriteArrayList<>();
   private final Thread lastResort = new Thread(this::stop, "server end");
   private HttpClient http;
 
@@ -73,6 +74,10 @@ public abstract class LocalServer implements AutoCloseable {
   public final void start() throws IOException, InterruptedException {
     Path log = directory.resolve("server.log");
     for (List<String> command : commands()) {
+      if (ServerContainer.isWanted()) {
+        containers.add(ServerContainer.start(command, directory));
+        continue;
+      }
       processes.add(
           new ProcessBuilder(command)
               .redirectErrorStream(true)
@@ -81,7 +86,8 @@ public abstract class LocalServer implements AutoCloseable {
     }
     long deadline = System.nanoTime() + Duration.ofMinutes(2).toNanos();
     IOException last = null;
-    while (System.nanoTime() < deadline && !processes.get(0).waitFor(200, TimeUnit.MILLISECONDS)) {
+    while (System.nanoTime() < deadline && (processes.isEmpty() || processes.get(0).isAlive())) {
+      TimeUnit.MILLISECONDS.sleep(200);
       try {
         if (isReady()) {
           return;
@@ -91,7 +97,7 @@ public abstract class LocalServer implements AutoCloseable {
       }
     }
     stop();
-    String said = Files.readString(log);
+    String said = Files.exists(log) ? Files.readString(log) : "";
     throw new IOException(
         "the server did not start: " + said.substring(Math.max(0, said.length() - 500)), last);
   }
@@ -128,6 +134,8 @@ public abstract class LocalServer implements AutoCloseable {
     processes.forEach(
         process -> process.destroyForcibly().onExit().orTimeout(30, TimeUnit.SECONDS).join());
     processes.clear();
+    containers.forEach(Runnable::run);
+    containers.clear();
   }
 
   @Override

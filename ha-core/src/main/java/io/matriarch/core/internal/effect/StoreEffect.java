@@ -13,7 +13,7 @@ public sealed interface StoreEffect extends Effect {
 
   Call call();
 
-  record Read(long id, Call call) implements StoreEffect {}
+  record Read(long id, boolean routine, Call call) implements StoreEffect {}
 
   record Announce(long id, MemberRecord self, Call call) implements StoreEffect {}
 

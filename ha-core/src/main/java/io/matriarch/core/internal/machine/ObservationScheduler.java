@@ -3,6 +3,7 @@ package io.matriarch.core.internal.machine;
 import io.matriarch.core.internal.effect.ResourceEffect;
 import io.matriarch.core.internal.effect.StoreEffect;
 import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.internal.state.ResourceState;
 import io.matriarch.core.internal.state.StoreState;
@@ -50,7 +51,7 @@ final class ObservationScheduler {
       Call call = draft.call(LeaseTimes.shorter(longest, draft.config.timing().retryTimeout()));
       long id = draft.newId();
       draft.store = draft.store.withReading(Optional.of(draft.inFlight(id, call)));
-      draft.emit(new StoreEffect.Read(id, call));
+      draft.emit(new StoreEffect.Read(id, isRoutine(draft), call));
     }
     if (draft.resource.observing().isEmpty() && draft.reached(lookDue(draft))) {
       Call call = draft.call(LONGEST_LOOK);
@@ -58,6 +59,18 @@ final class ObservationScheduler {
       draft.resource = draft.resource.withObserving(Optional.of(draft.inFlight(id, call)));
       draft.emit(new ResourceEffect.Observe(id, call));
     }
+  }
+
+  /** The cluster has a leader, and nothing waits for a view that is dated later than the last. */
+  private static boolean isRoutine(Draft draft) {
+    return draft.store.dirtySince().isEmpty()
+        && draft.store.readAt().isFinite()
+        && !draft.memory.initializing()
+        && draft.memory.announced().isPresent()
+        && draft.situation().view().flatMap(view -> view.member(draft.settings.name())).isPresent()
+        && (draft.lease instanceof LeaseState.Held || draft.situation().otherLeader().isPresent())
+        && draft.situation().leader().isPresent()
+        && draft.now.isBefore(expiryProofDue(draft));
   }
 
   private static MonoTime readDue(Draft draft) {

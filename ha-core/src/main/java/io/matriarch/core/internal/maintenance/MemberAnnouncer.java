@@ -1,6 +1,8 @@
 package io.matriarch.core.internal.maintenance;
 
+import io.matriarch.core.config.Timing;
 import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.internal.state.Memory;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.model.MemberRecord;
@@ -10,11 +12,14 @@ import java.util.Optional;
 
 /**
  * Publishes the node's own record: at once when something that others act upon has changed or the
- * record has vanished, and with every loop_wait if only positions have moved or the record would
- * expire otherwise.
+ * record has vanished, with every loop_wait if only positions have moved, and before it would
+ * expire.
  */
 public final class MemberAnnouncer implements WritePlanner {
   private static final Duration GAP = Duration.ofSeconds(1);
+
+  /** Time for retries before an unchanged record expires. */
+  private static final Duration RESERVE = Duration.ofSeconds(10);
 
   @Override
   public Optional<Write> plan(Situation s) {
@@ -32,14 +37,20 @@ public final class MemberAnnouncer implements WritePlanner {
     boolean moved = last.filter(old -> !old.equals(record)).isPresent();
     boolean changed = moved && !moved(last.get(), record).equals(record);
     boolean old = moved || !s.state().traits().clientPings();
-    return first || failed || vanished || changed || old && s.reached(due(s.state()))
+    return first || failed || vanished || changed || old && s.reached(due(s.state(), moved))
         ? Optional.of(new Write.Announcement(record))
         : Optional.empty();
   }
 
   /** When the record is to be published again though nothing that others act upon has changed. */
-  private static MonoTime due(NodeState state) {
-    return state.memory().announcedAt().plus(state.config().timing().loopWait());
+  private static MonoTime due(NodeState state, boolean moved) {
+    Timing timing = state.config().timing();
+    Duration lasts =
+        timing.ttl().minus(LeaseTimes.longer(RESERVE, LeaseTimes.share(timing.ttl(), 3)));
+    return state
+        .memory()
+        .announcedAt()
+        .plus(moved ? timing.loopWait() : LeaseTimes.longer(timing.loopWait(), lasts));
   }
 
   /** The old record with the positions of the new one, which move all the time. */

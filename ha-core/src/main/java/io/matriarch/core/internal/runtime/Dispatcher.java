@@ -116,10 +116,13 @@ final class Dispatcher implements AutoCloseable {
   }
 
   private void perform(StoreEffect effect) {
-    if (effect instanceof StoreEffect.Read) {
+    if (effect instanceof StoreEffect.Read read) {
       storeLane.submit(
           effect.call(),
-          () -> new StoreEvent.Read(effect.id(), store.read(effect.call())),
+          () ->
+              new StoreEvent.Read(
+                  effect.id(),
+                  read.routine() ? store.readRoutinely(read.call()) : store.read(read.call())),
           failure -> new StoreEvent.ReadFailed(effect.id(), failure));
       return;
     }

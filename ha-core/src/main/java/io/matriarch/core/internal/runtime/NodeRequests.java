@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 
 /** Where others ask a node for something, and wait for its answer. Any thread. */
 final class NodeRequests {
@@ -89,13 +90,13 @@ final class NodeRequests {
   }
 
   /** What is known now, and how old its two sources are. */
-  void publish(NodeStatus status, MonoTime storeLookedAt) {
-    refreshes.answer(status, status.lookedAt());
+  void publish(Supplier<NodeStatus> status, MonoTime resourceLookedAt, MonoTime storeLookedAt) {
+    refreshes.answer(status, resourceLookedAt);
     rereads.answer(status, storeLookedAt);
   }
 
   /** Whoever has waited long enough gets what there is. */
-  void expire(MonoTime now, NodeStatus status) {
+  void expire(MonoTime now, Supplier<NodeStatus> status) {
     refreshes.expire(now, status);
     rereads.expire(now, status);
   }

@@ -85,7 +85,7 @@ public final class NodeRuntime implements HaNode {
   private final AtomicBoolean ending = new AtomicBoolean();
   private final CompletableFuture<ExitReason> ended = new CompletableFuture<>();
   private final List<AutoCloseable> hints = new CopyOnWriteArrayList<>();
-  private volatile NodeStatus status;
+  private volatile StatusBuilder status;
   private volatile NodeState state;
   private volatile Optional<Thread> stopper = Optional.empty();
   private MonoTime wakeAt;
@@ -170,7 +170,8 @@ public final class NodeRuntime implements HaNode {
             this::reread,
             (text, expected) ->
                 requests.ask(id -> new CommandEvent.StoreConfig(id, text, expected)));
-    this.status = StatusBuilder.build(new Step(state, List.of(), wakeAt, GuardOrders.NONE));
+    this.status =
+        new StatusBuilder(new Step(state, List.of(), wakeAt, GuardOrders.NONE), Optional.empty());
   }
 
   @Override
@@ -216,17 +217,17 @@ public final class NodeRuntime implements HaNode {
 
   @Override
   public NodeStatus status() {
-    return status;
+    return status.get();
   }
 
   @Override
   public CompletionStage<NodeStatus> refresh() {
-    return requests.refresh(ticker.now(), status);
+    return requests.refresh(ticker.now(), status());
   }
 
   @Override
   public CompletionStage<NodeStatus> reread() {
-    return requests.reread(ticker.now(), status);
+    return requests.reread(ticker.now(), status());
   }
 
   @Override
@@ -345,7 +346,7 @@ public final class NodeRuntime implements HaNode {
     counters.stepped(state, event, step.next(), news);
     state = step.next();
     wakeAt = step.wakeAt();
-    publish(StatusBuilder.build(step, refusals.standing()), news);
+    publish(new StatusBuilder(step, refusals.standing()), news);
     Optional<ExitReason> exit = Optional.empty();
     for (Effect effect : step.effects()) {
       if (effect instanceof NodeEffect.Exit end) {
@@ -361,20 +362,25 @@ public final class NodeRuntime implements HaNode {
     return exit;
   }
 
-  private void publish(NodeStatus after, List<JournalEntry> news) {
-    NodeStatus before = status;
+  private void publish(StatusBuilder after, List<JournalEntry> news) {
+    StatusBuilder before = status;
     status = after;
-    requests.publish(after, storeLookedAt());
+    requests.publish(after, state.resource().askedAt(), storeLookedAt());
     notifier.ifPresent(told -> news.forEach(entry -> told.tell(l -> l.recorded(entry))));
-    if (before.role() != after.role() || before.leading() != after.leading()) {
+    if (!after.hasRoleOf(before)) {
       counters.roleChanges.increment();
-      notifier.ifPresent(told -> told.tell(l -> l.roleChanged(before, after)));
+      notifier.ifPresent(told -> told.tell(l -> l.roleChanged(before.get(), after.get())));
     }
   }
 
   /** When the read behind the present knowledge of the store was sent, or when it failed. */
   private MonoTime storeLookedAt() {
-    return status.view().map(ClusterView::sentAt).orElse(state.store().readAt());
+    return state
+        .store()
+        .view()
+        .filter(any -> state.store().reachable())
+        .map(ClusterView::sentAt)
+        .orElse(state.store().readAt());
   }
 
   /** A broken invariant: nothing that was decided from here on could be trusted. */
@@ -420,7 +426,7 @@ public final class NodeRuntime implements HaNode {
       notifier.ifPresent(told -> told.close(DRAIN));
     } finally {
       ended.complete(exit);
-      requests.close(status);
+      requests.close(status());
       pools.leave(this);
     }
   }

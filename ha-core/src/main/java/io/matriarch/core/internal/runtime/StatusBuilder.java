@@ -18,10 +18,39 @@ import io.matriarch.core.resource.ResourceReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** Turns a step into the snapshot that everybody outside of the loop sees. */
-final class StatusBuilder {
-  private StatusBuilder() {}
+final class StatusBuilder implements Supplier<NodeStatus> {
+  private final Step taken;
+  private final Optional<String> refused;
+  private NodeStatus built;
+
+  StatusBuilder(Step step, Optional<String> refusal) {
+    this.taken = step;
+    this.refused = refusal;
+  }
+
+  /**
+   * Made when it is first asked for, on any thread: most steps of an idle node are never looked at.
+   */
+  @Override
+  public synchronized NodeStatus get() {
+    if (built == null) {
+      built = build(taken, refused);
+    }
+    return built;
+  }
+
+  boolean hasRoleOf(StatusBuilder other) {
+    return MemberRecordFactory.role(taken.next()) == MemberRecordFactory.role(other.taken.next())
+        && leads(taken.next()) == leads(other.taken.next());
+  }
+
+  private static boolean leads(NodeState state) {
+    return new Situation(state, state.now()).lease().isPresent()
+        || state.failsafe().safeAt(state.now());
+  }
 
   static NodeStatus build(Step step) {
     return build(step, Optional.empty());
@@ -39,7 +68,7 @@ final class StatusBuilder {
     MonoTime leasedUntil =
         situation.lease().map(held -> held.times().fenceAt()).orElse(MonoTime.MIN);
     boolean goesOn = failsafe.safeAt(state.now());
-    boolean leading = situation.lease().isPresent() || goesOn;
+
     boolean agreed = goesOn && situation.view().isEmpty();
     return new NodeStatus(
         state.settings().cluster(),
@@ -52,7 +81,7 @@ final class StatusBuilder {
         state.resource().askedAt(),
         situation.view(),
         state.store().seenAt(),
-        leading,
+        leads(state),
         state.leftAlone() ? MonoTime.MAX : MonoTime.later(leasedUntil, agreedUntil),
         state.config(),
         agreed || state.now().isBefore(state.memory().failsafeUntil()),

@@ -7,6 +7,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 
 /** Those who wait for a snapshot made of something that was looked at after they asked. */
 final class StatusRequests {
@@ -31,13 +32,14 @@ final class StatusRequests {
     return answer;
   }
 
-  void answer(NodeStatus status, MonoTime lookedAt) {
-    waiters.removeIf(waiter -> !lookedAt.isBefore(waiter.since) && tell(waiter, status));
+  void answer(Supplier<NodeStatus> status, MonoTime lookedAt) {
+    waiters.removeIf(waiter -> !lookedAt.isBefore(waiter.since) && tell(waiter, status.get()));
   }
 
   /** Whoever has waited long enough gets what there is. */
-  void expire(MonoTime now, NodeStatus status) {
-    waiters.removeIf(waiter -> now.hasReached(waiter.since.plus(patience)) && tell(waiter, status));
+  void expire(MonoTime now, Supplier<NodeStatus> status) {
+    waiters.removeIf(
+        waiter -> now.hasReached(waiter.since.plus(patience)) && tell(waiter, status.get()));
   }
 
   void answerAll(NodeStatus status) {

@@ -38,7 +38,7 @@ record LocalStore(StoreKind kind, LocalServer server, String hosts, String metri
         server,
         kubeconfig.toString(),
         "/metrics",
-        "apiserver_request_total.*resource=\"(configmaps|pods)\".*");
+        "apiserver_request_total.*resource=\"(configmaps|pods)\".*|apiserver_request_total.*resource=\"leases\".*verb=\"(LIST|PATCH)\".*");
   }
 
   static String version(Optional<Path> program, String missing) throws IOException {

@@ -22,7 +22,12 @@ final class Elections implements Participants {
   private final List<LeaderElection> elections = new ArrayList<>();
 
   Elections(StoreKind kind, String hosts, String name) {
-    this.store = Stores.connect(kind.section(), Map.of("hosts", hosts));
+    this.store =
+        Stores.connect(
+            kind.section(),
+            kind == StoreKind.KUBERNETES
+                ? Map.of("kubeconfig", hosts, "use_lease", true)
+                : kind.settings(hosts));
     this.name = name;
   }
 
