@@ -84,7 +84,7 @@ public final class LiveConfiguration {
       if (written) {
         LOG.info("the server's configuration has changed: {}", shown(differences));
       }
-      reload(call);
+      reload(call, true);
       reloadDue = false;
     }
   }
@@ -102,12 +102,17 @@ public final class LiveConfiguration {
     try {
       boolean written = instance.files().rewrite(settings, instance.role(), major, false, names);
       if (instance.admin().call(limit, session -> told(session, names)).isEmpty() || written) {
-        reload(call);
+        reload(call, false);
       }
       Optional<String> told;
-      // The last session of all: the others know what it is told.
-      try (Connection session = instance.connections().local("matriarch", TAKEN_OVER_WITHIN)) {
-        told = told(session, names);
+      if (instance.role() == ServerRole.PRIMARY) {
+        // The last session of all: the others know what it is told.
+        try (Connection session = instance.connections().local("matriarch", TAKEN_OVER_WITHIN)) {
+          told = told(session, names);
+        }
+      } else {
+        // The postmaster has told all sessions before it takes up a promotion.
+        told = instance.admin().call(limit, session -> told(session, names));
       }
       if (told.isEmpty()) {
         throw new ResourceException(
@@ -169,7 +174,8 @@ public final class LiveConfiguration {
   }
 
   /** The server says when it has read its files; nothing else proves that it did. */
-  private void reload(Call call) throws ResourceException, InterruptedException {
+  private void reload(Call call, boolean checkFiles)
+      throws ResourceException, InterruptedException {
     MonoTime limit = MonoTime.earlier(call.deadline(), instance.in(TAKEN_OVER_WITHIN));
     try {
       String before = loadedAt(limit);
@@ -180,7 +186,9 @@ public final class LiveConfiguration {
             "the server did not take over its configuration: " + instance.postmaster().complaint());
       }
       instance.callbacks().reloaded(instance.kind());
-      instance.admin().query(limit, FILE_PROBLEMS, row -> row.getString(1)).forEach(LOG::warn);
+      if (checkFiles) {
+        instance.admin().query(limit, FILE_PROBLEMS, row -> row.getString(1)).forEach(LOG::warn);
+      }
     } catch (TaskCancelled e) {
       throw new ResourceException(e.getMessage(), e);
     } catch (SQLException e) {

@@ -153,9 +153,12 @@ public final class Connections {
     throw failure;
   }
 
-  private static boolean isWritable(Connection connection) {
+  /** True only for a primary; works on a replication connection too. */
+  public static boolean isWritable(Connection connection) {
     try (Statement statement = connection.createStatement()) {
-      connection.setNetworkTimeout(Runnable::run, (int) LONGEST_CONNECT.toMillis());
+      if (connection.getNetworkTimeout() == 0) {
+        connection.setNetworkTimeout(Runnable::run, (int) LONGEST_CONNECT.toMillis());
+      }
       try (ResultSet row = statement.executeQuery("SHOW transaction_read_only")) {
         return row.next() && row.getString(1).equals("off");
       }

@@ -7,6 +7,7 @@ import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.postgres.control.ControlFile;
+import io.matriarch.postgres.sql.Connections;
 import io.matriarch.postgres.sql.ReplicationProtocol;
 import io.matriarch.postgres.sql.ServerStatus;
 import io.matriarch.postgres.sql.SqlFailure;
@@ -166,7 +167,9 @@ public final class Comparison {
         // anything.
         return Divergence.IN_LINE;
       }
-      if ((remote || !standbyCluster) && isInRecovery(source, deadline)) {
+      if ((remote || !standbyCluster)
+          && !Connections.isWritable(connection)
+          && isInRecovery(source, deadline)) {
         LOG.info("cannot compare with {}: it is not writable yet", source.name());
         return Divergence.UNKNOWN;
       }

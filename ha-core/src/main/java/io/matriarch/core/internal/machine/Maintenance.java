@@ -39,8 +39,8 @@ final class Maintenance {
       List.of(
           new InitializeWriter(),
           new ConfigPublisher(),
-          new FailoverKeyCleaner(),
           new MemberAnnouncer(),
+          new FailoverKeyCleaner(),
           new HistoryWriter());
   private static final Duration LONGEST_WRITE = Duration.ofSeconds(5);
   private static final Duration MAINTENANCE_TIMEOUT = Duration.ofSeconds(5);

@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.machine;
 
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.internal.effect.ResourceEffect;
 import io.matriarch.core.internal.effect.StoreEffect;
 import io.matriarch.core.internal.election.Situation;
@@ -26,6 +27,10 @@ import java.util.Optional;
  */
 final class ObservationScheduler {
   private static final Duration SMALLEST_GAP = Duration.ofMillis(20);
+
+  /** Commits wait while a synchronous set is rebuilt, which takes several looks in a row. */
+  private static final Duration SMALLEST_SYNCHRONOUS_GAP = Duration.ofMillis(2);
+
   private static final Duration SHORTEST_REREAD = Duration.ofMillis(200);
   private static final Duration LONGEST_REREAD = Duration.ofSeconds(1);
 
@@ -75,7 +80,7 @@ final class ObservationScheduler {
 
   private static MonoTime readDue(Draft draft) {
     StoreState store = draft.store;
-    MonoTime gap = store.readAt().plus(SMALLEST_GAP);
+    MonoTime gap = store.readAt().plus(smallestGap(draft));
     if (store.dirtySince().isPresent()) {
       return gap;
     }
@@ -93,7 +98,7 @@ final class ObservationScheduler {
 
   private static MonoTime lookDue(Draft draft) {
     ResourceState resource = draft.resource;
-    MonoTime gap = resource.endedAt().plus(SMALLEST_GAP);
+    MonoTime gap = resource.endedAt().plus(smallestGap(draft));
     if (resource.dirtySince().isPresent()) {
       return gap;
     }
@@ -109,6 +114,12 @@ final class ObservationScheduler {
 
   private static boolean lacksStandbys(Draft draft) {
     return draft.capabilities.synchronous() && SyncPlanner.lacksSome(draft.situation());
+  }
+
+  private static Duration smallestGap(Draft draft) {
+    return draft.config.synchronous().mode() == SynchronousReplication.Mode.OFF
+        ? SMALLEST_GAP
+        : SMALLEST_SYNCHRONOUS_GAP;
   }
 
   private static Duration loopWait(Draft draft) {

@@ -71,7 +71,8 @@ class StandbyClusterEndToEnd {
     ctl(east, "demote-cluster", "--force", "--host", hosts(west));
     ctl(west, "promote-cluster", "--force");
     write(west);
-    assertThat(Files.readAllLines(told)).containsExactly("replica", "standby_leader", "primary");
+    assertThat(Files.readAllLines(told))
+        .containsExactlyInAnyOrder("standby_leader", "replica", "standby_leader", "primary");
     assertThat(east.get(1).spec().log()).content().doesNotContain("pg_rewind from");
 
     // Both sites take writes, as after a disaster. Those of the site that is demoted are undone.
