@@ -103,7 +103,7 @@ final class PostgresReporter {
       if (found.state() == DataState.PRESENT) {
         return present(call);
       }
-      if (instance.memory().isFilling() || found.state() == DataState.EMPTY && !serves()) {
+      if (instance.state().isFilling() || found.state() == DataState.EMPTY && !serves()) {
         return absent(Finding.of(DataState.EMPTY));
       }
       if (found.state() == DataState.EMPTY) {
@@ -276,7 +276,7 @@ final class PostgresReporter {
   private boolean rewindPossible(boolean hintsLogged) {
     return instance.settings().useRewind()
         && hintsLogged
-        && !instance.memory().rewindRefused(instance.ticker().now());
+        && !instance.state().rewindRefused(instance.ticker().now());
   }
 
   private static Optional<String> replicationState(ServerStatus status) {

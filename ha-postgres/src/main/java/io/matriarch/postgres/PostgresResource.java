@@ -34,7 +34,7 @@ import io.matriarch.postgres.tasks.FollowTask;
 import io.matriarch.postgres.tasks.Instance;
 import io.matriarch.postgres.tasks.InterruptedWork;
 import io.matriarch.postgres.tasks.PromoteTask;
-import io.matriarch.postgres.tasks.RebuildTask;
+import io.matriarch.postgres.tasks.ReinitializeTask;
 import io.matriarch.postgres.tasks.RestartTask;
 import io.matriarch.postgres.tasks.RewindTask;
 import io.matriarch.postgres.tasks.StartTask;
@@ -148,13 +148,14 @@ public final class PostgresResource
   @Override
   public void rebuild(FollowRequest request, TaskContext task)
       throws ResourceException, TaskCancelled {
-    interruptible(() -> new RebuildTask(instance, interrupted, stop).run(request, task));
+    interruptible(() -> new ReinitializeTask(instance, interrupted, stop).run(request, task));
   }
 
   @Override
   public void restore(String clusterConfig, TaskContext task)
       throws ResourceException, TaskCancelled {
-    interruptible(() -> new RebuildTask(instance, interrupted, stop).restore(clusterConfig, task));
+    interruptible(
+        () -> new ReinitializeTask(instance, interrupted, stop).restore(clusterConfig, task));
   }
 
   @Override
@@ -169,9 +170,9 @@ public final class PostgresResource
   public Divergence compare(ReplicationSource source, Call call) {
     Divergence found =
         instance.workMark().forbidsUse() ? Divergence.DIVERGED : comparison.with(source, call);
-    instance.memory().rewindUndecided();
+    instance.state().rewindUndecided();
     if (found != Divergence.UNKNOWN) {
-      instance.memory().diverged(found == Divergence.DIVERGED);
+      instance.state().diverged(found == Divergence.DIVERGED);
     }
     return found;
   }
@@ -237,7 +238,7 @@ public final class PostgresResource
 
   @Override
   public void fence() {
-    boolean ran = instance.postmaster().alive() && !instance.memory().isFilling();
+    boolean ran = instance.postmaster().alive() && !instance.state().isFilling();
     Role role = instance.kind();
     instance.postmaster().fence();
     if (ran) {

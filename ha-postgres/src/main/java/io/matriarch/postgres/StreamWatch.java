@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  */
 final class StreamWatch {
   private static final Logger LOG = LoggerFactory.getLogger(StreamWatch.class);
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private final Ticker ticker;
   private MonoTime notStreamingSince = MonoTime.MAX;
@@ -33,7 +33,7 @@ final class StreamWatch {
       return;
     }
     notStreamingSince = MonoTime.earlier(notStreamingSince, ticker.now());
-    if (ticker.now().hasReached(notStreamingSince.plus(PATIENCE))) {
+    if (ticker.now().hasReached(notStreamingSince.plus(TIMEOUT))) {
       String reason = complaint.get();
       if (!reason.equals(said)) {
         LOG.warn("not streaming; the server says: {}", reason);

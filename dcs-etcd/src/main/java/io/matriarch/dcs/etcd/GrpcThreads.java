@@ -28,13 +28,13 @@ final class GrpcThreads {
   }
 
   /** Waits for them only where a redeployment may take their classes away next. */
-  static void awaitEnd(Duration patience) {
+  static void awaitEnd(Duration timeout) {
     if (ClassLoader.getSystemClassLoader().equals(Status.class.getClassLoader())
         || jvmExits()
         || inUse()) {
       return;
     }
-    long end = System.nanoTime() + patience.toNanos();
+    long end = System.nanoTime() + timeout.toNanos();
     for (Optional<Thread> left = any();
         left.isPresent() && end - System.nanoTime() > 0;
         left = any()) {

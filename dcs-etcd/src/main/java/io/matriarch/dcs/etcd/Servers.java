@@ -40,10 +40,10 @@ final class Servers {
   }
 
   /** All of them, the one that is to be asked first at the front; waits for their addresses. */
-  List<Server> inOrder(Duration patience) throws Failure {
+  List<Server> inOrder(Duration timeout) throws Failure {
     CompletableFuture<List<Address>> lookup = lookup();
     try {
-      List<Address> list = lookup.get(patience.toNanos(), TimeUnit.NANOSECONDS);
+      List<Address> list = lookup.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
       return inOrder(list);
     } catch (ExecutionException failed) {
       forget(lookup);

@@ -9,12 +9,12 @@ import org.slf4j.LoggerFactory;
 /**
  * The servers' tick, as far as it is known. No server tells it. The configuration says it, and a
  * server contradicts if it grants only sessions that are longer than two such ticks. The longer of
- * both counts: too long a tick costs patience, too short a one could keep a lease that is over.
+ * both counts: too long a tick costs timeout, too short a one could keep a lease that is over.
  * Thread safe.
  */
 final class KnownTick {
   private static final Logger LOG = LoggerFactory.getLogger(KnownTick.class);
-  private static final Duration PATIENCE = Duration.ofMillis(500);
+  private static final Duration TIMEOUT = Duration.ofMillis(500);
 
   private final ServerTicks said;
   private volatile ServerTicks ticks;
@@ -43,15 +43,15 @@ final class KnownTick {
   void askEach(Iterable<InetSocketAddress> servers) {
     Thread thread =
         new Thread(
-            () -> servers.forEach(server -> ask(server, PATIENCE)), "matriarch-zookeeper-tick");
+            () -> servers.forEach(server -> ask(server, TIMEOUT)), "matriarch-zookeeper-tick");
     thread.setDaemon(true);
     thread.start();
   }
 
   /** Asks one; blocks for as long as {@link ShortestSession} does. */
-  void ask(InetSocketAddress server, Duration patience) {
+  void ask(InetSocketAddress server, Duration timeout) {
     try {
-      grants(ShortestSession.grantedBy(server, patience));
+      grants(ShortestSession.grantedBy(server, timeout));
     } catch (IOException noAnswer) {
       LOG.debug("{} does not tell its shortest session", server, noAnswer);
     }

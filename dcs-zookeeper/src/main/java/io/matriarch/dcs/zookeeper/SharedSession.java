@@ -131,8 +131,8 @@ final class SharedSession {
 
   private ZooKeeperSession await(CuratorSession session, Call call)
       throws StoreUnavailableException {
-    Duration patience = session.hasBeenConnected() ? CONNECT_PATIENCE : FIRST_PATIENCE;
-    MonoTime patienceEnds = ticker.now().plus(patience);
+    Duration timeout = session.hasBeenConnected() ? CONNECT_PATIENCE : FIRST_PATIENCE;
+    MonoTime patienceEnds = ticker.now().plus(timeout);
     Optional<ZooKeeperSession> connected =
         session.gate().await(MonoTime.earlier(call.deadline(), patienceEnds), ticker);
     if (connected.isEmpty()) {

@@ -13,7 +13,7 @@ final class FailoverCommand implements Runnable {
 
   private final Session session;
 
-  @Mixin private MoveOptions options = new MoveOptions();
+  @Mixin private SwitchoverOptions options = new SwitchoverOptions();
 
   FailoverCommand(Session session) {
     this.session = session;
@@ -21,7 +21,7 @@ final class FailoverCommand implements Runnable {
 
   @Override
   public void run() {
-    MoveDialog dialog = new MoveDialog(session, ACTION, options.force());
+    SwitchoverDialog dialog = new SwitchoverDialog(session, ACTION, options.force());
     Cluster cluster = dialog.begin(options);
     Optional<String> to = dialog.candidate(cluster, options.candidate());
     to.flatMap(cluster::member).ifPresent(candidate -> accept(cluster, candidate));

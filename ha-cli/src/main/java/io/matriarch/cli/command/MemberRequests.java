@@ -30,9 +30,9 @@ final class MemberRequests {
       String method,
       String endpoint,
       Optional<Map<String, Object>> body,
-      Duration patience) {
+      Duration timeout) {
     try {
-      return Optional.of(session.rest().send(member, method, endpoint, body, patience));
+      return Optional.of(session.rest().send(member, method, endpoint, body, timeout));
     } catch (RestException e) {
       silent.add(member.name().value());
       session

@@ -53,14 +53,13 @@ record Move(
   }
 
   private Optional<RestAnswer> ask(Session session, Cluster cluster, MemberRecord member) {
-    Duration patience = Duration.ofSeconds(2 * Math.max(10, cluster.loopWait())).plus(MARGIN);
+    Duration timeout = Duration.ofSeconds(2 * Math.max(10, cluster.loopWait())).plus(MARGIN);
     try {
-      RestAnswer answer =
-          session.rest().send(member, "POST", action, Optional.of(body()), patience);
+      RestAnswer answer = session.rest().send(member, "POST", action, Optional.of(body()), timeout);
       // Very old servers know only one of the two words.
       return Optional.of(
           answer.status() == NOT_BUILT && action.equals("switchover")
-              ? session.rest().send(member, "POST", "failover", Optional.of(body()), patience)
+              ? session.rest().send(member, "POST", "failover", Optional.of(body()), timeout)
               : answer);
     } catch (RestException silent) {
       session

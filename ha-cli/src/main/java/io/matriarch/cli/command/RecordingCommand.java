@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
     description = "Prints what a member took up and decided lately; ./verify --replay reads it.")
 final class RecordingCommand implements Runnable {
   /** Some megabytes are written first. */
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   private final Session session;
 
@@ -36,7 +36,7 @@ final class RecordingCommand implements Runnable {
   private String recording(MemberRecord member) {
     try {
       RestAnswer answer =
-          session.rest().send(member, "GET", "ha/recording", Optional.empty(), PATIENCE);
+          session.rest().send(member, "GET", "ha/recording", Optional.empty(), TIMEOUT);
       if (answer.status() != 200) {
         throw new CtlException(
             member.name() + " tells no recording: " + answer.status() + ", " + answer.body());

@@ -24,7 +24,7 @@ final class RestartCommand implements Runnable {
   private static final String ACTION = "restart";
 
   /** A member answers when its server runs again, which a recovery may delay. */
-  private static final Duration PATIENCE = Duration.ofMinutes(15);
+  private static final Duration TIMEOUT = Duration.ofMinutes(15);
 
   private final Session session;
 
@@ -82,7 +82,7 @@ final class RestartCommand implements Runnable {
         requests.send(member, "DELETE", ACTION, Optional.empty(), RestClient.SOON);
       }
       requests
-          .send(member, "POST", ACTION, Optional.of(body), PATIENCE)
+          .send(member, "POST", ACTION, Optional.of(body), TIMEOUT)
           .ifPresent(answer -> report(member, answer));
     }
     requests.finish();

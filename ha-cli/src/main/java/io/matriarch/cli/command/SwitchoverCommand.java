@@ -14,7 +14,7 @@ final class SwitchoverCommand implements Runnable {
 
   private final Session session;
 
-  @Mixin private MoveOptions options = new MoveOptions();
+  @Mixin private SwitchoverOptions options = new SwitchoverOptions();
 
   @Option(
       names = {"--leader", "--primary", "--master"},
@@ -31,7 +31,7 @@ final class SwitchoverCommand implements Runnable {
 
   @Override
   public void run() {
-    MoveDialog dialog = new MoveDialog(session, ACTION, options.force());
+    SwitchoverDialog dialog = new SwitchoverDialog(session, ACTION, options.force());
     Cluster cluster = dialog.begin(options);
     String from = dialog.leader(cluster, leader);
     Optional<String> to = dialog.candidate(cluster, options.candidate());

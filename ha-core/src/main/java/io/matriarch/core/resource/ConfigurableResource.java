@@ -17,8 +17,8 @@ public interface ConfigurableResource extends ManagedResource {
 
   /**
    * Applies the configuration to the running resource; what needs a restart waits for one and is
-   * reported as such. Chore lane; blocks until the deadline at most; idempotent; does nothing while
-   * the resource does not run, since every start brings its configuration along.
+   * reported as such. Maintenance lane; blocks until the deadline at most; idempotent; does nothing
+   * while the resource does not run, since every start brings its configuration along.
    *
    * @param clusterConfig dynamic configuration, JSON text
    * @param always write and reload even if nothing has changed

@@ -7,8 +7,8 @@ import io.matriarch.core.model.Permit;
  * Anything with a writable role that at most one node of a cluster may have.
  *
  * <p>A node calls from several threads at once: one task at a time on its task lane, looks on its
- * probe lane, chores on its chore lane, and {@link #fence} from its guard whenever it must. A lane
- * is a thread that does nothing else meanwhile for this node.
+ * probe lane, maintenance on its maintenance lane, and {@link #fence} from its guard whenever it
+ * must. A lane is a thread that does nothing else meanwhile for this node.
  *
  * <p>One that lives in the node's own process can do more than be fenced in time: where each write
  * compares {@code HaNode.status().writableUntil()} with the clock, before it is made and before it

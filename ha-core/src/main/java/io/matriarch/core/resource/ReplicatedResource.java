@@ -89,7 +89,7 @@ public interface ReplicatedResource extends ManagedResource {
 
   /**
    * Keeps what each of these followers still needs, and lets go of what nobody needs any more.
-   * Chore lane; blocks until the deadline at most; idempotent; failing is not fatal and is
+   * Maintenance lane; blocks until the deadline at most; idempotent; failing is not fatal and is
    * repeated. By default nothing is done, for a resource that keeps all of its history.
    *
    * @param followers all that there are

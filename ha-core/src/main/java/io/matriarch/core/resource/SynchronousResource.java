@@ -18,8 +18,8 @@ import java.util.Optional;
 public interface SynchronousResource extends ReplicatedResource {
 
   /**
-   * Names those whose confirmation a commit waits for. Chore lane; blocks until the deadline at
-   * most; idempotent. On return the running resource goes by it, and does so after every later
+   * Names those whose confirmation a commit waits for. Maintenance lane; blocks until the deadline
+   * at most; idempotent. On return the running resource goes by it, and does so after every later
    * start; a replica from its promotion on. What was acknowledged before stays acknowledged.
    *
    * @param standbys whom to wait for: as many as its count says, whichever of them these are;

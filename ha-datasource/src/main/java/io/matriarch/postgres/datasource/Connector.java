@@ -57,7 +57,11 @@ final class Connector {
 
   /** A connection that belongs to the tenure and has passed the check. */
   Connection connect(
-      Tenure tenure, PasswordAuthentication role, boolean readOnly, Duration within, Check check)
+      LeaderSockets tenure,
+      PasswordAuthentication role,
+      boolean readOnly,
+      Duration within,
+      Check check)
       throws SQLException {
     String ticket = TenureSocketFactory.leave(tenure);
     Connection connection;

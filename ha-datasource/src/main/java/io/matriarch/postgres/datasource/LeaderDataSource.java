@@ -104,7 +104,7 @@ public final class LeaderDataSource extends PlainDataSource implements AutoClose
       throws SQLException {
     while (true) {
       Watcher.Known known = watcher.known();
-      Optional<Tenure> leader = known.tenure().filter(tenure -> tenure.ended().isEmpty());
+      Optional<LeaderSockets> leader = known.tenure().filter(tenure -> tenure.ended().isEmpty());
       if (leader.isPresent() && !watcher.isClosed()) {
         try {
           return dialer.connect(leader.get(), as, readOnly, attempts.left(), newest::refuseOlder);

@@ -23,7 +23,7 @@ final class Readers extends PlainDataSource implements AutoCloseable {
   private final Ticker ticker;
   private final long maximumLag;
   private final boolean orPrimary;
-  private final Map<NodeName, Tenure> tenures = new ConcurrentHashMap<>();
+  private final Map<NodeName, LeaderSockets> tenures = new ConcurrentHashMap<>();
   private final AtomicInteger turn = new AtomicInteger();
 
   Readers(
@@ -105,13 +105,13 @@ final class Readers extends PlainDataSource implements AutoCloseable {
     }
   }
 
-  private Tenure tenure(ClusterSnapshot.Replica replica) {
+  private LeaderSockets tenure(ClusterSnapshot.Replica replica) {
     return tenures.compute(
         replica.server().name(),
         (name, known) ->
             known != null && known.ended().isEmpty() && known.server().equals(replica.server())
                 ? known
-                : new Tenure(replica.server(), MonoTime.MAX, ticker, watcher::hint));
+                : new LeaderSockets(replica.server(), MonoTime.MAX, ticker, watcher::hint));
   }
 
   /**
@@ -133,7 +133,7 @@ final class Readers extends PlainDataSource implements AutoCloseable {
         });
   }
 
-  private void end(NodeName name, Tenure tenure, String reason) {
+  private void end(NodeName name, LeaderSockets tenure, String reason) {
     tenures.remove(name, tenure);
     tenure.end(reason);
   }

@@ -16,9 +16,9 @@ import javax.net.SocketFactory;
  * connection is being made.
  */
 public final class TenureSocketFactory extends SocketFactory {
-  private static final Map<String, Tenure> CLOAKROOM = new ConcurrentHashMap<>();
+  private static final Map<String, LeaderSockets> CONNECTING = new ConcurrentHashMap<>();
 
-  private final Tenure tenure;
+  private final LeaderSockets tenure;
 
   /**
    * For the driver only.
@@ -27,23 +27,23 @@ public final class TenureSocketFactory extends SocketFactory {
    */
   public TenureSocketFactory(String ticket) {
     tenure =
-        Optional.ofNullable(CLOAKROOM.get(ticket))
+        Optional.ofNullable(CONNECTING.get(ticket))
             .orElseThrow(() -> new IllegalStateException("connecting has been given up"));
   }
 
-  static String leave(Tenure tenure) {
+  static String leave(LeaderSockets tenure) {
     String ticket = UUID.randomUUID().toString();
-    CLOAKROOM.put(ticket, tenure);
+    CONNECTING.put(ticket, tenure);
     return ticket;
   }
 
   static void take(String ticket) {
-    CLOAKROOM.remove(ticket);
+    CONNECTING.remove(ticket);
   }
 
   @Override
   public Socket createSocket() {
-    return new TenureSocket(tenure);
+    return new LeaderSocket(tenure);
   }
 
   @Override

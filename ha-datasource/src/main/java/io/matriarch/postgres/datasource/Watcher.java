@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Watcher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderDataSource.class);
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final Duration BREATH = Duration.ofMillis(50);
   private static final Duration AFTER_FAILURE = Duration.ofSeconds(1);
   private static final Duration LONGEST_CLOSE = Duration.ofSeconds(8);
@@ -49,12 +49,12 @@ final class Watcher implements AutoCloseable {
   record Known(
       long revision,
       Optional<ClusterSnapshot> snapshot,
-      Optional<Tenure> tenure,
+      Optional<LeaderSockets> tenure,
       String state,
       Instant since) {
 
     private Known next(
-        Optional<ClusterSnapshot> seen, Optional<Tenure> counts, String says, Instant now) {
+        Optional<ClusterSnapshot> seen, Optional<LeaderSockets> counts, String says, Instant now) {
       return new Known(revision + 1, seen, counts, says, says.equals(state) ? since : now);
     }
   }
@@ -141,7 +141,7 @@ final class Watcher implements AutoCloseable {
       doubted = false;
     }
     try {
-      ClusterSnapshot snapshot = source.ask(PATIENCE);
+      ClusterSnapshot snapshot = source.ask(TIMEOUT);
       show(snapshot);
       return snapshot.confirmed() ? every : source.everyWithoutLeader();
     } catch (IOException e) {
@@ -158,7 +158,7 @@ final class Watcher implements AutoCloseable {
     while (!closed) {
       Duration inDoubt = doubted ? shorter(pause, source.everyWithoutLeader()) : pause;
       MonoTime due = asked.plus(hinted ? BREATH : inDoubt);
-      MonoTime end = known.tenure().map(Tenure::until).orElse(MonoTime.MAX);
+      MonoTime end = known.tenure().map(LeaderSockets::until).orElse(MonoTime.MAX);
       long left = MonoTime.earlier(due, end).since(ticker.now()).toNanos();
       if (left > 0) {
         TimeUnit.NANOSECONDS.timedWait(this, left);
@@ -178,7 +178,7 @@ final class Watcher implements AutoCloseable {
   private void endIfSilent() {
     known
         .tenure()
-        .flatMap(Tenure::ended)
+        .flatMap(LeaderSockets::ended)
         .ifPresent(reason -> change(known.snapshot(), Optional.empty(), reason));
   }
 
@@ -188,10 +188,10 @@ final class Watcher implements AutoCloseable {
   }
 
   private void show(ClusterSnapshot snapshot) {
-    Optional<Tenure> before = known.tenure().filter(tenure -> tenure.ended().isEmpty());
+    Optional<LeaderSockets> before = known.tenure().filter(tenure -> tenure.ended().isEmpty());
     Optional<ClusterSnapshot.Leader> leader = snapshot.leader();
     boolean same = before.isPresent() && isSame(leader, known.snapshot());
-    Optional<Tenure> now = same ? before : Optional.empty();
+    Optional<LeaderSockets> now = same ? before : Optional.empty();
     String state = leader.map(l -> "the leader is " + l.name()).orElse("there is no leader");
     if (!same) {
       before.ifPresent(tenure -> tenure.end(state));
@@ -199,7 +199,7 @@ final class Watcher implements AutoCloseable {
         now =
             leader
                 .flatMap(ClusterSnapshot.Leader::server)
-                .map(server -> new Tenure(server, MonoTime.MIN, ticker, this::hint));
+                .map(server -> new LeaderSockets(server, MonoTime.MIN, ticker, this::hint));
       }
     }
     if (snapshot.confirmed()) {
@@ -221,7 +221,7 @@ final class Watcher implements AutoCloseable {
   }
 
   private static String describe(
-      Optional<ClusterSnapshot.Leader> leader, Optional<Tenure> tenure, String state) {
+      Optional<ClusterSnapshot.Leader> leader, Optional<LeaderSockets> tenure, String state) {
     if (leader.isEmpty() || tenure.isPresent()) {
       return state;
     }
@@ -237,7 +237,7 @@ final class Watcher implements AutoCloseable {
   }
 
   private synchronized void change(
-      Optional<ClusterSnapshot> snapshot, Optional<Tenure> tenure, String state) {
+      Optional<ClusterSnapshot> snapshot, Optional<LeaderSockets> tenure, String state) {
     if (!state.equals(known.state())) {
       LOG.info("{}: {}", source, state);
     }

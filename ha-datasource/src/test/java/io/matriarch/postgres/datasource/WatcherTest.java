@@ -37,14 +37,14 @@ class WatcherTest {
   void termsEnd() {
     told.leader = leader("node1", "7");
     watch(OnUnknown.RETIRE);
-    Tenure first = tenure("node1");
+    LeaderSockets first = tenure("node1");
     int looks = told.looks.get();
     await().atMost(SOON).until(() -> told.looks.get() > looks + 3);
     assertThat(first.ended()).isEmpty();
 
     told.change(leader("node1", "8"));
     await().atMost(SOON).until(() -> first.ended().isPresent());
-    Tenure again = tenure("node1");
+    LeaderSockets again = tenure("node1");
 
     told.change(Optional.empty());
     await().atMost(SOON).until(() -> again.ended().isPresent());
@@ -57,7 +57,7 @@ class WatcherTest {
   void silenceEnds() {
     told.leader = leader("node1", "7");
     watch(OnUnknown.RETIRE);
-    Tenure tenure = tenure("node1");
+    LeaderSockets tenure = tenure("node1");
 
     told.silent = true;
     await().atMost(SOON).until(() -> watcher.known().tenure().isEmpty());
@@ -73,7 +73,7 @@ class WatcherTest {
   void hearsayIsNoNews() {
     told.leader = leader("node1", "7");
     watch(OnUnknown.RETIRE);
-    Tenure tenure = tenure("node1");
+    LeaderSockets tenure = tenure("node1");
 
     told.confirmed = false;
 
@@ -89,7 +89,7 @@ class WatcherTest {
   void termsMayBeKept() {
     told.leader = leader("node1", "7");
     watch(OnUnknown.KEEP);
-    Tenure tenure = tenure("node1");
+    LeaderSockets tenure = tenure("node1");
 
     told.silent = true;
     await()
@@ -110,7 +110,7 @@ class WatcherTest {
     watcher.start();
   }
 
-  private Tenure tenure(String name) {
+  private LeaderSockets tenure(String name) {
     await()
         .atMost(SOON)
         .until(

@@ -18,13 +18,13 @@ public final class RestoreCommands {
     this.ticker = ticker;
   }
 
-  /** What a command that has been running for longer than the patience has started. */
-  public List<ProcessHandle> hanging(long postmaster, Duration patience) {
+  /** What a command that has been running for longer than the timeout has started. */
+  public List<ProcessHandle> hanging(long postmaster, Duration timeout) {
     return ProcessHandle.of(postmaster).stream()
         .flatMap(ProcessHandle::children)
         .filter(RestoreCommands::isStartupProcess)
         .flatMap(ProcessHandle::children)
-        .filter(shell -> age(shell).compareTo(patience) >= 0)
+        .filter(shell -> age(shell).compareTo(timeout) >= 0)
         .flatMap(ProcessHandle::descendants)
         .toList();
   }

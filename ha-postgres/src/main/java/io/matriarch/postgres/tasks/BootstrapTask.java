@@ -71,7 +71,7 @@ public final class BootstrapTask {
     refuseForbiddenOptions();
     Replacement place = Replacement.of(instance);
     mark();
-    instance.memory().filling(true);
+    instance.state().filling(true);
     try {
       place.removeFailed(instance.config().newCluster().method().isPresent());
       Optional<CustomCluster> custom =
@@ -114,7 +114,7 @@ public final class BootstrapTask {
       keep();
       throw e;
     } finally {
-      instance.memory().filling(false);
+      instance.state().filling(false);
     }
   }
 

@@ -10,15 +10,15 @@ import org.slf4j.LoggerFactory;
 final class Checklist {
   private static final Logger LOG = LoggerFactory.getLogger(Checklist.class);
 
-  private final InstanceState memory;
+  private final InstanceState state;
   private final String what;
   private final List<String> objections = new ArrayList<>();
 
   /**
-   * @param memory what is found again and again is told once
+   * @param state what is found again and again is told once
    */
-  Checklist(InstanceState memory, String what) {
-    this.memory = memory;
+  Checklist(InstanceState state, String what) {
+    this.state = state;
     this.what = what;
   }
 
@@ -27,7 +27,7 @@ final class Checklist {
    */
   void add(String check, Optional<String> objection) {
     String finding = objection.orElse("ok");
-    if (memory.isNews(what + ": " + check, finding)) {
+    if (state.isNews(what + ": " + check, finding)) {
       LOG.info("before the {}: {}: {}", what, check, finding);
     }
     objection.ifPresent(objections::add);

@@ -42,7 +42,7 @@ final class CopyPreflight {
   /** The same for a base backup from a source that was asked already. */
   Finding look(SourceInventory there, ReplicationSource source, Replacement place)
       throws ResourceException {
-    Checklist list = new Checklist(instance.memory(), "copy from " + source.name());
+    Checklist list = new Checklist(instance.state(), "copy from " + source.name());
     list.add("the place", notReplaceable(place));
     List<String> options = List.of();
     Optional<String> noPlace = Optional.empty();
@@ -55,15 +55,15 @@ final class CopyPreflight {
     }
     list.add("WAL and tablespaces", noPlace);
     FreeSpace room = room(place, there.databases());
-    list.add("room", room.objection(instance.memory().ranOutWith()));
+    list.add("room", room.objection(instance.state().ranOutWith()));
     return new Finding(room, options, list.objection());
   }
 
   private Finding look(ReplicaMethod method, Replacement place) throws ResourceException {
-    Checklist list = new Checklist(instance.memory(), "copy by " + method.name());
+    Checklist list = new Checklist(instance.state(), "copy by " + method.name());
     list.add("the place", method.keepData() ? Optional.empty() : notReplaceable(place));
     FreeSpace room = room(place, OptionalLong.empty());
-    list.add("room", room.objection(instance.memory().ranOutWith()));
+    list.add("room", room.objection(instance.state().ranOutWith()));
     return new Finding(room, List.of(), list.objection());
   }
 

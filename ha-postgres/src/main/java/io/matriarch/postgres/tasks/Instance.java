@@ -50,7 +50,7 @@ public record Instance(
     AdminConnection admin,
     ConfigurationFiles files,
     PassFile passFile,
-    InstanceState memory,
+    InstanceState state,
     CommitWait commitWait,
     Scripts scripts,
     Callbacks callbacks,
@@ -106,12 +106,12 @@ public record Instance(
 
   /** The node's own and the cluster's configuration together. */
   public EffectiveSettings settings() {
-    return memory.settings();
+    return state.settings();
   }
 
   /** Takes over what the cluster configures now. */
   public EffectiveSettings configure(String clusterConfig) {
-    return memory.configure(clusterConfig);
+    return state.configure(clusterConfig);
   }
 
   /** What a running server is, and what a stopped one would be. */
@@ -133,7 +133,7 @@ public record Instance(
 
   /** When a task must be done: its own deadline, or the configured timeout from now on. */
   MonoTime limit(TaskContext task) {
-    return MonoTime.earlier(task.deadline(), in(memory.settings().pgCtlTimeout()));
+    return MonoTime.earlier(task.deadline(), in(state.settings().pgCtlTimeout()));
   }
 
   public MonoTime in(Duration time) {

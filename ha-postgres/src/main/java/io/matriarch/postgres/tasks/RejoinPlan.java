@@ -17,8 +17,8 @@ final class RejoinPlan {
   private RejoinPlan() {}
 
   /** How long it may take. */
-  static String bound(Duration patience) {
-    return " (ended after " + ProgressMonitor.text(patience) + " without progress)";
+  static String bound(Duration timeout) {
+    return " (ended after " + ProgressMonitor.text(timeout) + " without progress)";
   }
 
   static String copy(

@@ -43,7 +43,7 @@ final class RewindPreflight {
    */
   Finding look(ReplicationSource source, boolean restores, MonoTime deadline)
       throws ResourceException, InterruptedException {
-    Checklist list = new Checklist(instance.memory(), "rewind from " + source.name());
+    Checklist list = new Checklist(instance.state(), "rewind from " + source.name());
     ControlFile control = instance.control().read(deadline);
     list.add("page changes are logged", hints(control));
     SourceInventory there = SourceInventory.UNKNOWN;

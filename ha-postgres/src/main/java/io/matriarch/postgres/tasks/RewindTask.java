@@ -117,7 +117,7 @@ public final class RewindTask {
    * For a while the copy is one that cannot be realigned: it is as it was, and is copied afresh.
    */
   private ResourceException refused(String why) {
-    instance.memory().rewindRefused(why, instance.in(REFUSED_FOR));
+    instance.state().rewindRefused(why, instance.in(REFUSED_FOR));
     return new ResourceException("not rewound: " + why);
   }
 
@@ -157,7 +157,7 @@ public final class RewindTask {
       }
     }
     instance.workMark().remove();
-    instance.memory().rewindUndecided();
+    instance.state().rewindUndecided();
   }
 
   /**

@@ -62,7 +62,7 @@ final class ShutdownWatch {
 
   /** True if the server has had its time for archiving after everything was saved. */
   boolean isOverdue() {
-    Duration patience = instance.settings().pgCtlTimeout();
-    return done && instance.ticker().now().hasReached(finalSince.plus(patience));
+    Duration timeout = instance.settings().pgCtlTimeout();
+    return done && instance.ticker().now().hasReached(finalSince.plus(timeout));
   }
 }

@@ -29,7 +29,7 @@ final class Trial {
   static final LeaderBeacon BEACON = LeaderBeacon.EMPTY.withPosition(4711);
 
   /** What is repeated until it works is repeated for so long. */
-  private static final Duration PATIENCE = Duration.ofSeconds(15);
+  private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
   /** For what will not be answered. */
   static final Duration BRIEF = Duration.ofMillis(250);
@@ -123,11 +123,11 @@ final class Trial {
 
   /** With time enough for everything that works. */
   Call call() {
-    return call(PATIENCE, ttl());
+    return call(TIMEOUT, ttl());
   }
 
   Call lasting() {
-    return call(PATIENCE, longTtl());
+    return call(TIMEOUT, longTtl());
   }
 
   /** With hardly any time, for what will not be answered. */
@@ -182,7 +182,7 @@ final class Trial {
 
   /** Waits until something is so. */
   void await(String what, Callable<Boolean> condition) throws Exception {
-    within(PATIENCE, what, condition);
+    within(TIMEOUT, what, condition);
   }
 
   /** Waits until something is so, for that long and what a busy machine may take. */
@@ -206,7 +206,7 @@ final class Trial {
 
   /** Repeats a call that fails for want of a connection, as the library does. */
   <T> T eventually(Callable<T> attempt) throws Exception {
-    MonoTime end = now().plus(PATIENCE);
+    MonoTime end = now().plus(TIMEOUT);
     while (true) {
       try {
         return attempt.call();

@@ -20,7 +20,7 @@ class StaticStateTest {
   private static final List<String> UNAVOIDABLE =
       List.of(
           "LoopbackPorts.RESERVED: FileChannel",
-          "TenureSocketFactory.CLOAKROOM: Map<String, Tenure>");
+          "TenureSocketFactory.CONNECTING: Map<String, LeaderSockets>");
 
   @Test
   void noLibraryKeepsAnythingInStaticFields() throws IOException {

@@ -8,7 +8,7 @@ import java.util.List;
 
 /** What the viewer sees. For one thread. */
 final class Screen {
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private final PrintStream out;
   private int chapters;
@@ -42,7 +42,7 @@ final class Screen {
   void waiting(String what, Duration longest, Wait.Condition condition)
       throws InterruptedException {
     long start = System.nanoTime();
-    while (!Wait.within(PATIENCE, condition)) {
+    while (!Wait.within(TIMEOUT, condition)) {
       Duration spent = Duration.ofNanos(System.nanoTime() - start);
       if (spent.compareTo(longest) > 0) {
         throw new TrialException(what + ": did not happen within " + longest.toSeconds() + " s");

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 
-/** For probe lane, chore lane and guard. */
+/** For probe lane, maintenance lane and guard. */
 public sealed interface ResourceEffect extends Effect {
 
   record Observe(long id, Call call) implements ResourceEffect {}

@@ -47,7 +47,7 @@ public final class Candidacy {
     }
     return Eligibility.excludedByFailsafe(s, peer.name())
         ? "is not listed in the failsafe topology"
-        : MovePreflight.objection(s, peer, true).orElse("cannot lead");
+        : SwitchoverPreflight.objection(s, peer, true).orElse("cannot lead");
   }
 
   private static Position own(Situation s) {

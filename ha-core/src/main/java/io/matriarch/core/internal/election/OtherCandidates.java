@@ -35,7 +35,7 @@ public final class OtherCandidates {
     return end.isPresent()
         && s.survey().answers().values().stream()
             .filter(peer -> mayLead(s, peer))
-            .filter(peer -> Moves.wanted(s, peer))
+            .filter(peer -> FailoverRequests.wanted(s, peer))
             .flatMap(peer -> peer.position().stream())
             .map(position -> Candidacy.comparable(position, end.get()))
             .anyMatch(position -> hasAll(position, end.get()));
@@ -66,6 +66,6 @@ public final class OtherCandidates {
   private static boolean mayLead(Situation s, PeerStatus peer) {
     return Candidacy.counts(peer)
         && !peer.primary()
-        && (Moves.decidedFor(s, peer.name()) || !SyncMembers.passedOver(s, peer.name()));
+        && (FailoverRequests.decidedFor(s, peer.name()) || !SyncMembers.passedOver(s, peer.name()));
   }
 }

@@ -31,7 +31,7 @@ public final class SyncMembers {
 
   /** This node must not take over, unless somebody decides that it does. */
   public static boolean excluded(Situation s) {
-    return passedOver(s, s.self()) && !Moves.decidedFor(s, s.self());
+    return passedOver(s, s.self()) && !FailoverRequests.decidedFor(s, s.self());
   }
 
   /**
@@ -39,7 +39,7 @@ public final class SyncMembers {
    */
   public static long forcedTimeline(Situation s) {
     boolean forced =
-        Moves.decidedFor(s, s.self())
+        FailoverRequests.decidedFor(s, s.self())
             && s.sync().filter(sync -> !sync.provesComplete(s.self())).isPresent();
     return forced
         ? s.report().flatMap(ResourceReport::position).map(Position::epoch).orElse(0L)

@@ -46,9 +46,9 @@ final class CommandFold {
     if (draft.requests.pending().size() >= MOST_PENDING) {
       draft.reply(replyId, CommandResult.failed("too much is being worked on: try again later"));
     } else if (command instanceof Command.Move move) {
-      MoveCommandHandler.asked(draft, replyId, move);
+      SwitchoverCommandHandler.asked(draft, replyId, move);
     } else if (command instanceof Command.CancelMove) {
-      CancelMoveCommandHandler.asked(draft, replyId);
+      CancelSwitchoverCommandHandler.asked(draft, replyId);
     } else if (command instanceof Command.Restart restart) {
       RestartCommandHandler.asked(draft, replyId, restart);
     } else if (command instanceof Command.CancelRestart) {

@@ -21,15 +21,15 @@ final class CommandHandlers {
     if (draft.reached(request.deadline())) {
       draft.reply(replyId, late(request));
     } else if (request instanceof Pending.Moving moving) {
-      MoveCommandHandler.progress(draft, replyId, moving);
-    } else if (request instanceof Pending.CancellingMove cancelling) {
-      CancelMoveCommandHandler.progress(draft, replyId, cancelling);
+      SwitchoverCommandHandler.progress(draft, replyId, moving);
+    } else if (request instanceof Pending.CancellingSwitchover cancelling) {
+      CancelSwitchoverCommandHandler.progress(draft, replyId, cancelling);
     }
   }
 
   private static CommandResult late(Pending request) {
     if (request instanceof Pending.Moving moving) {
-      return MoveCommandHandler.late(moving);
+      return SwitchoverCommandHandler.late(moving);
     }
     return new CommandResult(
         CommandResult.Outcome.UNKNOWN, "no answer in time; it may still come about");
@@ -45,7 +45,7 @@ final class CommandHandlers {
               if (request instanceof Pending.Writing writing) {
                 written(draft, replyId, writing, event);
               } else if (request instanceof Pending.Moving moving) {
-                MoveCommandHandler.written(draft, replyId, moving, event);
+                SwitchoverCommandHandler.written(draft, replyId, moving, event);
               }
             });
   }

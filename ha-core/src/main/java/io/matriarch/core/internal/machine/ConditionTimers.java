@@ -1,6 +1,6 @@
 package io.matriarch.core.internal.machine;
 
-import io.matriarch.core.internal.election.Moves;
+import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.policy.ResourceFacts;
@@ -42,7 +42,7 @@ final class ConditionTimers {
     boolean leaderKnown = situation.leader().isPresent();
     boolean leaderless = situation.view().isPresent() && !leaderKnown;
     boolean storeFailing = !draft.store.reachable();
-    boolean due = Moves.due(situation);
+    boolean due = FailoverRequests.due(situation);
     if (leaderless && memory.leaderlessSince().isEmpty()
         || due && memory.moveDueSince().isEmpty()) {
       // What was said about an earlier question does not answer this one.

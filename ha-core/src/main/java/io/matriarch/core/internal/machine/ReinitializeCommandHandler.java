@@ -4,7 +4,7 @@ import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.CommandResult.Outcome;
 import io.matriarch.core.internal.plan.TaskSpec;
-import io.matriarch.core.internal.state.RebuildOrder;
+import io.matriarch.core.internal.state.ReinitializeOrder;
 import io.matriarch.core.internal.state.TaskSlot;
 import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.NodeName;
@@ -27,7 +27,8 @@ final class ReinitializeCommandHandler {
           replyId, CommandResult.failed(task.get().spec().label() + " already in progress"));
     } else {
       PlanExecutor.cancel(draft, "a fresh copy was ordered");
-      draft.requests = draft.requests.rebuild(Optional.of(new RebuildOrder(request.fromLeader())));
+      draft.requests =
+          draft.requests.rebuild(Optional.of(new ReinitializeOrder(request.fromLeader())));
       draft.reply(replyId, CommandResult.done("reinitialize started"));
     }
   }
@@ -46,7 +47,7 @@ final class ReinitializeCommandHandler {
   }
 
   private static boolean isOrdered(TaskSpec spec) {
-    return spec instanceof TaskSpec.Rebuild rebuild && rebuild.ordered();
+    return spec instanceof TaskSpec.Reinitialize rebuild && rebuild.ordered();
   }
 
   /** Whoever leads, or may write, is not to be replaced any more. */

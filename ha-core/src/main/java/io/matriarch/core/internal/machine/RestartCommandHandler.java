@@ -58,7 +58,8 @@ final class RestartCommandHandler {
   private static CommandResult schedule(Draft draft, Command.Restart restart) {
     String text = restart.scheduledAt().orElseThrow();
     Optional<OffsetDateTime> at = Timestamps.parse(text).flatMap(Timestamps.Parsed::offset);
-    Optional<CommandResult> wrong = MoveRefusals.schedule("restart", text, at, draft.wallClock);
+    Optional<CommandResult> wrong =
+        SwitchoverRefusals.schedule("restart", text, at, draft.wallClock);
     if (wrong.isPresent()) {
       return wrong.get();
     }

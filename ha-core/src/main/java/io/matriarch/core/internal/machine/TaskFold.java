@@ -94,10 +94,10 @@ final class TaskFold {
 
   /** Whose history the copy has now. What another replica had is still to be compared. */
   private static Optional<NodeName> renewedFrom(TaskSpec spec) {
-    if (spec instanceof TaskSpec.Realign realign) {
+    if (spec instanceof TaskSpec.Rewind realign) {
       return Optional.of(realign.request().source().name());
     }
-    return spec instanceof TaskSpec.Rebuild rebuild
+    return spec instanceof TaskSpec.Reinitialize rebuild
         ? Optional.of(rebuild.request().source().name())
         : Optional.empty();
   }
@@ -128,7 +128,7 @@ final class TaskFold {
       draft.memory =
           draft.memory.withReturning(
               Optional.of(new Returning(draft.now, task.finalPosition(), true)));
-    } else if (task.spec() instanceof TaskSpec.Rebuild rebuild && rebuild.ordered() && done) {
+    } else if (task.spec() instanceof TaskSpec.Reinitialize rebuild && rebuild.ordered() && done) {
       ReinitializeCommandHandler.done(draft);
       draft.memory =
           draft.memory.withReturning(

@@ -1,6 +1,6 @@
 package io.matriarch.core.internal.maintenance;
 
-import io.matriarch.core.internal.election.Moves;
+import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Versioned;
@@ -17,7 +17,7 @@ public final class FailoverKeyCleaner implements WritePlanner {
 
   @Override
   public Optional<Write> plan(Situation s) {
-    if (s.lease().isEmpty() || !s.runsAsLeader() || !Moves.settled(s)) {
+    if (s.lease().isEmpty() || !s.runsAsLeader() || !FailoverRequests.settled(s)) {
       return Optional.empty();
     }
     return s.view()

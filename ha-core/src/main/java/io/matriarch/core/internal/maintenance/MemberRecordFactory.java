@@ -131,7 +131,7 @@ public final class MemberRecordFactory {
   }
 
   private static boolean makesCopy(TaskSpec spec) {
-    return spec instanceof TaskSpec.Rebuild || spec instanceof TaskSpec.Restore;
+    return spec instanceof TaskSpec.Reinitialize || spec instanceof TaskSpec.Restore;
   }
 
   private static RunState seen(NodeState state, ResourceReport report) {

@@ -96,7 +96,7 @@ public sealed interface TaskSpec {
     }
   }
 
-  record Realign(FollowRequest request) implements TaskSpec {
+  record Rewind(FollowRequest request) implements TaskSpec {
     @Override
     public String label() {
       return "realign with " + request.source().name();
@@ -106,8 +106,8 @@ public sealed interface TaskSpec {
   /**
    * @param ordered an operator asked for it
    */
-  record Rebuild(FollowRequest request, boolean ordered) implements TaskSpec {
-    public Rebuild(FollowRequest request) {
+  record Reinitialize(FollowRequest request, boolean ordered) implements TaskSpec {
+    public Reinitialize(FollowRequest request) {
       this(request, false);
     }
 

@@ -1,6 +1,6 @@
 package io.matriarch.core.internal.policy;
 
-import io.matriarch.core.internal.election.Moves;
+import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.OtherCandidates;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.plan.Fact;
@@ -21,9 +21,11 @@ public final class ElectionFacts implements FactFinder {
         .with(Fact.SURVEY_DONE, done)
         .with(Fact.SURVEY_FRESH, fresh)
         .with(Fact.CANDIDACY_WON, fresh && s.candidacy().yes())
-        .with(Fact.MOVE_FEASIBLE, Moves.feasible(s))
-        .with(Fact.MOVE_IN_VAIN, Moves.inVain(s))
-        .with(Fact.CANDIDATE_FIT, Moves.namesAnother(s) && Moves.namedOneIsFit(s))
+        .with(Fact.MOVE_FEASIBLE, FailoverRequests.feasible(s))
+        .with(Fact.MOVE_IN_VAIN, FailoverRequests.inVain(s))
+        .with(
+            Fact.CANDIDATE_FIT,
+            FailoverRequests.namesAnother(s) && FailoverRequests.namedOneIsFit(s))
         .with(Fact.CANDIDATE_HESITATES, leaderlessForLong(s))
         .with(Fact.FAILOVER_FEASIBLE, done && OtherCandidates.anyCouldLead(s))
         .with(Fact.SUCCESSOR_HAS_ALL, done && OtherCandidates.anyHasAll(s))

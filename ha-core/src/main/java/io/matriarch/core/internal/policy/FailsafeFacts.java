@@ -1,6 +1,6 @@
 package io.matriarch.core.internal.policy;
 
-import io.matriarch.core.internal.election.Moves;
+import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.FactSet;
@@ -35,7 +35,7 @@ public final class FailsafeFacts implements FactFinder {
    * fell silent. While one of them says so, nothing counts.
    */
   private static boolean isOutsider(Situation s) {
-    boolean named = Moves.namesMe(s);
+    boolean named = FailoverRequests.namesMe(s);
     boolean barred = s.state().config().failsafeMode();
     boolean would = named || ResourceFacts.mayBeWritable(s.state()) || !barred;
     if (!mayBeOn(s) || !would) {

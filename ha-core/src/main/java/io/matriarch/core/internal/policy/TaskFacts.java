@@ -101,8 +101,8 @@ public final class TaskFacts implements FactFinder {
   /** Time is up; or it was tried, and ended at once, so that more time would not help. */
   private static boolean startGivenUp(Situation s) {
     Optional<MonoTime> since = s.state().memory().startFailingSince();
-    Duration patience = s.state().config().failover().primaryStartTimeout();
-    boolean timeIsUp = since.filter(at -> s.reached(at.plus(patience))).isPresent();
+    Duration timeout = s.state().config().failover().primaryStartTimeout();
+    boolean timeIsUp = since.filter(at -> s.reached(at.plus(timeout))).isPresent();
     return since.isPresent()
         && (timeIsUp || failedAtLeast(s.state().tasks().failures(), TaskSpec.Start.class, STARTS));
   }

@@ -1,6 +1,6 @@
 package io.matriarch.core.internal.policy;
 
-import io.matriarch.core.internal.election.Moves;
+import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.FactSet;
@@ -57,9 +57,9 @@ public final class ViewFacts implements FactFinder {
                     .isPresent())
         .with(Fact.PAUSED, s.state().leftAlone())
         .with(Fact.MODE_NOT_BUILT, !s.state().config().unbuiltModes().isEmpty())
-        .with(Fact.REQUEST_FOR_ANOTHER, Moves.namesAnother(s))
-        .with(Fact.REQUEST_NAMES_ME, Moves.namesMe(s))
-        .with(Fact.MOVE_DUE, Moves.due(s))
+        .with(Fact.REQUEST_FOR_ANOTHER, FailoverRequests.namesAnother(s))
+        .with(Fact.REQUEST_NAMES_ME, FailoverRequests.namesMe(s))
+        .with(Fact.MOVE_DUE, FailoverRequests.due(s))
         .toSet();
   }
 

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Callbacks implements Executor {
   private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
-  private static final Duration PATIENCE = Duration.ofMillis(100);
+  private static final Duration TIMEOUT = Duration.ofMillis(100);
 
   private final Workers workers;
   private final ScheduledExecutorService timer;
@@ -31,7 +31,7 @@ final class Callbacks implements Executor {
 
   private void run(Runnable work) {
     Watch watch = new Watch();
-    ScheduledFuture<?> late = timer.schedule(watch::late, PATIENCE.toNanos(), TimeUnit.NANOSECONDS);
+    ScheduledFuture<?> late = timer.schedule(watch::late, TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
     try {
       work.run();
     } catch (RuntimeException | Error e) {

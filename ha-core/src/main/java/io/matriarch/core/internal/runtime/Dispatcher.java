@@ -51,7 +51,7 @@ final class Dispatcher implements AutoCloseable {
   private final Lane leaseLane;
   private final Lane storeLane;
   private final Lane probeLane;
-  private final Lane choreLane;
+  private final Lane maintenanceLane;
   private final Lane watchdogLane;
   private final TaskRunner tasks;
 
@@ -69,7 +69,7 @@ final class Dispatcher implements AutoCloseable {
     this.leaseLane = new Lane(LaneKind.LEASE, queue, ticker, threads, counters);
     this.storeLane = new Lane(LaneKind.STORE, queue, ticker, threads, counters);
     this.probeLane = new Lane(LaneKind.PROBE, queue, ticker, threads, counters);
-    this.choreLane = new Lane(LaneKind.CHORE, queue, ticker, threads, counters);
+    this.maintenanceLane = new Lane(LaneKind.MAINTENANCE, queue, ticker, threads, counters);
     this.watchdogLane = new Lane(LaneKind.WATCHDOG, queue, ticker, threads, counters);
     this.watchdog = plugins.watchdog();
     this.tasks = new TaskRunner(resource, queue, ticker, permits, threads);
@@ -160,14 +160,14 @@ final class Dispatcher implements AutoCloseable {
           },
           failure -> new ResourceEvent.ObserveFailed(observe.id(), failure));
     } else if (effect instanceof ResourceEffect.Compare compare) {
-      choreLane.submit(
+      maintenanceLane.submit(
           compare.call(),
           () ->
               new ResourceEvent.Compared(
                   compare.id(), replicated().compare(compare.source(), compare.call())),
           failure -> new ResourceEvent.Compared(compare.id(), Divergence.UNKNOWN));
     } else if (effect instanceof ResourceEffect.Retain retain) {
-      choreLane.submit(
+      maintenanceLane.submit(
           retain.call(),
           () -> {
             replicated().retainFor(retain.followers(), retain.leaderSlots(), retain.call());
@@ -175,7 +175,7 @@ final class Dispatcher implements AutoCloseable {
           },
           failure -> new ResourceEvent.Retained(retain.id()));
     } else if (effect instanceof ResourceEffect.WaitFor order) {
-      choreLane.submit(
+      maintenanceLane.submit(
           order.call(),
           () -> {
             ((SynchronousResource) resource).waitFor(order.standbys(), order.call());
@@ -183,7 +183,7 @@ final class Dispatcher implements AutoCloseable {
           },
           failure -> new ResourceEvent.Ordered(order.id(), false));
     } else if (effect instanceof ResourceEffect.Configure configure) {
-      choreLane.submit(
+      maintenanceLane.submit(
           configure.call(),
           () -> configured(configure),
           failure -> new ResourceEvent.Configured(configure.id(), failure.message()));
@@ -278,7 +278,7 @@ final class Dispatcher implements AutoCloseable {
     leaseLane.close();
     storeLane.close();
     probeLane.close();
-    choreLane.close();
+    maintenanceLane.close();
     watchdogLane.close();
   }
 }

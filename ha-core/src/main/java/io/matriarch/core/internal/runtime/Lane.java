@@ -152,8 +152,8 @@ final class Lane implements AutoCloseable {
   }
 
   /** Lets what was submitted end, as long as given. */
-  synchronized void drain(Duration patience) {
-    long until = System.nanoTime() + patience.toNanos();
+  synchronized void drain(Duration timeout) {
+    long until = System.nanoTime() + timeout.toNanos();
     try {
       while (active.isPresent() || !waiting.isEmpty()) {
         long left = until - System.nanoTime();

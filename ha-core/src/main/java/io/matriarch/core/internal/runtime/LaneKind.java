@@ -9,7 +9,7 @@ enum LaneKind {
   /** Looks at the resource. */
   PROBE("probe"),
   /** Whatever else is done to the resource beside tasks. */
-  CHORE("chore"),
+  MAINTENANCE("chore"),
   /** What the watchdog is told. */
   WATCHDOG("watchdog");
 

@@ -471,9 +471,9 @@ public final class NodeRuntime implements HaNode {
   /**
    * As {@link #close()}.
    *
-   * @param patience how long the node may take to end in an orderly way
+   * @param timeout how long the node may take to end in an orderly way
    */
-  public void close(Duration patience) {
+  public void close(Duration timeout) {
     if (started.compareAndSet(false, true)) {
       finish(new ExitReason(0, "never started"));
     }
@@ -481,14 +481,14 @@ public final class NodeRuntime implements HaNode {
     if (threads.present()) {
       return; // It would wait for itself. The node ends by itself from here on.
     }
-    if (awaitEnd(patience)) {
+    if (awaitEnd(timeout)) {
       pools.awaitThreadsOf(threads);
     }
   }
 
   /** After {@link #shutdown}; ends the node by force if it takes longer. True if it has ended. */
-  boolean awaitEnd(Duration patience) {
-    if (Waits.forFuture(ended, patience, () -> stopper)) {
+  boolean awaitEnd(Duration timeout) {
+    if (Waits.forFuture(ended, timeout, () -> stopper)) {
       return true;
     }
     if (stopper.filter(Waits::isExiting).isPresent()) {

@@ -107,9 +107,9 @@ final class Notifier {
   }
 
   /** Lets it hear what is waiting, as long as given; then it is interrupted and hears no more. */
-  synchronized void close(Duration patience) {
+  synchronized void close(Duration timeout) {
     Waits.until(
-        () -> !busy, nanos -> TimeUnit.NANOSECONDS.timedWait(this, nanos), patience, () -> telling);
+        () -> !busy, nanos -> TimeUnit.NANOSECONDS.timedWait(this, nanos), timeout, () -> telling);
     closed = true;
     waiting.clear();
     telling.ifPresent(Thread::interrupt);

@@ -11,16 +11,16 @@ import java.util.function.Supplier;
 
 /** Those who wait for a snapshot made of something that was looked at after they asked. */
 final class StatusRequests {
-  private final Duration patience;
+  private final Duration timeout;
   private final Executor callbacks;
   private final Queue<Waiter> waiters = new ConcurrentLinkedQueue<>();
 
   /**
-   * @param patience whoever has waited so long gets what there is
+   * @param timeout whoever has waited so long gets what there is
    * @param callbacks where answers are given, since others' code may hang on them
    */
-  StatusRequests(Duration patience, Executor callbacks) {
-    this.patience = patience;
+  StatusRequests(Duration timeout, Executor callbacks) {
+    this.timeout = timeout;
     this.callbacks = callbacks;
   }
 
@@ -39,7 +39,7 @@ final class StatusRequests {
   /** Whoever has waited long enough gets what there is. */
   void expire(MonoTime now, Supplier<NodeStatus> status) {
     waiters.removeIf(
-        waiter -> now.hasReached(waiter.since.plus(patience)) && tell(waiter, status.get()));
+        waiter -> now.hasReached(waiter.since.plus(timeout)) && tell(waiter, status.get()));
   }
 
   void answerAll(NodeStatus status) {
@@ -54,6 +54,6 @@ final class StatusRequests {
   /** When somebody will have waited long enough. */
   MonoTime expiresAt() {
     Waiter first = waiters.peek();
-    return first == null ? MonoTime.MAX : first.since.plus(patience);
+    return first == null ? MonoTime.MAX : first.since.plus(timeout);
   }
 }

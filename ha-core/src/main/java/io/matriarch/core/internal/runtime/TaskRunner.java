@@ -95,9 +95,9 @@ final class TaskRunner implements AutoCloseable {
       resource.promote(promote.permit(), task);
     } else if (spec instanceof TaskSpec.Follow follow) {
       replicated().follow(follow.request(), task);
-    } else if (spec instanceof TaskSpec.Realign realign) {
+    } else if (spec instanceof TaskSpec.Rewind realign) {
       replicated().realign(realign.request(), task);
-    } else if (spec instanceof TaskSpec.Rebuild rebuild) {
+    } else if (spec instanceof TaskSpec.Reinitialize rebuild) {
       replicated().rebuild(rebuild.request(), task);
     } else if (spec instanceof TaskSpec.Restore restore) {
       replicated().restore(restore.clusterConfig(), task);

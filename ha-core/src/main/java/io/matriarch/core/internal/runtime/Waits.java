@@ -29,27 +29,27 @@ public final class Waits {
 
   /** True if the future is done; false if the time is up, or the thread it needs is exiting. */
   public static boolean forFuture(
-      Future<?> future, Duration patience, Supplier<Optional<Thread>> needs) {
-    return until(future::isDone, nanos -> future.get(nanos, TimeUnit.NANOSECONDS), patience, needs);
+      Future<?> future, Duration timeout, Supplier<Optional<Thread>> needs) {
+    return until(future::isDone, nanos -> future.get(nanos, TimeUnit.NANOSECONDS), timeout, needs);
   }
 
   /** Waits for the end of all but the caller's own. */
-  static void forThreads(List<Thread> threads, Duration patience) {
+  static void forThreads(List<Thread> threads, Duration timeout) {
     long begun = System.nanoTime();
     for (Thread thread : threads) {
       until(
           () -> !thread.isAlive() || thread.equals(Thread.currentThread()),
           nanos -> TimeUnit.NANOSECONDS.timedJoin(thread, nanos),
-          patience.minusNanos(System.nanoTime() - begun),
+          timeout.minusNanos(System.nanoTime() - begun),
           () -> Optional.of(thread));
     }
   }
 
   static boolean until(
-      BooleanSupplier done, Pause pause, Duration patience, Supplier<Optional<Thread>> needs) {
-    long end = System.nanoTime() + patience.toNanos();
+      BooleanSupplier done, Pause pause, Duration timeout, Supplier<Optional<Thread>> needs) {
+    long end = System.nanoTime() + timeout.toNanos();
     boolean interrupted = false;
-    for (long left = patience.toNanos();
+    for (long left = timeout.toNanos();
         left > 0 && !done.getAsBoolean();
         left = end - System.nanoTime()) {
       try {

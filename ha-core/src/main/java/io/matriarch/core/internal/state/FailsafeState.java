@@ -67,10 +67,10 @@ public record FailsafeState(
       long round,
       SortedMap<NodeName, String> members,
       MonoTime now,
-      Duration patience,
+      Duration timeout,
       Duration ttl) {
     return new FailsafeState(
-        round, now, now.plus(patience), true, members, ttl, new TreeMap<>(), times, refusal);
+        round, now, now.plus(timeout), true, members, ttl, new TreeMap<>(), times, refusal);
   }
 
   /** One answer may be lost: a second round that fails ends the right of the earlier ones. */

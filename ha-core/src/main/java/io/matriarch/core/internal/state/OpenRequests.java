@@ -16,7 +16,7 @@ import java.util.TreeMap;
 public record OpenRequests(
     SortedMap<Long, Pending> pending,
     Optional<RestartOrder> restart,
-    Optional<RebuildOrder> rebuild,
+    Optional<ReinitializeOrder> rebuild,
     boolean stepDown) {
   public static final OpenRequests EMPTY =
       new OpenRequests(new TreeMap<>(), Optional.empty(), Optional.empty(), false);
@@ -41,7 +41,7 @@ public record OpenRequests(
     return new OpenRequests(pending, order, rebuild, stepDown);
   }
 
-  public OpenRequests rebuild(Optional<RebuildOrder> order) {
+  public OpenRequests rebuild(Optional<ReinitializeOrder> order) {
     return new OpenRequests(pending, restart, order, stepDown);
   }
 

@@ -26,7 +26,7 @@ public sealed interface Pending {
       implements Pending {}
 
   /** A scheduled move is to be forgotten, once a fresh view shows it. */
-  record CancellingMove(MonoTime askedAt, MonoTime deadline) implements Pending {}
+  record CancellingSwitchover(MonoTime askedAt, MonoTime deadline) implements Pending {}
 
   /**
    * Leadership is to move.

@@ -21,8 +21,8 @@ import java.util.Optional;
  * @param observing the look under way
  * @param comparing the comparison of histories under way
  * @param verdict outcome of the last comparison
- * @param retaining the chore for followers under way
- * @param retainAt when that chore is due again
+ * @param retaining the maintenance for followers under way
+ * @param retainAt when that is due again
  * @param configuring the configuration being applied
  * @param configured the configuration that it has; empty if unknown, or to be applied in any case
  * @param configureAt not to be tried again before this instant

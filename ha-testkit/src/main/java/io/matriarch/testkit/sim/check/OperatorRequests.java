@@ -2,7 +2,7 @@ package io.matriarch.testkit.sim.check;
 
 import io.matriarch.core.api.Command;
 import io.matriarch.core.internal.effect.TaskEffect;
-import io.matriarch.core.internal.election.Moves;
+import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.event.CommandEvent;
 import io.matriarch.core.internal.event.Event;
@@ -63,19 +63,19 @@ final class OperatorRequests {
     task = begun.id();
     TaskSpec spec = begun.spec();
     boolean handsOver = spec instanceof TaskSpec.Stop stop && stop.handingOver();
-    boolean ordered = spec instanceof TaskSpec.Rebuild copy && copy.ordered();
+    boolean ordered = spec instanceof TaskSpec.Reinitialize copy && copy.ordered();
     copiesAsOrdered = ordered;
     leavesItStopped =
         handsOver
-            || spec instanceof TaskSpec.Rebuild
-            || spec instanceof TaskSpec.Realign && comingBack;
+            || spec instanceof TaskSpec.Reinitialize
+            || spec instanceof TaskSpec.Rewind && comingBack;
     restarts = spec instanceof TaskSpec.Restart;
     stops = spec instanceof TaskSpec.Stop;
     if (restarts) {
       return step.next().now().isBefore(restartUntil);
     }
     Optional<NodeName> named =
-        Moves.request(new Situation(step.next(), step.next().now()))
+        FailoverRequests.request(new Situation(step.next(), step.next().now()))
             .flatMap(FailoverRequest::candidate);
     if (spec instanceof TaskSpec.Promote) {
       return named.equals(Optional.of(step.next().self()));

@@ -1,7 +1,7 @@
 package io.matriarch.testkit.sim.check;
 
 import io.matriarch.core.internal.effect.LeaseEffect;
-import io.matriarch.core.internal.election.Moves;
+import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.event.PeerEvent;
@@ -70,7 +70,7 @@ public final class SwitchoverChecker implements Checker {
 
   private Optional<PeerStatus> successor(SimNode node, Step step) {
     Optional<NodeName> named =
-        Moves.request(new Situation(step.next(), step.next().now()))
+        FailoverRequests.request(new Situation(step.next(), step.next().now()))
             .flatMap(FailoverRequest::candidate);
     Position end = ends.getOrDefault(node.index(), new Position(0, 0));
     return answers

@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
  * @param failsafe failsafe mode is on
  * @param replication when commits wait
  * @param rewinds copies may be realigned
- * @param primaryStartTimeout patience with a leader's server
+ * @param primaryStartTimeout timeout with a leader's server
  * @param drift how far clocks run off, as a share; some fast, some slow
  * @param slowShare share of messages that take long
  * @param writeEvery between a client's commits

@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 
 /** Answers other members' questions as the status page would: from the last look. */
 final class StatusAnswers {
-  private static final Duration PATIENCE = Duration.ofSeconds(1);
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
   private final SimThread thread;
   private final List<Waiter> waiters = new ArrayList<>();
@@ -32,7 +32,7 @@ final class StatusAnswers {
     Waiter waiter = new Waiter(now, answer);
     waiters.add(waiter);
     thread.runAfter(
-        PATIENCE,
+        TIMEOUT,
         () -> {
           if (waiters.remove(waiter)) {
             answer.accept(status(latest));

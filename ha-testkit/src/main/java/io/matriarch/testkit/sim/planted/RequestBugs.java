@@ -2,7 +2,7 @@ package io.matriarch.testkit.sim.planted;
 
 import io.matriarch.core.internal.effect.Effect;
 import io.matriarch.core.internal.effect.NodeEffect;
-import io.matriarch.core.internal.election.Moves;
+import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.event.Occurrence;
 import io.matriarch.core.internal.machine.HaMachine;
@@ -59,7 +59,10 @@ final class RequestBugs {
     return PlantedBug.replacing(
         Rule.row("800.90", "Named: claim, whoever leads")
             .then(
-                s -> Plan.hold(Moves.namesMe(s) ? LeaseGoal.CLAIM : LeaseGoal.NONE, "impatient")));
+                s ->
+                    Plan.hold(
+                        FailoverRequests.namesMe(s) ? LeaseGoal.CLAIM : LeaseGoal.NONE,
+                        "impatient")));
   }
 
   private static HaMachine busy() {

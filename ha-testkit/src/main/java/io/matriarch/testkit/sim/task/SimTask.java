@@ -40,10 +40,10 @@ public abstract class SimTask {
       return new PromoteTask(id, bench, promote.permit());
     } else if (spec instanceof TaskSpec.Follow follow) {
       return new FollowTask(id, bench, follow.request().source());
-    } else if (spec instanceof TaskSpec.Realign realign) {
+    } else if (spec instanceof TaskSpec.Rewind realign) {
       return new RewindTask(id, bench, realign.request().source());
-    } else if (spec instanceof TaskSpec.Rebuild rebuild) {
-      return new RebuildTask(id, bench, rebuild.request().source());
+    } else if (spec instanceof TaskSpec.Reinitialize rebuild) {
+      return new ReinitializeTask(id, bench, rebuild.request().source());
     } else if (spec instanceof TaskSpec.Bootstrap bootstrap) {
       return new BootstrapTask(id, bench, bootstrap.permit());
     }

@@ -49,8 +49,8 @@ class PauseCheckerTest {
       new TaskSpec.Start(new StartRequest(Optional.empty(), Optional.empty(), "{}"));
   private static final FollowRequest FROM_B =
       new FollowRequest(new ReplicationSource(NodeName.of("b"), "b", 5432), "{}");
-  private static final TaskSpec COPY = new TaskSpec.Rebuild(FROM_B, true);
-  private static final TaskSpec FIRST_COPY = new TaskSpec.Rebuild(FROM_B, false);
+  private static final TaskSpec COPY = new TaskSpec.Reinitialize(FROM_B, true);
+  private static final TaskSpec FIRST_COPY = new TaskSpec.Reinitialize(FROM_B, false);
 
   private final World world = new World(3, new Trace(false));
   private final SimNode node =

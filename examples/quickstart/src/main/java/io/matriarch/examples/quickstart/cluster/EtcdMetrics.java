@@ -9,14 +9,14 @@ import java.time.Duration;
 
 /** What an etcd server counts, in the text format of Prometheus. */
 public record EtcdMetrics(String text) {
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final HttpClient CLIENT =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(PATIENCE).build();
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(TIMEOUT).build();
 
   /** Asks that server; blocks for two seconds at most. */
   public static EtcdMetrics of(String host) throws IOException, InterruptedException {
     HttpRequest request =
-        HttpRequest.newBuilder(URI.create("http://" + host + "/metrics")).timeout(PATIENCE).build();
+        HttpRequest.newBuilder(URI.create("http://" + host + "/metrics")).timeout(TIMEOUT).build();
     return new EtcdMetrics(CLIENT.send(request, HttpResponse.BodyHandlers.ofString()).body());
   }
 

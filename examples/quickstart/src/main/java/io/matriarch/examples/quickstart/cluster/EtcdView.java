@@ -17,7 +17,7 @@ import java.util.logging.Logger;
 
 /** A cluster's keys in etcd. */
 final class EtcdView extends StoreView {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /** It tells the terminal, which belongs to the story, what the system lacks. */
   private static final Logger TALKATIVE = Logger.getLogger("io.grpc.netty.TcpMetrics");
@@ -40,7 +40,7 @@ final class EtcdView extends StoreView {
       return client
           .getKVClient()
           .get(bytes(key))
-          .get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
+          .get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
           .getKvs()
           .stream()
           .map(one -> one.getValue().toString(UTF_8))

@@ -14,13 +14,13 @@ import java.util.Optional;
 
 /** Asks a node's REST interface. Thread safe; a question blocks for a second at most. */
 public final class NodeRest {
-  private static final Duration PATIENCE = Duration.ofSeconds(1);
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
   /** A node answers a request for a move when the move is over. */
   private static final Duration PATIENCE_WITH_WORK = Duration.ofSeconds(60);
 
   private static final HttpClient CLIENT =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(PATIENCE).build();
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(TIMEOUT).build();
 
   private final String host;
 
@@ -76,7 +76,7 @@ public final class NodeRest {
     try {
       return Optional.of(
           CLIENT.send(
-              HttpRequest.newBuilder(uri(path)).timeout(PATIENCE).build(),
+              HttpRequest.newBuilder(uri(path)).timeout(TIMEOUT).build(),
               HttpResponse.BodyHandlers.ofString()));
     } catch (IOException nobodyAnswers) {
       return Optional.empty();

@@ -18,7 +18,7 @@ final class ZooKeeperPeer extends StoreServer {
   /** How long servers wait for each other. */
   private static final Duration SILENCE = Duration.ofSeconds(6);
 
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   private final int number;
   private final int tick;
@@ -75,7 +75,7 @@ final class ZooKeeperPeer extends StoreServer {
   @Override
   boolean leads() throws Exception {
     return FourLetterWordMain.send4LetterWord(
-            place().address(), clientPort(), "srvr", false, (int) PATIENCE.toMillis())
+            place().address(), clientPort(), "srvr", false, (int) TIMEOUT.toMillis())
         .contains("Mode: leader");
   }
 

@@ -155,7 +155,7 @@ final class BootstrapRules {
     boolean leader = request.source().name().value().equals(s.leaderName());
     return Plan.of(
         NONE,
-        new Intent.Run(new TaskSpec.Rebuild(request)),
+        new Intent.Run(new TaskSpec.Reinitialize(request)),
         "trying to bootstrap from "
             + (leader ? "leader '" : "replica '")
             + request.source().name()

@@ -7,7 +7,7 @@ import static io.matriarch.core.internal.plan.LeaseGoal.RELEASE;
 import static io.matriarch.core.internal.policy.Rule.row;
 
 import io.matriarch.core.internal.election.Eligibility;
-import io.matriarch.core.internal.election.Moves;
+import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.Intent;
@@ -183,7 +183,7 @@ final class LeadingRules {
   /** Why a request cannot be carried out, for whoever looks for the reason in the log. */
   static String withdrawal(Situation s) {
     return "switchover is not possible: no good candidates have been found: "
-        + String.join("; ", Moves.objections(s));
+        + String.join("; ", FailoverRequests.objections(s));
   }
 
   static String noWatchdog(Situation s) {

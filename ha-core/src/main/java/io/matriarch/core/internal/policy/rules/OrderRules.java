@@ -10,7 +10,7 @@ import io.matriarch.core.internal.plan.Intent;
 import io.matriarch.core.internal.plan.Plan;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.policy.Rule;
-import io.matriarch.core.internal.state.RebuildOrder;
+import io.matriarch.core.internal.state.ReinitializeOrder;
 import io.matriarch.core.internal.state.RestartOrder;
 import io.matriarch.core.model.Permit;
 import io.matriarch.core.model.ReplicationSource;
@@ -53,12 +53,13 @@ final class OrderRules {
                   s ->
                       Plan.of(
                           NONE,
-                          new Intent.Run(new TaskSpec.Rebuild(s.copyRequest(fromLeader(s)), true)),
+                          new Intent.Run(
+                              new TaskSpec.Reinitialize(s.copyRequest(fromLeader(s)), true)),
                           "reinitialize: copying afresh from "
                               + s.copyRequest(fromLeader(s)).source().name())));
 
   private static boolean fromLeader(Situation s) {
-    return s.state().requests().rebuild().map(RebuildOrder::fromLeader).orElse(false);
+    return s.state().requests().rebuild().map(ReinitializeOrder::fromLeader).orElse(false);
   }
 
   private static Plan restart(

@@ -179,14 +179,14 @@ final class RecoveryRules {
   static Plan realign(Situation s) {
     return Plan.of(
         NONE,
-        new Intent.Run(new TaskSpec.Realign(s.primaryRequest())),
+        new Intent.Run(new TaskSpec.Rewind(s.primaryRequest())),
         "running pg_rewind from " + s.primaryRequest().source().name());
   }
 
   static Plan rebuild(Situation s) {
     return Plan.of(
         NONE,
-        new Intent.Run(new TaskSpec.Rebuild(s.leaderRequest())),
+        new Intent.Run(new TaskSpec.Reinitialize(s.leaderRequest())),
         "my history diverged from that of " + s.leaderName() + ": copying afresh");
   }
 

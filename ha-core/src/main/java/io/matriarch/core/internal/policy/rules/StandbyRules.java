@@ -171,14 +171,14 @@ final class StandbyRules {
   private static Plan rewind(Situation s) {
     return Plan.of(
         KEEP,
-        new Intent.Run(new TaskSpec.Realign(s.primaryRequest())),
+        new Intent.Run(new TaskSpec.Rewind(s.primaryRequest())),
         "running pg_rewind from " + source(s).name());
   }
 
   private static Plan copy(Situation s) {
     return Plan.of(
         KEEP,
-        new Intent.Run(new TaskSpec.Rebuild(s.primaryRequest())),
+        new Intent.Run(new TaskSpec.Reinitialize(s.primaryRequest())),
         "copying the standby leader's data from " + source(s).name());
   }
 }

@@ -103,7 +103,7 @@ public final class ElectionRun implements LeaderElection {
         permit,
         listener,
         this::thread,
-        patience(),
+        timeout(),
         () -> failures.set(0),
         this::cannotLead);
   }
@@ -116,7 +116,7 @@ public final class ElectionRun implements LeaderElection {
     return thread;
   }
 
-  private Duration patience() {
+  private Duration timeout() {
     Duration share = policy.timing().ttl().dividedBy(16);
     return share.compareTo(LONGEST_PATIENCE) > 0 ? LONGEST_PATIENCE : share;
   }

@@ -22,7 +22,7 @@ final class Leadership {
   private final LivePermit permit;
   private final LeadershipListener listener;
   private final BiFunction<String, Runnable, Thread> threads;
-  private final Duration patience;
+  private final Duration timeout;
   private final Runnable worked;
   private final Runnable failed;
   private final CompletableFuture<Void> elected = new CompletableFuture<>();
@@ -34,7 +34,7 @@ final class Leadership {
   /**
    * @param election its name
    * @param threads makes a thread for a kind of call
-   * @param patience how long {@code elected} is waited for after it was interrupted
+   * @param timeout how long {@code elected} is waited for after it was interrupted
    * @param worked called once if {@code elected} returns
    * @param failed called once if {@code elected} throws although it was not interrupted
    */
@@ -43,14 +43,14 @@ final class Leadership {
       LivePermit permit,
       LeadershipListener listener,
       BiFunction<String, Runnable, Thread> threads,
-      Duration patience,
+      Duration timeout,
       Runnable worked,
       Runnable failed) {
     this.log = LoggerFactory.getLogger("io.matriarch.election." + election);
     this.permit = permit;
     this.listener = listener;
     this.threads = threads;
-    this.patience = patience;
+    this.timeout = timeout;
     this.worked = worked;
     this.failed = failed;
   }
@@ -156,7 +156,7 @@ final class Leadership {
   }
 
   private void awaitElected() {
-    if (!Waits.forFuture(elected, patience, () -> Optional.of(electedThread))) {
+    if (!Waits.forFuture(elected, timeout, () -> Optional.of(electedThread))) {
       log.warn(
           "elected() does not return although it was interrupted: calling revoked() meanwhile");
     }

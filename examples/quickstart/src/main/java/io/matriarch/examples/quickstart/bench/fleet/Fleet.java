@@ -17,7 +17,7 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Measures one contestant: one process leads everything, another waits, the first dies. */
+/** Measures one library: one process leads everything, another waits, the first dies. */
 final class Fleet {
   private final int elections;
   private final Duration settle;
@@ -60,12 +60,13 @@ final class Fleet {
       int threads,
       double takenOver) {}
 
-  Figures measure(Contestant contestant, Path directory) throws IOException, InterruptedException {
-    StoreKind kind = contestant.store();
-    Path data = directory.resolve("store-of-" + contestant.file());
-    Path log = directory.resolve(contestant.file() + ".log");
+  Figures measure(ElectionLibrary library, Path directory)
+      throws IOException, InterruptedException {
+    StoreKind kind = library.store();
+    Path data = directory.resolve("store-of-" + library.file());
+    Path log = directory.resolve(library.file() + ".log");
     try (DemoStore store = kind.start(data, Ports.free(kind.ports()));
-        Participant leader = Participant.start(contestant, store.hosts(), "a", log)) {
+        Participant leader = Participant.start(library, store.hosts(), "a", log)) {
       Participant.Use before = leader.use();
       long residentBefore = leader.seenFromOutside().residentBytes();
       long begun = System.nanoTime();
@@ -76,7 +77,7 @@ final class Fleet {
       Idle alone = watch(store, leader);
       Participant.Use after = leader.use();
       long residentAfter = leader.seenFromOutside().residentBytes();
-      try (Participant other = Participant.start(contestant, store.hosts(), "b", log)) {
+      try (Participant other = Participant.start(library, store.hosts(), "b", log)) {
         other.order("start " + elections);
         other.order("joined " + elections);
         Wait.pause(settle);
@@ -120,7 +121,7 @@ final class Fleet {
   }
 
   /** Lines of the report, a column for each. */
-  static List<String> report(Map<Contestant, Figures> found) {
+  static List<String> report(Map<ElectionLibrary, Figures> found) {
     List<String> lines =
         new ArrayList<>(
             List.of(
@@ -135,7 +136,7 @@ final class Fleet {
                 "store must wait for the ttl.",
                 ""));
     Collection<Figures> figures = found.values();
-    lines.add(row("What", found.keySet().stream().map(Contestant::title)));
+    lines.add(row("What", found.keySet().stream().map(ElectionLibrary::title)));
     lines.add(row("---", figures.stream().map(each -> "---")));
     lines.add(row("from the first start to 500 leaders", "%.2f s", figures, Figures::elected));
     lines.add(row("idle leaders: requests to the store", "%.1f/s", figures, Figures::requests));

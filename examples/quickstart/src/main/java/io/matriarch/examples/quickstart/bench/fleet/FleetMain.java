@@ -30,13 +30,13 @@ public final class FleetMain {
    */
   public static List<String> measure(Path directory, Collection<StoreKind> stores)
       throws IOException, InterruptedException {
-    Map<Contestant, Fleet.Figures> found = new EnumMap<>(Contestant.class);
-    for (Contestant contestant : Contestant.values()) {
-      if (stores.contains(contestant.store())) {
-        System.out.println("electing the leaders of five hundred elections: " + contestant.title());
-        Fleet.Figures figures = Fleet.usual().measure(contestant, directory);
+    Map<ElectionLibrary, Fleet.Figures> found = new EnumMap<>(ElectionLibrary.class);
+    for (ElectionLibrary library : ElectionLibrary.values()) {
+      if (stores.contains(library.store())) {
+        System.out.println("electing the leaders of five hundred elections: " + library.title());
+        Fleet.Figures figures = Fleet.usual().measure(library, directory);
         System.out.println(figures);
-        found.put(contestant, figures);
+        found.put(library, figures);
       }
     }
     return found.isEmpty() ? List.of() : Fleet.report(found);

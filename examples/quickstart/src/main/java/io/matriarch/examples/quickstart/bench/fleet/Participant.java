@@ -37,7 +37,7 @@ final class Participant implements AutoCloseable {
   }
 
   /** Starts one; blocks until it is connected. */
-  static Participant start(Contestant contestant, String hosts, String name, Path log)
+  static Participant start(ElectionLibrary library, String hosts, String name, Path log)
       throws IOException {
     Path java = Path.of(System.getProperty("java.home"), "bin", "java");
     Process process =
@@ -50,7 +50,7 @@ final class Participant implements AutoCloseable {
                 "-cp",
                 System.getProperty("java.class.path"),
                 ParticipantMain.class.getName(),
-                contestant.name(),
+                library.name(),
                 hosts,
                 name)
             .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))

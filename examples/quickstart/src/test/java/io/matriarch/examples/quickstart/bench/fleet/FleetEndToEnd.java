@@ -18,16 +18,16 @@ class FleetEndToEnd {
   @TempDir private Path directory;
 
   @ParameterizedTest
-  @EnumSource(Contestant.class)
+  @EnumSource(ElectionLibrary.class)
   @Timeout(300)
   @DisplayName("counts what it says it counts")
-  void itMeasures(Contestant contestant) throws Exception {
+  void itMeasures(ElectionLibrary library) throws Exception {
     assumeTrue(
-        contestant.store() != StoreKind.ETCD || EtcdProgram.find().isPresent(),
+        library.store() != StoreKind.ETCD || EtcdProgram.find().isPresent(),
         "no etcd found; ./verify fetches it");
     Fleet few = new Fleet(5, Duration.ZERO, Duration.ofSeconds(4));
 
-    Fleet.Figures found = few.measure(contestant, directory);
+    Fleet.Figures found = few.measure(library, directory);
 
     assertThat(found.elected()).isPositive();
     assertThat(found.requests()).isPositive();

@@ -8,13 +8,13 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class FleetTest {
-  private final Map<Contestant, Fleet.Figures> found = new EnumMap<>(Contestant.class);
+  private final Map<ElectionLibrary, Fleet.Figures> found = new EnumMap<>(ElectionLibrary.class);
 
   @Test
   void eachThatWasMeasuredHasAColumn() {
-    found.put(Contestant.OURS_ON_ZOOKEEPER, new Fleet.Figures(1, 2, 3, 4, 5, 6, 7, 8));
-    found.put(Contestant.OURS_ON_ETCD, new Fleet.Figures(10, 20, 30, 40, 50, 60, 70, 80));
-    found.put(Contestant.LATCH, new Fleet.Figures(0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 9, 0.8));
+    found.put(ElectionLibrary.OURS_ON_ZOOKEEPER, new Fleet.Figures(1, 2, 3, 4, 5, 6, 7, 8));
+    found.put(ElectionLibrary.OURS_ON_ETCD, new Fleet.Figures(10, 20, 30, 40, 50, 60, 70, 80));
+    found.put(ElectionLibrary.LATCH, new Fleet.Figures(0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 9, 0.8));
 
     List<String> report = Fleet.report(found);
 
@@ -34,7 +34,7 @@ class FleetTest {
 
   @Test
   void oneStoreAloneHasNoColumnForOthers() {
-    found.put(Contestant.OURS_ON_ETCD, new Fleet.Figures(10, 20, 30, 40, 50, 60, 70, 80));
+    found.put(ElectionLibrary.OURS_ON_ETCD, new Fleet.Figures(10, 20, 30, 40, 50, 60, 70, 80));
 
     assertThat(Fleet.report(found)).contains("| What | Matriarch on etcd |", "| --- | --- |");
   }

@@ -5,4 +5,4 @@ package io.matriarch.core.internal.state;
  *
  * @param fromLeader from the leader itself, whatever other sources there are
  */
-public record RebuildOrder(boolean fromLeader) {}
+public record ReinitializeOrder(boolean fromLeader) {}

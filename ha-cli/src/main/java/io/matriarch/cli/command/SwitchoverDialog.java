@@ -19,9 +19,9 @@ import java.util.stream.Collectors;
  * @param action {@code switchover} or {@code failover}
  * @param force nothing is asked
  */
-record MoveDialog(Session session, String action, boolean force) {
+record SwitchoverDialog(Session session, String action, boolean force) {
 
-  Cluster begin(MoveOptions options) {
+  Cluster begin(SwitchoverOptions options) {
     Cluster cluster =
         session.read(session.scope(options.scope()), options.group().orConfigured(session));
     session.terminal().line("Current cluster topology");

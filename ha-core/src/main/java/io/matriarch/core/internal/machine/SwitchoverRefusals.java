@@ -16,8 +16,8 @@ import java.util.Locale;
 import java.util.Optional;
 
 /** Why a move is refused, in the order and the words of Patroni 4.1. */
-final class MoveRefusals {
-  private MoveRefusals() {}
+final class SwitchoverRefusals {
+  private SwitchoverRefusals() {}
 
   /** What can be told from the request alone. */
   static Optional<CommandResult> before(

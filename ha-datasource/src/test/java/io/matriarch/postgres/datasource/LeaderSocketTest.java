@@ -25,14 +25,14 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 @DisplayName("A connection that belongs to a leader's term")
-class TenureSocketTest {
+class LeaderSocketTest {
   private static final MonoTime END = new MonoTime(1_000_000);
 
   private volatile MonoTime now = new MonoTime(0);
   private final AtomicInteger broken = new AtomicInteger();
-  private Tenure tenure;
+  private LeaderSockets tenure;
   private ServerSocket listening;
-  private TenureSocket socket;
+  private LeaderSocket socket;
   private Socket server;
 
   private final Ticker ticker =
@@ -53,8 +53,8 @@ class TenureSocketTest {
     listening = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
     ReplicationSource node1 =
         new ReplicationSource(NodeName.of("node1"), "127.0.0.1", listening.getLocalPort());
-    tenure = new Tenure(node1, END, ticker, broken::incrementAndGet);
-    socket = new TenureSocket(tenure);
+    tenure = new LeaderSockets(node1, END, ticker, broken::incrementAndGet);
+    socket = new LeaderSocket(tenure);
     socket.connect(listening.getLocalSocketAddress(), 1000);
     server = listening.accept();
   }
@@ -107,7 +107,7 @@ class TenureSocketTest {
     tenure.prolong(END.plus(Duration.ofSeconds(9)));
 
     assertThat(tenure.ended()).isPresent();
-    TenureSocket late = new TenureSocket(tenure);
+    LeaderSocket late = new LeaderSocket(tenure);
     assertThatThrownBy(() -> late.connect(listening.getLocalSocketAddress(), 1000))
         .hasMessageContaining("was ended");
     assertThat(tenure.connections()).isZero();

@@ -6,10 +6,10 @@ import io.matriarch.testkit.sim.postgres.SimPostgres;
 import java.util.Optional;
 
 /** Replaces the copy by a fresh one. */
-final class RebuildTask extends SimTask {
+final class ReinitializeTask extends SimTask {
   private final ReplicationSource source;
 
-  RebuildTask(long id, TaskEnvironment bench, ReplicationSource source) {
+  ReinitializeTask(long id, TaskEnvironment bench, ReplicationSource source) {
     super(id, bench);
     this.source = source;
   }

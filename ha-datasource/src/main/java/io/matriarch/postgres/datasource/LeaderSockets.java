@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * on. So an answer that the program sees was given before the end, also if the program was stopped
  * in between. Thread safe; nothing blocks.
  */
-final class Tenure {
+final class LeaderSockets {
   private final ReplicationSource server;
   private final Ticker ticker;
   private final Runnable broken;
@@ -27,7 +27,7 @@ final class Tenure {
    * @param until it ends by itself then, unless it is prolonged
    * @param broken told when a connection breaks
    */
-  Tenure(ReplicationSource server, MonoTime until, Ticker ticker, Runnable broken) {
+  LeaderSockets(ReplicationSource server, MonoTime until, Ticker ticker, Runnable broken) {
     this.server = server;
     this.until = until;
     this.ticker = ticker;
@@ -62,7 +62,7 @@ final class Tenure {
         ended = reason;
       }
     }
-    sockets.forEach(Tenure::close);
+    sockets.forEach(LeaderSockets::close);
   }
 
   /**

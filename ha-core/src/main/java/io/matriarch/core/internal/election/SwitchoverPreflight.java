@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Optional;
 
 /** Could a move succeed? Asked before anything is written down or stopped. */
-public final class MovePreflight {
-  private MovePreflight() {}
+public final class SwitchoverPreflight {
+  private SwitchoverPreflight() {}
 
   /** Whom to ask: the named one, or everybody but the leader. */
   public static List<MemberRecord> candidates(

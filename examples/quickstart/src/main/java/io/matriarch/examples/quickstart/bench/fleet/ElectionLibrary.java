@@ -4,7 +4,7 @@ import io.matriarch.examples.quickstart.cluster.StoreKind;
 import java.util.Locale;
 
 /** Whose elections are measured, and where they are kept. */
-enum Contestant {
+enum ElectionLibrary {
   OURS_ON_ZOOKEEPER("Matriarch on ZooKeeper", StoreKind.ZOOKEEPER),
   OURS_ON_ETCD("Matriarch on etcd", StoreKind.ETCD),
   OURS_ON_CONSUL("Matriarch on Consul", StoreKind.CONSUL),
@@ -14,7 +14,7 @@ enum Contestant {
   private final String title;
   private final StoreKind store;
 
-  Contestant(String title, StoreKind store) {
+  ElectionLibrary(String title, StoreKind store) {
     this.title = title;
     this.store = store;
   }

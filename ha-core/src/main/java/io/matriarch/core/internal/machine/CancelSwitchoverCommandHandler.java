@@ -12,19 +12,19 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** Takes a scheduled move back. */
-final class CancelMoveCommandHandler {
+final class CancelSwitchoverCommandHandler {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  private CancelMoveCommandHandler() {}
+  private CancelSwitchoverCommandHandler() {}
 
   static void asked(Draft draft, long replyId) {
     draft.requests =
         draft.requests.with(
-            replyId, new Pending.CancellingMove(draft.now, draft.now.plus(TIMEOUT)));
+            replyId, new Pending.CancellingSwitchover(draft.now, draft.now.plus(TIMEOUT)));
     draft.storeDirty();
   }
 
-  static void progress(Draft draft, long replyId, Pending.CancellingMove request) {
+  static void progress(Draft draft, long replyId, Pending.CancellingSwitchover request) {
     Optional<ClusterView> view = draft.viewSince(request.askedAt());
     if (view.isEmpty()) {
       if (draft.storeFailedSince(request.askedAt())) {
@@ -49,6 +49,6 @@ final class CancelMoveCommandHandler {
         new Expected.Version(scheduled.get().version()),
         CommandResult.done("scheduled switchover deleted"),
         new CommandResult(Outcome.CONFLICT, "the switchover was changed meanwhile"),
-        MoveCommandHandler.WRITE_FAILED);
+        SwitchoverCommandHandler.WRITE_FAILED);
   }
 }

@@ -10,10 +10,10 @@ import java.net.SocketAddress;
 import java.net.SocketTimeoutException;
 
 /** Sends and receives for as long as its tenure lasts. */
-final class TenureSocket extends Socket {
-  private final Tenure tenure;
+final class LeaderSocket extends Socket {
+  private final LeaderSockets tenure;
 
-  TenureSocket(Tenure tenure) {
+  LeaderSocket(LeaderSockets tenure) {
     this.tenure = tenure;
   }
 

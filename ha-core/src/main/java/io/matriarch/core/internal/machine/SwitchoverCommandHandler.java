@@ -5,7 +5,7 @@ import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.CommandResult.Outcome;
 import io.matriarch.core.internal.effect.PeerEffect;
 import io.matriarch.core.internal.effect.StoreEffect;
-import io.matriarch.core.internal.election.MovePreflight;
+import io.matriarch.core.internal.election.SwitchoverPreflight;
 import io.matriarch.core.internal.event.StoreEvent;
 import io.matriarch.core.internal.state.Pending.Moving;
 import io.matriarch.core.internal.state.Pending.Moving.Stage;
@@ -32,19 +32,19 @@ import java.util.TreeSet;
  * candidates, write the request, watch who leads then. Any member does this; the request in the
  * store is carried out by the leader and the candidates.
  */
-final class MoveCommandHandler {
+final class SwitchoverCommandHandler {
   static final String WRITE_FAILED = "failed to write failover key into DCS";
   private static final Duration SURVEY_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration GRACE = Duration.ofMillis(100);
   private static final Duration SHORTEST_TIMEOUT = Duration.ofSeconds(10);
 
-  private MoveCommandHandler() {}
+  private SwitchoverCommandHandler() {}
 
   static void asked(Draft draft, long replyId, Command.Move move) {
     Optional<OffsetDateTime> at =
         move.scheduledAt().flatMap(Timestamps::parse).flatMap(Timestamps.Parsed::offset);
     Optional<CommandResult> refusal =
-        MoveRefusals.before(move, at, draft.config.paused(), draft.wallClock);
+        SwitchoverRefusals.before(move, at, draft.config.paused(), draft.wallClock);
     if (refusal.isPresent()) {
       draft.reply(replyId, refusal.get());
       return;
@@ -95,12 +95,13 @@ final class MoveCommandHandler {
                 .filter(sync -> moving.move().candidate().filter(sync::provesComplete).isEmpty())
                 .isPresent();
     Moving judged = moving.judged(leader, mayLose);
-    Optional<CommandResult> refusal = MoveRefusals.in(view.get(), judged);
+    Optional<CommandResult> refusal = SwitchoverRefusals.in(view.get(), judged);
     if (refusal.isPresent()) {
       draft.reply(replyId, refusal.get());
       return;
     }
-    List<MemberRecord> candidates = MovePreflight.candidates(view.get(), leader, moving.move());
+    List<MemberRecord> candidates =
+        SwitchoverPreflight.candidates(view.get(), leader, moving.move());
     TreeSet<NodeName> asked = new TreeSet<>();
     candidates.forEach(member -> asked.add(member.name()));
     long id = draft.newId();
@@ -123,13 +124,13 @@ final class MoveCommandHandler {
       return;
     }
     List<String> objections =
-        MovePreflight.objections(draft.situation(), round, moving.switchover());
+        SwitchoverPreflight.objections(draft.situation(), round, moving.switchover());
     if (objections.size() >= round.asked().size()) {
       draft.reply(
           replyId,
           new CommandResult(
               Outcome.PRECONDITION_FAILED,
-              MoveRefusals.action(moving)
+              SwitchoverRefusals.action(moving)
                   + " is not possible: no good candidates have been found: "
                   + String.join("; ", objections)));
       return;
@@ -182,7 +183,7 @@ final class MoveCommandHandler {
     }
     Optional<NodeName> leader = draft.situation().leader().map(LeaderRecord::holder);
     boolean another = leader.isPresent() && !leader.equals(moving.oldLeader());
-    boolean requested = MoveRefusals.stands(view.get());
+    boolean requested = SwitchoverRefusals.stands(view.get());
     if (another) {
       String loss =
           moving.mayLose() && leader.equals(moving.move().candidate())
@@ -190,7 +191,7 @@ final class MoveCommandHandler {
               : "";
       draft.reply(replyId, CommandResult.done(success(moving, leader.get()) + loss));
     } else if (!requested) {
-      draft.reply(replyId, CommandResult.failed(MoveRefusals.title(moving) + " failed"));
+      draft.reply(replyId, CommandResult.failed(SwitchoverRefusals.title(moving) + " failed"));
     }
   }
 
@@ -214,6 +215,6 @@ final class MoveCommandHandler {
     return new CommandResult(
         Outcome.UNKNOWN,
         "%s status unknown after %d seconds; operation may still be in progress"
-            .formatted(MoveRefusals.title(moving), seconds));
+            .formatted(SwitchoverRefusals.title(moving), seconds));
   }
 }

@@ -14,14 +14,14 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /** What the request to move leadership means to this node now. */
-public final class Moves {
+public final class FailoverRequests {
   /** A member that has just started may not be able to tell yet where it is. */
   private static final Duration SURVEY_TIMEOUT = Duration.ofSeconds(1);
 
   /** A server lets five seconds pass between two attempts to connect. */
   private static final Duration STREAM_TIMEOUT = Duration.ofSeconds(6);
 
-  private Moves() {}
+  private FailoverRequests() {}
 
   /** The request that stands in the store. */
   public static Optional<FailoverRequest> request(Situation s) {
@@ -108,7 +108,7 @@ public final class Moves {
     return s.surveyDone()
         && candidate(s)
             .map(name -> s.survey().answers().get(name))
-            .filter(peer -> MovePreflight.objection(s, peer, false).isEmpty())
+            .filter(peer -> SwitchoverPreflight.objection(s, peer, false).isEmpty())
             .isPresent();
   }
 
@@ -128,7 +128,7 @@ public final class Moves {
    * writes nothing.
    */
   private static Optional<String> objection(Situation s, PeerStatus peer) {
-    return MovePreflight.objection(s, peer, true)
+    return SwitchoverPreflight.objection(s, peer, true)
         .or(() -> Optional.of("is no synchronous member").filter(any -> mayLack(s, peer)))
         .or(
             () ->
@@ -155,16 +155,16 @@ public final class Moves {
         && s.state()
             .memory()
             .moveDueSince()
-            .filter(since -> s.reached(since.plus(patience(s))))
+            .filter(since -> s.reached(since.plus(timeout(s))))
             .isPresent();
   }
 
   /** Longer if somebody lacks nothing but a stream. */
-  private static Duration patience(Situation s) {
+  private static Duration timeout(Situation s) {
     boolean waitsForStream =
         s.survey().answers().values().stream()
             .filter(peer -> wanted(s, peer))
-            .anyMatch(peer -> MovePreflight.objection(s, peer, true).isEmpty());
+            .anyMatch(peer -> SwitchoverPreflight.objection(s, peer, true).isEmpty());
     return waitsForStream ? STREAM_TIMEOUT : SURVEY_TIMEOUT;
   }
 

@@ -23,14 +23,14 @@ import org.slf4j.LoggerFactory;
  * Replaces the data directory by a fresh copy, by the first of the configured methods that
  * succeeds. What was there is removed, or put aside for good, only when there is another copy.
  */
-public final class RebuildTask {
-  private static final Logger LOG = LoggerFactory.getLogger(RebuildTask.class);
+public final class ReinitializeTask {
+  private static final Logger LOG = LoggerFactory.getLogger(ReinitializeTask.class);
 
   private final Instance instance;
   private final InterruptedWork interrupted;
   private final StopTask stop;
 
-  public RebuildTask(Instance instance, InterruptedWork interrupted, StopTask stop) {
+  public ReinitializeTask(Instance instance, InterruptedWork interrupted, StopTask stop) {
     this.instance = instance;
     this.interrupted = interrupted;
     this.stop = stop;
@@ -101,9 +101,9 @@ public final class RebuildTask {
             source,
             instance.programs().major(task.deadline()));
     instance.workMark().remove();
-    instance.memory().diverged(false);
-    instance.memory().rewindUndecided();
-    instance.memory().ranOutWith(OptionalLong.empty());
+    instance.state().diverged(false);
+    instance.state().rewindUndecided();
+    instance.state().ranOutWith(OptionalLong.empty());
   }
 
   /** Nothing is touched, and a server that runs goes on, unless the first method can begin. */
@@ -185,7 +185,7 @@ public final class RebuildTask {
             : new CustomCopy(instance).make(method, Optional.of(request.source()), place, task);
       } catch (ResourceException e) {
         if (FreeSpace.ranOut(String.valueOf(e.getMessage()))) {
-          instance.memory().ranOutWith(OptionalLong.of(first.room().free()));
+          instance.state().ranOutWith(OptionalLong.of(first.room().free()));
         }
         if (i + 1 >= methods.size()) {
           throw e;
@@ -203,7 +203,7 @@ public final class RebuildTask {
           ? Optional.empty()
           : Optional.of("remove_data_directory_on_rewind_failure");
     }
-    return settings.removeOnDivergedTimelines() || !instance.memory().hasDiverged()
+    return settings.removeOnDivergedTimelines() || !instance.state().hasDiverged()
         ? Optional.empty()
         : Optional.of("remove_data_directory_on_diverged_timelines");
   }

@@ -6,7 +6,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** What switchover and failover have in common. */
-final class MoveOptions {
+final class SwitchoverOptions {
 
   @Parameters(
       arity = "0..1",
