@@ -4,6 +4,7 @@ import io.matriarch.examples.quickstart.cluster.DemoCluster;
 import io.matriarch.examples.quickstart.cluster.DemoNode;
 import io.matriarch.examples.quickstart.cluster.LogLine;
 import io.matriarch.examples.quickstart.cluster.ServerPrograms;
+import io.matriarch.examples.quickstart.cluster.StoreKind;
 import io.matriarch.examples.quickstart.cluster.Timing;
 import io.matriarch.examples.quickstart.cluster.TrialException;
 import io.matriarch.examples.quickstart.cluster.Wait;
@@ -89,7 +90,10 @@ final class Bench {
   }
 
   private void recoveries(Recoveries recoveries) throws InterruptedException {
-    repeat(brief ? 3 : 9, seconds("switchover: time without a write"), recoveries::switchedOver);
+    repeat(
+        brief ? 5 : 9,
+        seconds("switchover: time without a write"),
+        () -> recoveries.switchedOver("/replica"));
     int kills = brief ? 3 : 5;
     for (int i = 0; i < kills; i++) {
       if (!ours) {
@@ -103,6 +107,9 @@ final class Bench {
     if (!brief) {
       repeat(
           5, seconds("SIGTERM to the leader: time to the next write"), recoveries::agentTerminated);
+    }
+    if (ours && cluster.server().kind() == StoreKind.ETCD) {
+      synchronous(recoveries);
     }
     for (int i = 0; i < (brief ? 1 : 3); i++) {
       Recoveries.Failover failover = recoveries.nodeKilled();
@@ -118,9 +125,30 @@ final class Bench {
     }
   }
 
+  /** The same in each synchronous mode, on one store. */
+  private void synchronous(Recoveries recoveries) throws InterruptedException {
+    for (String mode : List.of("on", "quorum", "strict", "off")) {
+      boolean strict = mode.equals("strict");
+      cluster
+          .awaitPrimary(LONGEST)
+          .rest()
+          .send(
+              "PATCH",
+              "/config",
+              "{\"synchronous_mode\": \"%s\", \"synchronous_mode_strict\": %s}"
+                  .formatted(strict ? "on" : mode, strict));
+      String route = mode.equals("off") ? "/replica" : mode.equals("quorum") ? "/quorum" : "/sync";
+      repeat(5, seconds("mode `" + mode + "`: switchover"), () -> recoveries.switchedOver(route));
+      repeat(
+          3,
+          seconds("mode `" + mode + "`: `kill -9` of the postmaster"),
+          recoveries::postmasterKilled);
+    }
+  }
+
   private void idle() throws InterruptedException, IOException {
-    Duration window = IDLE.multipliedBy(brief ? 1 : 2);
-    Wait.pause(brief ? LOOP.multipliedBy(2) : window);
+    Duration window = IDLE.multipliedBy(2);
+    Wait.pause(brief ? LOOP.multipliedBy(5) : window);
     List<ProcessUse> before = use();
     long requests = cluster.server().received();
     Wait.pause(window);

@@ -11,7 +11,9 @@ import io.matriarch.examples.quickstart.load.Ledger;
 import io.matriarch.examples.quickstart.load.Writer;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -85,10 +87,21 @@ final class Recoveries {
   }
 
   /** A switchover on request: seconds that the writer waits. */
-  double switchedOver() throws InterruptedException {
+  double switchedOver(String candidateRoute) throws InterruptedException {
     DemoNode primary = steadyPrimary();
-    DemoNode candidate =
-        cluster.nodes().stream().filter(node -> !node.equals(primary)).findAny().orElseThrow();
+    List<DemoNode> fit = new ArrayList<>();
+    Wait.until(
+        "a candidate",
+        LONGEST,
+        () -> {
+          for (DemoNode node : cluster.nodes()) {
+            if (node.rest().isOk(candidateRoute)) {
+              fit.add(node);
+            }
+          }
+          return !fit.isEmpty();
+        });
+    DemoNode candidate = fit.get(0);
     long asked = System.nanoTime();
     NodeRest.Answer answer =
         primary
