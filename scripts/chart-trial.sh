@@ -100,9 +100,9 @@ spec:
         - -c
         - |
           until psql -Xqc 'CREATE TABLE IF NOT EXISTS writes (id uuid DEFAULT gen_random_uuid())'; do sleep 1; done
-          while sleep 0.1; do
+          while sleep 0.05; do
             psql -XAtq 'connect_timeout=2 tcp_user_timeout=3000 keepalives_idle=1 keepalives_interval=1' \\
-              <<<'INSERT INTO writes DEFAULT VALUES RETURNING id \\watch 0.1'
+              <<<'INSERT INTO writes DEFAULT VALUES RETURNING id \\watch 0.05'
           done | while read -r id; do [ -z "\$id" ] || echo "\$EPOCHREALTIME \$id"; done >/tmp/acknowledged
 YAML
   await 180 "the first write" writes_beyond 0

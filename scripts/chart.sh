@@ -97,6 +97,7 @@ ensure_local_kubernetes() {
 # try_chart [TRIAL]: trial_of_faults unless another is named. Needs the built launcher.
 try_chart() {
   local line status=0
+  can_have_places || { note skipped "the chart on Kubernetes: not on this kind of machine: it needs root, and namespaces"; return 0; }
   ensure_local_kubernetes || { skip "the chart on Kubernetes" "$chart_missing"; return 0; }
   run_trial "${1:-trial_of_faults}" 2>&1 </dev/null | tee "$logs/chart.log" || status=$?
   while IFS= read -r line; do pass "the chart: $line"; done < <(sed -n 's/^passed: //p' "$logs/chart.log")

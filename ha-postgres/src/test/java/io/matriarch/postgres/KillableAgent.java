@@ -71,7 +71,11 @@ final class KillableAgent {
                   config.createReplicaMethods(
                       List.of(
                           new ReplicaMethod(
-                              "mine", Script.of(instead), false, false, true, Map.of())));
+                              "mine", Script.of(instead), false, true, true, Map.of())));
+              case "bootstrap" ->
+                  config.bootstrapMethod(
+                      new CustomBootstrap(
+                          "mine", Script.of(instead), true, Map.of(), false, Map.of()));
               case "post_bootstrap" -> config.postBootstrap(Script.of(instead));
               default -> config.binNames(Map.of(program, instead));
             });
@@ -80,6 +84,7 @@ final class KillableAgent {
     FollowRequest request = new FollowRequest(source, TestNode.CLUSTER);
     switch (words[5]) {
       case "create" -> node.bootstrap();
+      case "restore" -> node.resource.restore(TestNode.CLUSTER, new TestTask());
       case "realign" -> node.resource.realign(request, new TestTask());
       default -> node.resource.rebuild(request, new TestTask());
     }

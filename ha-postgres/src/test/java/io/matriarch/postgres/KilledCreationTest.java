@@ -39,7 +39,7 @@ class KilledCreationTest {
   void aServerThatRunsWithoutItsRolesIsEndedAndPutAside() throws Exception {
     scripts.script("fill", "touch $DIR/begun; sleep 1000");
 
-    killWhenBegun("post_bootstrap", "fill");
+    killWhenBegun("create", "post_bootstrap", "fill");
 
     assertThat(a.dataDir.resolve("postmaster.pid")).exists();
     assertIsPutAside();
@@ -53,7 +53,7 @@ class KilledCreationTest {
     String initdb = PostgresHarness.binDir() + "/initdb \"$@\"";
     scripts.script("half", initdb + "; touch $DIR/begun; sleep 1000");
 
-    killWhenBegun("initdb", "half");
+    killWhenBegun("create", "initdb", "half");
 
     Path password = a.config.passFile().resolveSibling("data.pgpass.initdb");
     assertThat(a.dataDir.resolve("PG_VERSION")).exists();
@@ -71,8 +71,26 @@ class KilledCreationTest {
     assertThat(beside()).isEmpty();
   }
 
-  private void killWhenBegun(String program, String instead) throws Exception {
-    KillableAgent agent = KillableAgent.begin(a, a, "create", program, scripts.path(instead));
+  @Test
+  void halfOfACustomBootstrapIsPutAside() throws Exception {
+    scripts.script("half", "touch " + a.dataDir + "/PG_VERSION $DIR/begun; sleep 1000");
+    killWhenBegun("create", "bootstrap", "half");
+
+    assertIsPutAside();
+  }
+
+  @Test
+  void halfOfARestoreWithoutALeaderIsNotTakenForData() throws Exception {
+    scripts.script("half", "touch " + a.dataDir + "/PG_VERSION $DIR/begun; sleep 1000");
+    killWhenBegun("restore", "method", "half");
+    assertThat(a.dataDir.resolve("PG_VERSION")).exists();
+
+    assertThat(a.look().data()).isEqualTo(DataState.EMPTY);
+    assertThat(programs()).isZero();
+  }
+
+  private void killWhenBegun(String task, String program, String instead) throws Exception {
+    KillableAgent agent = KillableAgent.begin(a, a, task, program, scripts.path(instead));
     await().atMost(LONG).until(() -> scripts.has("begun") || !agent.isAlive());
     assertThat(agent.isAlive()).as("still at work").isTrue();
     agent.kill();
