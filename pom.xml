@@ -223,6 +223,12 @@
         <version>${snakeyaml.version}</version>
       </dependency>
 
+      <!-- As in ha-bom. -->
+      <dependency>
+        <groupId>com.fasterxml.jackson.core</groupId>
+        <artifactId>jackson-annotations</artifactId>
+        <version>2.22</version>
+      </dependency>
       <!-- fabric8 and its Jackson bring different ones. -->
       <dependency>
         <groupId>org.snakeyaml</groupId>

@@ -95,6 +95,12 @@
         <artifactId>ha-cli</artifactId>
         <version>${project.version}</version>
       </dependency>
+      <!-- Kubernetes' client needs newer ones than Spring Boot 3 sets. They serve every Jackson 2. -->
+      <dependency>
+        <groupId>com.fasterxml.jackson.core</groupId>
+        <artifactId>jackson-annotations</artifactId>
+        <version>2.22</version>
+      </dependency>
       <!-- etcd's client needs Netty 4.2; gRPC, ZooKeeper and Spring Boot 3 would mix parts of 4.1 in. -->
       <dependency>
         <groupId>io.netty</groupId>

@@ -259,6 +259,8 @@ actuator_shows() (
 run_service() {
   local log=$consumer/boot/$1/log pid status=0
   check_one_netty "$consumer/boot/$1/target/path" || return 1
+  grep -qF "$(basename examples/launcher/target/matriarch/lib/jackson-annotations-*)" "$consumer/boot/$1/target/path" ||
+    complain "not the jackson-annotations that dcs-kubernetes needs" "$1" || return 1
   : >"$log"
   timeout -k 300 "$consumer_seconds" "$java" "${brief_jvm[@]}" "${@:3}" --server.address=127.0.0.1 --server.port=0 \
     --matriarch.store.type="$2" --matriarch.store.settings.hosts="$(<"$consumer/$2/address")" \

@@ -85,7 +85,13 @@ final class ClusterJson {
         .map(
             member ->
                 leader.filter(member.name()::equals).isPresent()
-                    ? member(member, leaderRole, StateNames.text(member.state()))
+                    ? member(
+                        member,
+                        leaderRole,
+                        member
+                            .replicationState()
+                            .filter(any -> config.standbyCluster().isPresent())
+                            .orElse(StateNames.text(member.state())))
                     : follower(member))
         .toList();
   }

@@ -115,7 +115,9 @@ public final class MemberTable {
 
   private String state(MemberRecord member) {
     String state = StateNames.text(member.state());
-    return cluster.isLeader(member) ? state : member.replicationState().orElse(state);
+    return cluster.isLeader(member) && !cluster.isStandbyCluster()
+        ? state
+        : member.replicationState().orElse(state);
   }
 
   /** A member that publishes only one position has it shown where it belongs. */

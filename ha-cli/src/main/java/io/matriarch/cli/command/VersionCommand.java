@@ -14,7 +14,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(name = "version", description = "Shows versions of this command and of members.")
 final class VersionCommand implements Runnable {
-  private static final int NEW_SCHEME = 100_000;
+  private static final int POSTGRES_10 = 100_000;
 
   private final Session session;
 
@@ -67,7 +67,7 @@ final class VersionCommand implements Runnable {
   }
 
   private static String text(int number) {
-    return number >= NEW_SCHEME
+    return number >= POSTGRES_10
         ? number / 10_000 + "." + number % 10_000
         : number / 10_000 + "." + number / 100 % 100 + "." + number % 100;
   }

@@ -9,7 +9,7 @@ import java.util.Optional;
 /** One node's account as lines. */
 public final class AccountText {
   private static final int WIDTH = 100;
-  private static final int LONGEST = 160;
+  private static final int LONGEST = 240;
 
   private final NodeAccount account;
   private final List<String> lines = new ArrayList<>();

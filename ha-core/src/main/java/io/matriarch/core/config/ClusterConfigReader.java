@@ -133,6 +133,7 @@ final class ClusterConfigReader {
           "is not a port",
           "5432",
           "write one number, or host:port in standby_cluster.host");
+      return OptionalInt.of(5432);
     }
     return OptionalInt.empty();
   }

@@ -157,7 +157,7 @@ public final class LiveConfiguration {
 
   private static String shown(List<Difference> differences) {
     return differences.isEmpty()
-        ? "no parameter that it knows"
+        ? "recovery settings, access rules or a removed parameter"
         : differences.stream().map(Difference::change).collect(Collectors.joining(", "));
   }
 

@@ -15,9 +15,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What participants of an election experience when store, listeners or others misbehave. */
+@Tag("slow")
 class TroubledElectionTest {
   private final Match match = new Match();
   private final CountDownLatch released = new CountDownLatch(1);

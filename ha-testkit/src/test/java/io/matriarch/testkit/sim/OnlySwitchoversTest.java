@@ -14,12 +14,14 @@ import io.matriarch.testkit.store.StoreFlavour;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Switchovers, restarts and fresh copies that meet no other trouble lose no acknowledged commit,
  * although replication is asynchronous; nor do operators who change their minds.
  */
+@Tag("slow")
 class OnlySwitchoversTest {
   private static final List<Fault> KINDS =
       List.of(

@@ -57,7 +57,7 @@ public class HaMachine {
     if (draft.memory.exiting()) {
       return new Step(draft.freeze(), draft.effects, MonoTime.MAX, GuardPlan.of(draft));
     }
-    // First what is overdue: an answer that slept with this process tells of a world long gone.
+    // First what is overdue: an answer that waited while this process was frozen is stale.
     Deadlines.expire(draft, leases);
     if (draft.now.isAfter(before.now().plus(draft.config.timing().loopWait()).plus(LATE))) {
       draft.store = draft.store.failed("this process has slept", draft.now).dirty(draft.now);
@@ -109,11 +109,11 @@ public class HaMachine {
     Situation situation = draft.situation();
     boolean stale = draft.store.dirtySince().isPresent() || draft.resource.dirtySince().isPresent();
     boolean waiting =
-        draft.resource.barrier().isPresent() || (stale && !endsALook(occurrence.event()));
+        draft.resource.barrier().isPresent() || (stale && !endsObservation(occurrence.event()));
     return waiting ? policy.decideFencing(situation) : Optional.of(policy.decide(situation));
   }
 
-  private static boolean endsALook(Event event) {
+  private static boolean endsObservation(Event event) {
     return event instanceof StoreEvent.Read
         || event instanceof StoreEvent.ReadFailed
         || event instanceof ResourceEvent.Reported

@@ -20,12 +20,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** What a node says of itself, to the store and on its status pages. */
 public final class MemberRecordFactory {
-  private static final Pattern PERCENT = Pattern.compile("\\b\\d{1,3} %");
 
   private MemberRecordFactory() {}
 
@@ -93,9 +90,8 @@ public final class MemberRecordFactory {
             .tasks()
             .running()
             .filter(task -> makesCopy(task.spec()))
-            .map(task -> PERCENT.matcher(task.stage()))
-            .filter(Matcher::find)
-            .map(Matcher::group);
+            .map(task -> task.stage().replaceFirst(".*\\b(\\d+ %).*", "$1"))
+            .filter(share -> share.matches("\\d+ %"));
     boolean leaving = state.sync().leavingSince().isPresent();
     if (!leaving && copied.isEmpty()) {
       return tags;

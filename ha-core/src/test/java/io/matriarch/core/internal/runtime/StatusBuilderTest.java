@@ -4,14 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.internal.machine.Step;
+import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.FailsafeState;
 import io.matriarch.core.internal.state.GuardOrders;
 import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.internal.state.NodeState;
+import io.matriarch.core.internal.state.TaskSlot;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.store.StoreTraits;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -47,5 +50,31 @@ class StatusBuilderTest {
 
     assertThat(leadsBy(whole)).isTrue();
     assertThat(leadsBy(ended)).isFalse();
+  }
+
+  @Test
+  void theShareOfACopyIsATag() {
+    NodeState fresh =
+        NodeState.initial(
+            Settings.of("a"),
+            new StoreTraits("test", StoreTraits.ExpirySide.SERVER, Duration.ofSeconds(10)),
+            ClusterConfig.DEFAULT,
+            NOW);
+    TaskSlot.Running copy =
+        new TaskSlot.Running(
+            1,
+            new TaskSpec.Restore("{}"),
+            NOW,
+            NOW,
+            "4.0 GB of 10 GB (40 %)",
+            "",
+            false,
+            Optional.empty(),
+            Optional.empty());
+    NodeState state = fresh.withTasks(new TaskSlot(Optional.of(copy), Optional.empty()));
+
+    assertThat(
+            StatusBuilder.build(new Step(state, List.of(), NOW, GuardOrders.NONE)).tags().values())
+        .isEqualTo(Map.of("copied", "40 %"));
   }
 }

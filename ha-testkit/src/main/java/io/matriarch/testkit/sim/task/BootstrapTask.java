@@ -9,8 +9,8 @@ final class BootstrapTask extends SimTask {
   private final Permit permit;
   private boolean made;
 
-  BootstrapTask(long id, TaskEnvironment bench, Permit permit) {
-    super(id, bench);
+  BootstrapTask(long id, TaskEnvironment environment, Permit permit) {
+    super(id, environment);
     this.permit = permit;
   }
 
@@ -31,7 +31,8 @@ final class BootstrapTask extends SimTask {
       return;
     }
     made = true;
-    server.create("7" + String.format("%012d", bench.clock().now().nanos() & 0xFF_FFFF_FFFFL));
+    server.create(
+        "7" + String.format("%012d", environment.clock().now().nanos() & 0xFF_FFFF_FFFFL));
     later(rest, this::launch);
   }
 

@@ -7,8 +7,8 @@ import io.matriarch.testkit.sim.postgres.ServerPhase;
 final class FollowTask extends SimTask {
   private final ReplicationSource source;
 
-  FollowTask(long id, TaskEnvironment bench, ReplicationSource source) {
-    super(id, bench);
+  FollowTask(long id, TaskEnvironment environment, ReplicationSource source) {
+    super(id, environment);
     this.source = source;
   }
 

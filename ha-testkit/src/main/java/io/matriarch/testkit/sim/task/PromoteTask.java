@@ -7,8 +7,8 @@ import io.matriarch.testkit.sim.postgres.ServerPhase;
 final class PromoteTask extends SimTask {
   private final Permit permit;
 
-  PromoteTask(long id, TaskEnvironment bench, Permit permit) {
-    super(id, bench);
+  PromoteTask(long id, TaskEnvironment environment, Permit permit) {
+    super(id, environment);
     this.permit = permit;
   }
 

@@ -9,8 +9,8 @@ import java.util.Optional;
 final class ReinitializeTask extends SimTask {
   private final ReplicationSource source;
 
-  ReinitializeTask(long id, TaskEnvironment bench, ReplicationSource source) {
-    super(id, bench);
+  ReinitializeTask(long id, TaskEnvironment environment, ReplicationSource source) {
+    super(id, environment);
     this.source = source;
   }
 
@@ -24,7 +24,7 @@ final class ReinitializeTask extends SimTask {
       failed("nothing that it makes could ever start", true);
       return;
     }
-    if (server.alive() || !server.accessible() || bench.serving(source).isEmpty()) {
+    if (server.alive() || !server.accessible() || environment.serving(source).isEmpty()) {
       failed("cannot copy: the source does not answer");
       return;
     }
@@ -33,7 +33,7 @@ final class ReinitializeTask extends SimTask {
   }
 
   private void finish() {
-    Optional<SimPostgres> from = bench.serving(source);
+    Optional<SimPostgres> from = environment.serving(source);
     if (from.isEmpty() || pace.taskFails()) {
       failed("copying failed");
       return;

@@ -6,8 +6,8 @@ import io.matriarch.core.resource.StartRequest;
 final class RestartTask extends StartTask {
   private boolean stopped;
 
-  RestartTask(long id, TaskEnvironment bench, StartRequest request) {
-    super(id, bench, request);
+  RestartTask(long id, TaskEnvironment environment, StartRequest request) {
+    super(id, environment, request);
   }
 
   @Override

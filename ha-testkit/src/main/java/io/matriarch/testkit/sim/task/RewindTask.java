@@ -8,8 +8,8 @@ import java.time.Duration;
 final class RewindTask extends SimTask {
   private final ReplicationSource source;
 
-  RewindTask(long id, TaskEnvironment bench, ReplicationSource source) {
-    super(id, bench);
+  RewindTask(long id, TaskEnvironment environment, ReplicationSource source) {
+    super(id, environment);
     this.source = source;
   }
 
@@ -23,7 +23,7 @@ final class RewindTask extends SimTask {
   }
 
   private void realign() {
-    if (!server.hasData() || server.alive() || bench.serving(source).isEmpty()) {
+    if (!server.hasData() || server.alive() || environment.serving(source).isEmpty()) {
       failed("cannot realign: the source does not answer");
       return;
     }
@@ -35,7 +35,7 @@ final class RewindTask extends SimTask {
     boolean whole =
         !pace.taskFails()
             && !pace.leftoversStarted()
-            && bench
+            && environment
                 .serving(source)
                 .filter(from -> CopyTools.endRealigning(server, from))
                 .isPresent();

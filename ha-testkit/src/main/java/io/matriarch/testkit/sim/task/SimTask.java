@@ -12,7 +12,7 @@ import java.util.Optional;
 
 /** One running task. Ends exactly once, and does nothing more after that. */
 public abstract class SimTask {
-  protected final TaskEnvironment bench;
+  protected final TaskEnvironment environment;
   protected final SimPostgres server;
   protected final Pace pace;
   private final long id;
@@ -20,32 +20,32 @@ public abstract class SimTask {
   private Optional<String> cancelled = Optional.empty();
   private boolean over;
 
-  SimTask(long id, TaskEnvironment bench) {
+  SimTask(long id, TaskEnvironment environment) {
     this.id = id;
-    this.bench = bench;
-    this.server = bench.server();
+    this.environment = environment;
+    this.server = environment.server();
     this.pace = server.pace();
     this.fences = server.fences();
   }
 
   /** The task for a specification. */
-  public static SimTask of(long id, TaskSpec spec, TaskEnvironment bench) {
+  public static SimTask of(long id, TaskSpec spec, TaskEnvironment environment) {
     if (spec instanceof TaskSpec.Start start) {
-      return new StartTask(id, bench, start.request());
+      return new StartTask(id, environment, start.request());
     } else if (spec instanceof TaskSpec.Stop stop) {
-      return new StopTask(id, bench, stop.mode());
+      return new StopTask(id, environment, stop.mode());
     } else if (spec instanceof TaskSpec.Restart restart) {
-      return new RestartTask(id, bench, restart.request());
+      return new RestartTask(id, environment, restart.request());
     } else if (spec instanceof TaskSpec.Promote promote) {
-      return new PromoteTask(id, bench, promote.permit());
+      return new PromoteTask(id, environment, promote.permit());
     } else if (spec instanceof TaskSpec.Follow follow) {
-      return new FollowTask(id, bench, follow.request().source());
+      return new FollowTask(id, environment, follow.request().source());
     } else if (spec instanceof TaskSpec.Rewind realign) {
-      return new RewindTask(id, bench, realign.request().source());
+      return new RewindTask(id, environment, realign.request().source());
     } else if (spec instanceof TaskSpec.Reinitialize rebuild) {
-      return new ReinitializeTask(id, bench, rebuild.request().source());
+      return new ReinitializeTask(id, environment, rebuild.request().source());
     } else if (spec instanceof TaskSpec.Bootstrap bootstrap) {
-      return new BootstrapTask(id, bench, bootstrap.permit());
+      return new BootstrapTask(id, environment, bootstrap.permit());
     }
     throw new IllegalArgumentException("no such task: " + spec);
   }
@@ -70,7 +70,7 @@ public abstract class SimTask {
   }
 
   protected final void later(Duration delay, Runnable action) {
-    bench
+    environment
         .thread()
         .run(
             delay,
@@ -90,10 +90,10 @@ public abstract class SimTask {
   protected final boolean passPointOfNoReturn(Permit permit) {
     if (cancelled.isPresent()) {
       endCancelled();
-    } else if (!bench.renewed().apply(permit).validAt(bench.clock().now())) {
+    } else if (!environment.renewed().apply(permit).validAt(environment.clock().now())) {
       end(new Outcome.Cancelled("the permit has expired"));
     } else {
-      bench.becomingPrimary().run();
+      environment.becomingPrimary().run();
       stage(
           new TaskStage(TaskStage.Kind.POINT_OF_NO_RETURN, "point of no return", Optional.empty()));
     }
@@ -106,7 +106,7 @@ public abstract class SimTask {
   }
 
   protected final void stage(TaskStage stage) {
-    bench.events().accept(new TaskEvent.Progressed(id, stage));
+    environment.events().accept(new TaskEvent.Progressed(id, stage));
   }
 
   protected final void done() {
@@ -139,7 +139,7 @@ public abstract class SimTask {
   private void end(Outcome outcome) {
     if (!over) {
       over = true;
-      bench.events().accept(new TaskEvent.Finished(id, outcome));
+      environment.events().accept(new TaskEvent.Finished(id, outcome));
     }
   }
 }

@@ -11,8 +11,8 @@ class StartTask extends SimTask {
   private final StartRequest request;
   private boolean launched;
 
-  StartTask(long id, TaskEnvironment bench, StartRequest request) {
-    super(id, bench);
+  StartTask(long id, TaskEnvironment environment, StartRequest request) {
+    super(id, environment);
     this.request = request;
   }
 

@@ -12,8 +12,8 @@ final class StopTask extends SimTask {
 
   private final StopMode mode;
 
-  StopTask(long id, TaskEnvironment bench, StopMode mode) {
-    super(id, bench);
+  StopTask(long id, TaskEnvironment environment, StopMode mode) {
+    super(id, environment);
     this.mode = mode;
   }
 

@@ -16,10 +16,12 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** All that happens in simulated clusters and elections can be written down and taken again. */
+@Tag("slow")
 class ReplayTest {
   /** So that most recordings begin somewhere on the way. */
   private static final int A_FEW = 1 << 16;

@@ -32,7 +32,7 @@ final class Downstream {
           context -> new Downstream(context).run());
 
   private static final int FAILOVERS = 10;
-  private static final Duration SOON = Duration.ofSeconds(120);
+  private static final Duration SOON = Duration.ofMinutes(2);
   private static final String IDS = "SELECT id FROM " + Writer.TABLE;
 
   private final FaultContext context;
