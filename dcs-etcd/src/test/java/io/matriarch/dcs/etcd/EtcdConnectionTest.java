@@ -183,6 +183,7 @@ class EtcdConnectionTest {
 
   @Test
   void a_routine_read_asks_only_when_something_has_changed() throws Exception {
+    claimAll(lasting());
     ClusterStore store = stores.get("y");
     store.watch(() -> {});
     await()

@@ -28,6 +28,7 @@ import io.matriarch.core.store.LeaseToken;
 import io.matriarch.core.store.StoreConnection;
 import io.matriarch.core.wire.MemberCodec;
 import io.matriarch.dcs.support.SectionReader;
+import io.matriarch.testkit.server.KubernetesServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,6 +46,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** What the kit does not know of: labels, addresses, tokens and Lease objects. */
 class KubernetesStoreTest {
@@ -183,22 +185,32 @@ class KubernetesStoreTest {
   }
 
   @Test
-  void aWatchFromAVersionThatIsGoneEndsSoThatANewListIsTaken() throws Exception {
-    ApiClient api = new ApiClient(new SectionReader("kubernetes", section), fixture.ticker());
-    List<String> codes = new CopyOnWriteArrayList<>();
-    try {
-      await()
-          .atMost(SOON)
-          .untilAsserted(
-              () ->
-                  api.watch(
-                      api.path("configmaps") + "?labelSelector=a",
-                      "1",
-                      event -> codes.add(event.part("object").text("code"))));
-    } finally {
-      api.close();
+  void aWatchFromAVersionThatIsGoneEndsSoThatANewListIsTaken(@TempDir Path folder)
+      throws Exception {
+    try (KubernetesServer server = new KubernetesServer(folder)) {
+
+      // A server knows no versions from before its start.
+
+      server.start();
+      server.stop();
+      server.start();
+      section.put("kubeconfig", server.kubeconfig(server.port(), server.agentToken).toString());
+      ApiClient api = new ApiClient(new SectionReader("kubernetes", section), fixture.ticker());
+      List<String> codes = new CopyOnWriteArrayList<>();
+      try {
+        await()
+            .atMost(SOON)
+            .untilAsserted(
+                () ->
+                    api.watch(
+                        api.path("configmaps") + "?labelSelector=a",
+                        "1",
+                        event -> codes.add(event.part("object").text("code"))));
+      } finally {
+        api.close();
+      }
+      assertThat(codes).containsExactly("410");
     }
-    assertThat(codes).containsExactly("410");
   }
 
   private void lead(ClusterStore store, String name) throws Exception {

@@ -42,7 +42,13 @@ class ModulesTest {
     assertThat(managed(bom, "artifactId"))
         .containsExactlyInAnyOrderElementsOf(
             Module.libraries().stream().map(Module::artifact).toList());
-    assertThat(managed(bom, "groupId")).containsOnly(PARENT.text("groupId"));
+    assertThat(
+            bom.texts(
+                "dependencyManagement/dependencies/dependency[groupId!='io.matriarch']/artifactId"))
+        .containsExactlyInAnyOrder("netty-bom", "jackson-annotations");
+    String annotations =
+        "dependencyManagement/dependencies/dependency[artifactId='jackson-annotations']/version";
+    assertThat(bom.text(annotations)).isEqualTo(PARENT.text(annotations));
     assertThat(managed(bom, "version")).containsOnly("${project.version}");
     assertThat(bom.texts("dependencyManagement/dependencies/dependency[scope]/*"))
         .containsExactly(
@@ -99,6 +105,7 @@ class ModulesTest {
   }
 
   private static List<String> managed(Pom bom, String what) {
-    return bom.texts("dependencyManagement/dependencies/dependency[not(scope)]/" + what);
+    return bom.texts(
+        "dependencyManagement/dependencies/dependency[groupId='io.matriarch']/" + what);
   }
 }

@@ -20,6 +20,7 @@ final class LogServer implements Closeable {
   private final ServerSocket door = new ServerSocket();
   private final Set<Conversation> conversations = ConcurrentHashMap.newKeySet();
   private final ExecutorService threads = Executors.newCachedThreadPool(LogServer::thread);
+  private final Thread acceptor = thread(this::accept);
   private volatile boolean finishing;
 
   private LogServer(LogFile file, WriteRight right, Replicas replicas) throws IOException {
@@ -36,7 +37,7 @@ final class LogServer implements Closeable {
       throws IOException {
     LogServer server = new LogServer(file, right, replicas);
     server.door.bind(address);
-    server.threads.execute(server::accept);
+    server.acceptor.start();
     return server;
   }
 
@@ -93,13 +94,19 @@ final class LogServer implements Closeable {
     threads.awaitTermination(atMost.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  /** Cuts all connections. Does not wait for anything; idempotent. */
+  /** Cuts all connections. Waits only until the port is free, a second at most; idempotent. */
   @Override
   public void close() {
     closeQuietly(door);
     finishing = true;
     conversations.forEach(LogServer::closeQuietly);
     threads.shutdown();
+    try {
+      // A socket stays bound while a thread is still in its accept().
+      acceptor.join(1000);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   private static void closeQuietly(Closeable closeable) {

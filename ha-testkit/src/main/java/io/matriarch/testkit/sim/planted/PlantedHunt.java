@@ -39,7 +39,8 @@ public final class PlantedHunt {
     Duration simulated = Duration.ZERO;
     Optional<Violation> violation = Optional.empty();
     long seed = first - 1;
-    while (violation.isEmpty() && seed < last) {
+    // A bug may break another invariant first, which ends that seed.
+    while (!new Outcome(bug, violation, seed, simulated).found() && seed < last) {
       seed++;
       if (bug.arena() == PlantedBug.Arena.CLUSTER) {
         RunResult run = SeedRun.quietly(seed, bug.machine().get());

@@ -22,7 +22,7 @@ class PlantedBugsTest {
   /** Tried first, to save the search. A seed that no longer shows its bug only costs that time. */
   private static final Map<String, Integer> LATE_SEEDS =
       Map.of(
-          "validity is counted from the answer, not from the request", 172,
+          "validity is counted from the answer, not from the request", 21,
           "a candidate ignores the cluster's timeline", 15,
           "a replica takes over that is no synchronous member", 75,
           "a replica may take over as soon as it is waited for", 41,
