@@ -236,4 +236,15 @@ final class Draft {
         && decidedAt == state.decidedAt()
         && nextId == state.nextId();
   }
+
+  /**
+   * When routine work is due again. Elections come by the hundred, so theirs is due a little
+   * earlier, at instants that they have in common: threads then wake once for many.
+   */
+  MonoTime routineAfter(MonoTime last, Duration interval) {
+    MonoTime due = last.plus(interval);
+    return election.isPresent() && due.isFinite()
+        ? new MonoTime(due.nanos() - Math.floorMod(due.nanos(), interval.toNanos() / 2))
+        : due;
+  }
 }

@@ -274,7 +274,7 @@ public class LeaseManager {
         claim,
         held.token(),
         LeaseTimes.of(countedFrom, held.guarantee()),
-        sentAt.plus(every),
+        draft.routineAfter(sentAt, every),
         Optional.empty(),
         published);
   }

@@ -92,7 +92,8 @@ final class ObservationScheduler {
             ? LeaseTimes.shorter(CREATING, loopWait(draft))
             : loopWait(draft);
     Duration timeout = lacksStandbys(draft) ? LeaseTimes.shorter(AFTER_FAILURE, usual) : usual;
-    MonoTime due = store.readAt().plus(waitsForOthers(draft) ? rereadInterval(draft) : timeout);
+    MonoTime due =
+        draft.routineAfter(store.readAt(), waitsForOthers(draft) ? rereadInterval(draft) : timeout);
     return MonoTime.later(gap, MonoTime.earlier(due, expiryProofDue(draft)));
   }
 
@@ -103,12 +104,11 @@ final class ObservationScheduler {
       return gap;
     }
     MonoTime due =
-        resource
-            .endedAt()
-            .plus(
-                draft.capabilities.synchronous() && SyncPlanner.awaits(draft.situation())
-                    ? UNTIL_CONFIRMED
-                    : restless(resource) || lacksStandbys(draft) ? AFTER_FAILURE : loopWait(draft));
+        draft.routineAfter(
+            resource.endedAt(),
+            draft.capabilities.synchronous() && SyncPlanner.awaits(draft.situation())
+                ? UNTIL_CONFIRMED
+                : restless(resource) || lacksStandbys(draft) ? AFTER_FAILURE : loopWait(draft));
     return MonoTime.later(gap, MonoTime.earlier(due, surveyed(draft)));
   }
 
