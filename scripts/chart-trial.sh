@@ -101,6 +101,8 @@ spec:
         - |
           until psql -Xqc 'CREATE TABLE IF NOT EXISTS writes (id uuid DEFAULT gen_random_uuid())'; do sleep 1; done
           while sleep 0.05; do
+            # A service without a pod may swallow the first packet, which TCP repeats only after a second.
+            timeout 0.1 bash -c ': </dev/tcp/\$PGHOST/5432' || continue
             psql -XAtq 'connect_timeout=2 tcp_user_timeout=3000 keepalives_idle=1 keepalives_interval=1' \\
               <<<'INSERT INTO writes DEFAULT VALUES RETURNING id \\watch 0.05'
           done | while read -r id; do [ -z "\$id" ] || echo "\$EPOCHREALTIME \$id"; done >/tmp/acknowledged

@@ -174,11 +174,17 @@ final class Pods {
   }
 
   private Map<String, String> labels(MemberRecord self) {
-    boolean serves =
-        leads
-            ? self.role() == Role.PRIMARY || self.role() == Role.STANDBY_LEADER
-            : self.role() == Role.REPLICA && self.state() == RunState.RUNNING;
-    Map<String, String> labels = roleLabels(Optional.of(self.role()).filter(any -> serves));
+
+    // The label goes with the lock: a service takes longer to follow it than a restart or a
+    // promotion lasts.
+
+    Map<String, String> labels =
+        roleLabels(
+            leads
+                ? Optional.of(
+                    self.role() == Role.STANDBY_LEADER ? Role.STANDBY_LEADER : Role.PRIMARY)
+                : Optional.of(self.role())
+                    .filter(role -> role == Role.REPLICA && self.state() == RunState.RUNNING));
     boolean beingMade =
         self.state() == RunState.INITIALIZING || self.state() == RunState.CREATING_REPLICA;
     bootstrapLabels.forEach((label, value) -> labels.put(label, beingMade ? value : null));

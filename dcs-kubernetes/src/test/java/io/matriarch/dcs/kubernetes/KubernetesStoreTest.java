@@ -79,6 +79,7 @@ class KubernetesStoreTest {
       assertThat(object("pods/b").labels().json()).containsOnlyKeys("cluster-name", "new");
       b.announce(member("b", "replica", "running"), call());
       lead(a, "a");
+      a.announce(member("a", "demoted", "crashed"), call());
       assertThat(object("pods/a").labels().text("role")).isEqualTo("primary");
       assertThat(object("pods/b").labels().json())
           .isEqualTo(Map.of("cluster-name", scope, "role", "replica"));

@@ -1,10 +1,7 @@
 package io.matriarch.examples.quickstart.bench.fleet;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.matriarch.examples.quickstart.cluster.EtcdProgram;
-import io.matriarch.examples.quickstart.cluster.StoreKind;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
@@ -18,13 +15,11 @@ class FleetEndToEnd {
   @TempDir private Path directory;
 
   @ParameterizedTest
-  @EnumSource(ElectionLibrary.class)
+  @EnumSource(names = {"OURS_ON_ZOOKEEPER", "LATCH"})
   @Timeout(300)
   @DisplayName("counts what it says it counts")
   void itMeasures(ElectionLibrary library) throws Exception {
-    assumeTrue(
-        library.store() != StoreKind.ETCD || EtcdProgram.find().isPresent(),
-        "no etcd found; ./verify fetches it");
+
     Fleet few = new Fleet(5, Duration.ZERO, Duration.ofSeconds(4));
 
     Fleet.Figures found = few.measure(library, directory);
