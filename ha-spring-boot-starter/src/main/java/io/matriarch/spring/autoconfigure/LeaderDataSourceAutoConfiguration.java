@@ -67,10 +67,12 @@ public class LeaderDataSourceAutoConfiguration {
   static class Pool extends HikariDataSource {
     @Override
     public void close() {
-      super.close();
+
+      // First, or the pool waits for its attempts to connect while there is no leader.
       if (getDataSource() instanceof LeaderDataSource source) {
         source.close();
       }
+      super.close();
     }
   }
 

@@ -1,6 +1,7 @@
 package io.matriarch.spring.autoconfigure;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThatCode;
 import static org.awaitility.Awaitility.await;
 
@@ -21,6 +22,8 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -75,6 +78,29 @@ class DataSourceTest {
                 "t");
           }
         });
+  }
+
+  @Test
+  void theApplicationEndsWhileThereIsNoLeader() {
+    application
+        .withPropertyValues("spring.datasource.hikari.connection-timeout=40000")
+        .run(
+            context -> {
+              HikariDataSource pool = context.getBean(HikariDataSource.class);
+              Thread.currentThread().interrupt(); // Starts the pool, and does not wait for it.
+
+              assertThatThrownBy(pool::getConnection).isInstanceOf(SQLException.class);
+              Thread.interrupted();
+              await()
+                  .atMost(SOON)
+                  .until(
+                      () ->
+                          Thread.getAllStackTraces().values().stream()
+                              .flatMap(Arrays::stream)
+                              .anyMatch(frame -> frame.getMethodName().equals("awaitNews")));
+              assertThat(CompletableFuture.runAsync(pool::close))
+                  .succeedsWithin(Duration.ofSeconds(20));
+            });
   }
 
   @Test
