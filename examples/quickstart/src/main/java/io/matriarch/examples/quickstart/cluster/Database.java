@@ -13,10 +13,21 @@ public final class Database {
 
   private final List<NodeSpec> nodes;
   private final Passwords passwords;
+  private final boolean unhurried;
 
   public Database(List<NodeSpec> nodes, Passwords passwords) {
+    this(nodes, passwords, false);
+  }
+
+  private Database(List<NodeSpec> nodes, Passwords passwords, boolean unhurried) {
+    this.unhurried = unhurried;
     this.nodes = List.copyOf(nodes);
     this.passwords = passwords;
+  }
+
+  /** For preparing and counting, where a busy machine must not look like a failure. */
+  public Database unhurried() {
+    return new Database(nodes, passwords, true);
   }
 
   /**
@@ -51,8 +62,8 @@ public final class Database {
     properties.setProperty("password", passwords.superuser());
     properties.setProperty("ApplicationName", application);
     properties.setProperty("connectTimeout", "2");
-    properties.setProperty("loginTimeout", "2");
-    properties.setProperty("socketTimeout", "5");
+    properties.setProperty("loginTimeout", unhurried ? "30" : "2");
+    properties.setProperty("socketTimeout", unhurried ? "30" : "5");
     return properties;
   }
 }

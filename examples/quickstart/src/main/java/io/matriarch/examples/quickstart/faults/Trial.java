@@ -93,11 +93,11 @@ final class Trial {
   }
 
   private Set<Long> rows(FaultCluster.Member member) throws SQLException {
-    return Losses.stored(cluster.database(), member.node().spec());
+    return Losses.stored(cluster.database().unhurried(), member.node().spec());
   }
 
   private void emptyTable() throws SQLException, InterruptedException {
-    try (Connection connection = cluster.database().primary("fault trial");
+    try (Connection connection = cluster.database().unhurried().primary("fault trial");
         Statement statement = connection.createStatement()) {
       statement.execute(Writer.CREATE);
       statement.execute("TRUNCATE " + Writer.TABLE);
