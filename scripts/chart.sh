@@ -58,6 +58,7 @@ chart_does() {
 
 chart_takes_good_values() {
   chart_does lint 0 '0 chart(s) failed' --strict &&
+    [[ $(helm_without_cluster template "$chart" --set synchronous.enabled=true) != *synchronous_mode_strict* ]] &&
     chart_does lint 0 '0 chart(s) failed' --strict --set "$chart_options" &&
     chart_does template 0 policy/v1beta1 --kube-version 1.20.2 &&
     chart_does template 0 '"shared_buffers":"384MB"' --set resources.limits.memory=1.5Gi &&

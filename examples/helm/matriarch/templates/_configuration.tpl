@@ -13,7 +13,10 @@
 {{- end -}}
 {{- $own := dict "postgresql" (dict "parameters" $parameters) -}}
 {{- if $sync.enabled -}}
-{{- $own = merge $own (dict "synchronous_mode" (ternary "quorum" true $sync.quorum) "synchronous_mode_strict" $sync.strict "synchronous_node_count" $sync.nodeCount) -}}
+{{- $own = merge $own (dict "synchronous_mode" (ternary "quorum" true $sync.quorum)) -}}
+{{- /* Defaults stay unsaid, so that an upgrade keeps what an operator has made stricter. */ -}}
+{{- if $sync.strict }}{{ $_ := set $own "synchronous_mode_strict" true }}{{ end -}}
+{{- if gt (int $sync.nodeCount) 1 }}{{ $_ := set $own "synchronous_node_count" $sync.nodeCount }}{{ end -}}
 {{- end -}}
 {{ mergeOverwrite $own .Values.dynamicConfiguration | toJson }}
 {{- end }}

@@ -28,7 +28,7 @@ public final class ElectionFacts implements FactFinder {
             FailoverRequests.namesAnother(s) && FailoverRequests.namedOneIsFit(s))
         .with(Fact.CANDIDATE_HESITATES, leaderlessForLong(s))
         .with(Fact.FAILOVER_FEASIBLE, done && OtherCandidates.anyCouldLead(s))
-        .with(Fact.SUCCESSOR_HAS_ALL, done && OtherCandidates.anyHasAll(s))
+        .with(Fact.SUCCESSOR_HAS_ALL, (done || survey.running()) && OtherCandidates.anyHasAll(s))
         .toSet();
   }
 

@@ -140,7 +140,7 @@ public final class FactConstraints {
           whenever(MOVE_IN_VAIN).then(MOVE_DUE),
           whenever(CANDIDATE_FIT).then(REQUEST_FOR_ANOTHER),
           whenever(CANDIDATE_FIT).oneOf(SURVEY_DONE, STATELESS),
-          whenever(SUCCESSOR_HAS_ALL).then(SURVEY_DONE),
+          whenever(SUCCESSOR_HAS_ALL).oneOf(SURVEY_DONE, SURVEY_RUNNING),
           // There must be an end to be reached.
           whenever(SUCCESSOR_HAS_ALL).oneOf(HANDOVER_READY, HANDING_OVER),
           whenever(ELIGIBLE).then(REPORT_KNOWN),
