@@ -243,7 +243,11 @@ final class Draft {
    */
   MonoTime routineAfter(MonoTime last, Duration interval) {
     MonoTime due = last.plus(interval);
-    return election.isPresent() && due.isFinite()
+
+    // Elsewhere each renewal is a request of its own, and those are better spread.
+    boolean sharesSession =
+        traits.clientPings() && traits.expiry() == StoreTraits.ExpirySide.SERVER;
+    return election.isPresent() && sharesSession && due.isFinite()
         ? new MonoTime(due.nanos() - Math.floorMod(due.nanos(), interval.toNanos() / 2))
         : due;
   }

@@ -7,8 +7,7 @@ import java.util.Locale;
 enum ElectionLibrary {
   OURS_ON_ZOOKEEPER("Matriarch on ZooKeeper", StoreKind.ZOOKEEPER),
   OURS_ON_ETCD("Matriarch on etcd", StoreKind.ETCD),
-  OURS_ON_CONSUL("Matriarch on Consul", StoreKind.CONSUL),
-  OURS_ON_LEASES("Matriarch on Kubernetes Leases", StoreKind.KUBERNETES),
+
   LATCH("`LeaderLatch` on ZooKeeper", StoreKind.ZOOKEEPER);
 
   private final String title;
