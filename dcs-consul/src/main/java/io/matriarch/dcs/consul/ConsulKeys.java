@@ -38,6 +38,11 @@ final class ConsulKeys {
     this.checks = checks;
   }
 
+  /** The path of all keys that begin so. */
+  static String below(String prefix) {
+    return "/v1/kv" + ConsulClient.escaped(prefix) + "?recurse";
+  }
+
   static Map<String, Entry> entries(ConsulClient.Answer answer) throws StoreException {
     Map<String, Entry> entries = new TreeMap<>();
     // Another web server says 404, too, but has no index; its answer is not an empty cluster.
@@ -67,7 +72,10 @@ final class ConsulKeys {
         entries(client.get("/v1/kv" + ConsulClient.escaped(key) + "?consistent", call)).get(key));
   }
 
-  /** Applies all operations or none; returns the keys that they touched, without their texts. */
+  /**
+   * Applies all operations or none; returns the keys that they touched, with texts if they read
+   * them.
+   */
   Optional<List<Entry>> apply(List<Map<String, Object>> operations, Call call)
       throws StoreException {
     ConsulClient.Answer answer =

@@ -28,6 +28,9 @@ import java.util.TreeMap;
  * session's ttl, the lower bound that Consul documents. Calls come one at a time, from any thread.
  */
 final class ConsulLease {
+  /** The cluster's keys as a renewal found them. */
+  record Proof(MonoTime sentAt, Map<String, Entry> entries) {}
+
   private final ConsulKeys consul;
   private final KeyLayout keys;
   private final Ticker ticker;
@@ -35,6 +38,7 @@ final class ConsulLease {
   private volatile Optional<LeaseToken> held = Optional.empty();
   private volatile Optional<String> abandoned = Optional.empty();
   private volatile Map<String, String> published = Map.of();
+  private volatile Optional<Proof> proof = Optional.empty();
 
   ConsulLease(ConsulKeys consul, KeyLayout keys, Ticker ticker) {
     this.consul = consul;
@@ -52,6 +56,11 @@ final class ConsulLease {
                     isOurs(key),
                     Long.toString(key.modifyIndex()),
                     Optional.empty()));
+  }
+
+  /** Of the last renewal, if that succeeded. */
+  Optional<Proof> proof() {
+    return proof;
   }
 
   private boolean isOurs(Entry key) {
@@ -111,15 +120,22 @@ final class ConsulLease {
     }
     MonoTime sentAt = ticker.now();
     Map<String, String> documents = documents(beacon);
-    List<Map<String, Object>> proof =
+    List<Map<String, Object>> steps =
         guarded(own.get(), documents.equals(published) ? Map.of() : documents);
+    steps.add(ConsulKeys.operation("get-tree", keys.base() + "/"));
+    proof = Optional.empty();
     published = Map.of();
     // A server renews a session without asking the others; only the transaction proves the lease.
-    if (!consul.renew(own.get(), call) || consul.apply(proof, call).isEmpty()) {
+    Optional<List<Entry>> found =
+        consul.renew(own.get(), call) ? consul.apply(steps, call) : Optional.empty();
+    if (found.isEmpty()) {
       abandon();
       return new LeaseResult.Lost("the leader key is not ours any more");
     }
     published = documents;
+    Map<String, Entry> entries = new TreeMap<>();
+    found.get().forEach(entry -> entries.put(entry.key(), entry));
+    proof = Optional.of(new Proof(sentAt, entries));
     return new LeaseResult.Held(token, sentAt, own.get().ttl());
   }
 
@@ -154,6 +170,7 @@ final class ConsulLease {
 
   /** The session is never renewed again, and expires. */
   private void abandon() {
+    proof = Optional.empty();
     abandoned = session.map(Session::id);
     session = Optional.empty();
   }

@@ -23,6 +23,7 @@ import io.matriarch.dcs.consul.ConsulKeys.Entry;
 import io.matriarch.dcs.consul.ConsulKeys.Session;
 import io.matriarch.dcs.support.RequestStore;
 import io.matriarch.dcs.support.SectionReader;
+import io.matriarch.dcs.support.ServerWatch;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,35 +33,36 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** One cluster's keys in Consul. Every write is a transaction. */
 final class ConsulStore extends RequestStore {
-  private static final Duration WAIT = Duration.ofMinutes(2);
-  private static final Duration ANSWER = Duration.ofSeconds(10);
-
   private final ConsulClient client;
   private final ConsulKeys consul;
   private final KeyLayout keys;
-  private final String everything;
-  private final String consistency;
+  private final ConsulWatches watches;
   private final ConsulLease lease;
   private final ConsulService service;
   private volatile Optional<Session> memberSession = Optional.empty();
   private volatile Duration memberTtl = Duration.ZERO;
+  private volatile MonoTime readAt = MonoTime.MAX;
 
-  ConsulStore(ConsulClient client, SectionReader section, ClusterId cluster, NodeName node) {
+  /** The own record as it was announced, until a read or the watch shows something else. */
+  private volatile Optional<Entry> standing = Optional.empty();
+
+  ConsulStore(
+      ConsulClient client,
+      ConsulWatches watches,
+      SectionReader section,
+      ClusterId cluster,
+      NodeName node) {
     super(client.ticker);
     this.client = client;
     consul = new ConsulKeys(client, cluster.scope() + "-" + node.value(), section.list("checks"));
     keys = new KeyLayout(cluster);
-    everything = "/v1/kv" + ConsulClient.escaped(keys.base()) + "/?recurse";
+    this.watches = watches;
     lease = new ConsulLease(consul, keys, client.ticker);
     service = new ConsulService(client, section, cluster.scope(), node);
-    consistency = section.text("consistency").orElse("default");
-    if (!List.of("default", "consistent", "stale").contains(consistency)) {
-      throw section.wrong(
-          "consistency", "'" + consistency + "' is not known; write default, consistent or stale");
-    }
   }
 
   @Override
@@ -72,15 +74,32 @@ final class ConsulStore extends RequestStore {
   @Override
   protected ClusterView view(Call call) throws StoreException {
     MonoTime sentAt = client.ticker.now();
-    Map<String, Entry> entries = ConsulKeys.entries(client.get(everything + "&consistent", call));
+    Map<String, Entry> entries =
+        ConsulKeys.entries(client.get(ConsulKeys.below(keys.base() + "/") + "&consistent", call));
     if (entries.isEmpty()) {
       // Without rights a list is empty, as if nobody led; the read of one key is refused.
       consul.get(keys.leader(), call);
     }
+    readAt = client.ticker.now();
     return view(sentAt, entries);
   }
 
+  /** The leader reads all keys with each renewal. */
+  @Override
+  public ClusterView readRoutinely(Call call) throws StoreException {
+    checkOpen();
+    Optional<ConsulLease.Proof> proof = lease.proof().filter(last -> last.sentAt().isAfter(readAt));
+    if (proof.isEmpty()) {
+      return read(call);
+    }
+    readAt = client.ticker.now();
+    return checked(view(proof.get().sentAt(), proof.get().entries()));
+  }
+
   private ClusterView view(MonoTime sentAt, Map<String, Entry> entries) {
+    if (standing.filter(own -> !own.equals(entries.get(own.key()))).isPresent()) {
+      standing = Optional.empty();
+    }
     SortedMap<NodeName, MemberRecord> members = new TreeMap<>();
     String folder = keys.members() + "/";
     entries.forEach(
@@ -112,17 +131,16 @@ final class ConsulStore extends RequestStore {
 
   @Override
   protected void follow(Consumer<ClusterView> views) throws StoreException {
-    String query = everything + "&" + consistency + "&wait=" + WAIT.toSeconds() + "s&index=";
-    long index = 0;
-    while (true) {
-      MonoTime sentAt = client.ticker.now();
-      ConsulClient.Answer answer =
-          client.get(
-              query + index, new Call(sentAt.plus(index == 0 ? ANSWER : WAIT.plus(ANSWER)), WAIT));
-      views.accept(view(sentAt, ConsulKeys.entries(answer)));
-      // An index goes back when the servers are restored from a snapshot.
-      index = answer.index() < index ? 0 : answer.index();
-    }
+    watches.follow(keys.base() + "/", entries -> views.accept(view(client.ticker.now(), entries)));
+  }
+
+  @Override
+  protected Optional<ServerWatch<?>.Subscription> followWithOthers(
+      Consumer<Optional<ClusterView>> views) {
+    return Optional.of(
+        watches.subscribe(
+            keys.base(),
+            told -> views.accept(told.map(entries -> view(client.ticker.now(), entries)))));
   }
 
   @Override
@@ -155,17 +173,21 @@ final class ConsulStore extends RequestStore {
     String key = keys.member(self.name());
     String text = MemberCodec.encode(self);
     String id = session.id();
-    boolean stands =
-        consul
-                .get(key, call)
-                .filter(entry -> entry.text().equals(text) && entry.session().equals(id))
-                .isPresent()
-            || consul
-                .apply(
-                    List.of(
-                        ConsulKeys.operation("delete", key), ConsulKeys.lock(key, text, session)),
-                    call)
-                .isPresent();
+    Predicate<Entry> same =
+        entry -> entry.key().equals(key) && entry.text().equals(text) && entry.session().equals(id);
+    boolean stands = isWatched() && standing.filter(same).isPresent();
+    if (!stands) {
+      Optional<Entry> found = consul.get(key, call).filter(same);
+      standing = found;
+      stands =
+          found.isPresent()
+              || consul
+                  .apply(
+                      List.of(
+                          ConsulKeys.operation("delete", key), ConsulKeys.lock(key, text, session)),
+                      call)
+                  .isPresent();
+    }
     service.update(self, call);
     return stands ? WriteResult.APPLIED : WriteResult.CONFLICT;
   }

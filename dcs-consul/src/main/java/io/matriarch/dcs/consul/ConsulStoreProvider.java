@@ -40,7 +40,10 @@ public final class ConsulStoreProvider implements ClusterStoreProvider {
     SectionReader section = new SectionReader(section(), values);
     section.unknown(KEYS).forEach(LoggerFactory.getLogger(ConsulStoreProvider.class)::warn);
     ConsulClient client = new ConsulClient(section, ticker);
+    ConsulWatches watches = new ConsulWatches(client, section);
     return new RequestConnection(
-        ticker, (cluster, node) -> new ConsulStore(client, section, cluster, node), client::close);
+        ticker,
+        (cluster, node) -> new ConsulStore(client, watches, section, cluster, node),
+        client::close);
   }
 }

@@ -9,12 +9,17 @@ import io.matriarch.core.api.SystemTicker;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ClusterId;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.store.ClusterStore;
 import io.matriarch.core.store.LeaseClaim;
 import io.matriarch.core.store.LeaseResult;
+import io.matriarch.core.store.LeaseToken;
+import io.matriarch.core.store.StoreConnection;
 import io.matriarch.core.store.StoreSettings;
 import io.matriarch.core.wire.MemberCodec;
 import io.matriarch.testkit.host.LoopbackPorts;
@@ -26,6 +31,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -60,6 +67,8 @@ class SecuredConsulTest {
             ports,
             "session_ttl_min",
             "10s",
+            "limits",
+            Map.of("http_max_conns_per_client", 30),
             "verify_incoming_https",
             true,
             "ca_file",
@@ -114,6 +123,43 @@ class SecuredConsulTest {
     assertRefused("url", "ftp://wrong-secret", "consul.url: is not an address");
   }
 
+  @Test
+  void moreClustersAreWatchedThanTheServerAllowsConnections() throws Exception {
+    try (StoreConnection connection = Stores.connect("consul", section(Map.of()))) {
+      for (int i = 0; i < 40; i++) {
+        ClusterStore store = connection.cluster(new ClusterId("many", "job-" + i), NODE);
+        Semaphore hints = new Semaphore(0);
+        store.watch(hints::release);
+        assertThat(hints.tryAcquire(30, TimeUnit.SECONDS)).as("begun").isTrue();
+        LeaseToken token = lead(store);
+        assertThat(hints.tryAcquire(30, TimeUnit.SECONDS)).as("taken").isTrue();
+        store.release(token, LeaderBeacon.EMPTY, call());
+        assertThat(hints.tryAcquire(30, TimeUnit.SECONDS)).as("released").isTrue();
+      }
+    }
+  }
+
+  @Test
+  void aRenewalServesOneRoutineRead() throws Exception {
+    try (ClusterStore store = open(Map.of())) {
+      LeaseToken token = lead(store);
+      store.read(call());
+      store.announce(member("primary"), call());
+      store.renew(token, LeaderBeacon.EMPTY, call());
+      MonoTime renewed = TICKER.now();
+      ClusterView view = store.readRoutinely(call());
+      assertThat(view.sentAt()).isLessThan(renewed);
+      assertThat(view.members()).containsOnlyKeys(NODE);
+      assertThat(view.leader().orElseThrow().heldByThisSession()).isTrue();
+      assertThat(store.readRoutinely(call()).sentAt()).isGreaterThan(renewed);
+    }
+  }
+
+  private static LeaseToken lead(ClusterStore store) throws Exception {
+    return ((LeaseResult.Held) store.acquire(new LeaseClaim(NODE, Optional.empty(), false), call()))
+        .token();
+  }
+
   private static void assertRefused(String key, String value, String line) {
     assertThatThrownBy(
             () -> {
@@ -129,6 +175,11 @@ class SecuredConsulTest {
   }
 
   private static ClusterStore open(Map<String, Object> more) {
+    return Stores.provider("consul")
+        .open(new StoreSettings(new ClusterId("service", "My_Shop&"), NODE, section(more), TICKER));
+  }
+
+  private static Map<String, Object> section(Map<String, Object> more) {
     Map<String, Object> section =
         new HashMap<>(
             Map.of(
@@ -145,8 +196,7 @@ class SecuredConsulTest {
                 "key",
                 pem("dc1-client-consul-0-key")));
     section.putAll(more);
-    return Stores.provider("consul")
-        .open(new StoreSettings(new ClusterId("service", "My_Shop&"), NODE, section, TICKER));
+    return section;
   }
 
   private static MemberRecord member(String role) {

@@ -15,6 +15,7 @@ import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreRejectedException;
 import io.matriarch.core.store.StoreUnavailableException;
 import io.matriarch.dcs.support.SectionReader;
+import io.matriarch.dcs.support.ServerWatch;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.net.ConnectException;
@@ -33,6 +34,7 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLHandshakeException;
 import org.slf4j.Logger;
@@ -47,11 +49,20 @@ final class ApiClient {
   static final Duration ANSWER = Duration.ofSeconds(5);
 
   private static final Logger LOG = LoggerFactory.getLogger(ApiClient.class);
+  private static final String JSON = "application/json";
   private static final Duration WATCH = Duration.ofMinutes(5);
   private static final Duration BETWEEN_DISCOVERIES = Duration.ofMinutes(1);
 
   final Ticker ticker;
   final String namespace;
+
+  /** All Leases of the namespace. */
+  final ServerWatch<ApiObject> leases =
+      new ServerWatch<>(
+          "kubernetes",
+          ApiObject.ABSENT,
+          changes -> follow(path("leases") + "?labelSelector=", changes));
+
   private final String service;
   private final HttpClient http;
   private final List<String> passingCodes;
@@ -144,7 +155,16 @@ final class ApiClient {
   }
 
   ApiObject list(String path, Call call) throws StoreException {
-    ApiObject list = get(path, call);
+    return list(path, JSON, call);
+  }
+
+  /** Without spec and status, which are half of a pod. */
+  ApiObject listMetadata(String path, Call call) throws StoreException {
+    return list(path, JSON + ";as=PartialObjectMetadataList;g=meta.k8s.io;v=v1," + JSON, call);
+  }
+
+  private ApiObject list(String path, String accept, Call call) throws StoreException {
+    ApiObject list = send("GET", path, accept, Map.of(), call);
     if (list.version().isEmpty()) {
       throw new StoreUnavailableException(service + " does not answer as an API server", null);
     }
@@ -153,16 +173,22 @@ final class ApiClient {
 
   /** A PATCH is a JSON merge patch. Absent if the object is missing, or a version conflicts. */
   ApiObject send(String method, String path, Map<String, ?> body, Call call) throws StoreException {
+    return send(method, path, JSON, body, call);
+  }
+
+  private ApiObject send(String method, String path, String accept, Map<String, ?> body, Call call)
+      throws StoreException {
     boolean writes = !method.equals("GET");
     String server = server();
     HttpRequest.Builder request =
         http.newHttpRequestBuilder()
             .uri(server + path)
+            .header("Accept", accept)
             .timeout(call.remaining(ticker.now()).toMillis(), TimeUnit.MILLISECONDS);
     if (writes) {
       request.method(
           method,
-          method.equals("PATCH") ? "application/merge-patch+json" : "application/json",
+          method.equals("PATCH") ? "application/merge-patch+json" : JSON,
           Json.compact(body));
     }
     HttpResponse<byte[]> response =
@@ -231,6 +257,29 @@ final class ApiClient {
       await(body.done(), server, false, ticker.now().plus(WATCH).plus(ANSWER));
     } finally {
       opened.thenAccept(response -> response.body().cancel());
+    }
+  }
+
+  /** Hands on all objects of a list, then each that changes; a deleted one as absent. */
+  void follow(String path, Consumer<Map<String, ApiObject>> changes) throws StoreException {
+    ApiObject list = list(path, new Call(ticker.now().plus(ANSWER), Duration.ZERO));
+    changes.accept(list.items());
+    AtomicBoolean open = new AtomicBoolean(true);
+    try {
+      watch(
+          path,
+          list.version(),
+          event -> {
+            ApiObject object = event.part("object");
+            if (open.get()) {
+              changes.accept(
+                  Map.of(
+                      object.name(),
+                      event.text("type").equals("DELETED") ? ApiObject.ABSENT : object));
+            }
+          });
+    } finally {
+      open.set(false);
     }
   }
 

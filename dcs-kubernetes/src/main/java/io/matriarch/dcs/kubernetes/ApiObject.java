@@ -4,6 +4,7 @@ import io.matriarch.core.config.Json;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /** An object of the Kubernetes API, or a part of one, as JSON. A missing part reads as empty. */
 record ApiObject(Map<String, Object> json) {
@@ -23,6 +24,11 @@ record ApiObject(Map<String, Object> json) {
 
   List<ApiObject> list(String key) {
     return Json.asArray(json.get(key)).orElse(List.of()).stream().map(ApiObject::of).toList();
+  }
+
+  /** Of a list, by name. */
+  Map<String, ApiObject> items() {
+    return list("items").stream().collect(Collectors.toMap(ApiObject::name, item -> item));
   }
 
   Optional<String> find(String key) {

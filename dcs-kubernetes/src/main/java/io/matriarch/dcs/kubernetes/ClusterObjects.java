@@ -3,7 +3,6 @@ package io.matriarch.dcs.kubernetes;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.dcs.support.SectionReader;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -76,29 +75,18 @@ final class ClusterObjects {
   }
 
   Map<String, ApiObject> read(Call call) throws StoreException {
-    return byName(api.list(path + selector, call));
-  }
-
-  private Map<String, ApiObject> byName(ApiObject list) {
-    Map<String, ApiObject> objects = new HashMap<>();
-    list.list("items").forEach(object -> objects.put(object.name(), object));
+    Map<String, ApiObject> objects = api.list(path + selector, call).items();
     lastSeen.putAll(objects);
     return objects;
   }
 
   /** Lists the objects, and hands all of them on again after each change. */
   void follow(Consumer<Map<String, ApiObject>> listener) throws StoreException {
-    ApiObject list =
-        api.list(path + selector, new Call(api.ticker.now().plus(ApiClient.ANSWER), Duration.ZERO));
-    Map<String, ApiObject> objects = byName(list);
-    listener.accept(objects);
-    api.watch(
+    Map<String, ApiObject> objects = new HashMap<>();
+    api.follow(
         path + selector,
-        list.version(),
-        event -> {
-          ApiObject object = event.part("object");
-          objects.put(
-              object.name(), event.text("type").equals("DELETED") ? ApiObject.ABSENT : object);
+        changed -> {
+          objects.putAll(changed);
           listener.accept(objects);
         });
   }

@@ -51,6 +51,10 @@ final class KubernetesLease {
           "transitions",
           "leaseTransitions");
 
+  private static final String TIME = "uuuu-MM-dd'T'HH:mm:ss.SSSSSS";
+  private static final DateTimeFormatter LEASE_TIME = DateTimeFormatter.ofPattern(TIME + "XXX");
+  private static final DateTimeFormatter PATRONI_TIME = DateTimeFormatter.ofPattern(TIME + "xxx");
+
   private final ClusterObjects objects;
   private final Supplier<List<Object>> subsets;
   private final Ticker ticker;
@@ -192,12 +196,11 @@ final class KubernetesLease {
   private synchronized Map<String, Object> renewal(Call call) {
     lastWritten = Collections.max(List.of(Instant.now(), lastWritten.plusMillis(1)));
     Duration ttl = Collections.max(List.of(call.ttl(), promisedUntil.since(ticker.now())));
-    String zone = objects.kind == Kind.LEASES ? "XXX" : "xxx";
+    DateTimeFormatter time = objects.kind == Kind.LEASES ? LEASE_TIME : PATRONI_TIME;
     return new HashMap<>(
         Map.of(
             "renewTime",
-            DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSS" + zone)
-                .format(lastWritten.atOffset(ZoneOffset.UTC)),
+            time.format(lastWritten.atOffset(ZoneOffset.UTC)),
             "ttl",
             ttl.plusSeconds(1).minusNanos(1).toSeconds()));
   }

@@ -25,6 +25,7 @@ import io.matriarch.dcs.kubernetes.ClusterObjects.Outcome;
 import io.matriarch.dcs.kubernetes.ClusterObjects.Patch;
 import io.matriarch.dcs.support.RequestStore;
 import io.matriarch.dcs.support.SectionReader;
+import io.matriarch.dcs.support.ServerWatch;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
@@ -61,6 +62,9 @@ final class KubernetesStore extends RequestStore {
 
   /** What a Lease shows, so that its leader does not try to publish a configuration. */
   private static final Versioned NO_CONFIG = new Versioned("{}", "");
+
+  /** The identity that all elections have. */
+  private static final Versioned ELECTION = new Versioned("election", "");
 
   private final ApiClient api;
   private final ClusterObjects objects;
@@ -131,7 +135,7 @@ final class KubernetesStore extends RequestStore {
         lease.record(leader(found)),
         members,
         objects.kind == Kind.LEASES ? Optional.of(NO_CONFIG) : read.apply("config"),
-        read.apply("initialize"),
+        objects.kind == Kind.LEASES ? Optional.of(ELECTION) : read.apply("initialize"),
         read.apply("failover"),
         read.apply("history"),
         read.apply("sync"),
@@ -145,11 +149,23 @@ final class KubernetesStore extends RequestStore {
 
   @Override
   protected void follow(Consumer<ClusterView> views) throws StoreException {
-    objects.follow(
-        found -> {
-          watched = Map.copyOf(found);
-          views.accept(view(api.ticker.now(), found, new TreeMap<>()));
-        });
+    objects.follow(found -> views.accept(told(found)));
+  }
+
+  @Override
+  protected Optional<ServerWatch<?>.Subscription> followWithOthers(
+      Consumer<Optional<ClusterView>> views) {
+    return objects.kind != Kind.LEASES
+        ? Optional.empty()
+        : Optional.of(
+            api.leases.subscribe(
+                objects.scope,
+                found -> views.accept(found.map(one -> told(Map.of(objects.scope, one))))));
+  }
+
+  private ClusterView told(Map<String, ApiObject> found) {
+    watched = Map.copyOf(found);
+    return view(api.ticker.now(), found, new TreeMap<>());
   }
 
   @Override

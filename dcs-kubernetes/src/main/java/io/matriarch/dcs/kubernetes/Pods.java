@@ -74,7 +74,11 @@ final class Pods {
       announced.ifPresent(self -> members.put(self.name(), self));
       return members;
     }
-    for (ApiObject pod : api.list(api.path("pods") + objects.selector, call).list("items")) {
+    String all = api.path("pods") + objects.selector;
+    // Only Endpoints name a pod's address.
+    ApiObject pods =
+        objects.kind == Kind.ENDPOINTS ? api.list(all, call) : api.listMetadata(all, call);
+    for (ApiObject pod : pods.list("items")) {
       NodeName member = NodeName.of(pod.name());
       pod.annotations()
           .find(STATUS)

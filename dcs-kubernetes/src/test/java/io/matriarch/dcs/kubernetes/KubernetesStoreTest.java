@@ -17,6 +17,7 @@ import io.matriarch.core.api.RevocationReason;
 import io.matriarch.core.api.Stores;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.Call;
+import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
@@ -156,6 +157,7 @@ class KubernetesStoreTest {
         theirs = elector.get();
         await().atMost(SOON).until(() -> "ours".equals(leader.get()));
         assertThat(theyLead).isFalse();
+        assertThat(ours.journal().toString()).doesNotContain("use_lease");
       }
       await().atMost(SOON).untilTrue(theyLead);
       theirs.cancel(true);
@@ -211,6 +213,22 @@ class KubernetesStoreTest {
         api.close();
       }
       assertThat(codes).containsExactly("410");
+    }
+  }
+
+  @Test
+  void eachOfManyLeasesGivesHints() throws Exception {
+    section.put("use_lease", true);
+    try (StoreConnection connection = Stores.connect("kubernetes", section)) {
+      for (int i = 0; i < 20; i++) {
+        ClusterStore store =
+            connection.cluster(new ClusterId("", scope + "-" + i), NodeName.of("a"));
+        Semaphore hints = new Semaphore(0);
+        store.watch(hints::release);
+        assertThat(hints.tryAcquire(SOON.toSeconds(), TimeUnit.SECONDS)).as("begun").isTrue();
+        lead(store, "a");
+        assertThat(hints.tryAcquire(SOON.toSeconds(), TimeUnit.SECONDS)).as("taken").isTrue();
+      }
     }
   }
 

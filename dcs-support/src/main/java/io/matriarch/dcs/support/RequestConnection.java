@@ -13,6 +13,9 @@ import java.util.function.BiFunction;
 
 /** A client that {@link RequestStore}s share, and that ends them when it is closed. Thread safe. */
 public final class RequestConnection implements StoreConnection {
+  /** Those beyond it share a watch, which also brings what other clusters do. */
+  private static final int MOST_OWN_WATCHES = 16;
+
   private final Ticker ticker;
   private final BiFunction<ClusterId, NodeName, RequestStore> opener;
   private final Runnable closeClient;
@@ -40,6 +43,7 @@ public final class RequestConnection implements StoreConnection {
     }
     RequestStore store = opener.apply(cluster, node);
     store.afterClose = () -> stores.remove(store);
+    store.oneOfMany = stores.size() >= MOST_OWN_WATCHES;
     stores.add(store);
     return store;
   }

@@ -17,10 +17,9 @@ import io.matriarch.core.store.WriteResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,15 +32,16 @@ public abstract class RequestStore implements SynchronousStore, ClusterAdmin {
   static final Duration CLOSE_TIME = Duration.ofSeconds(3);
 
   private static final Logger LOG = LoggerFactory.getLogger(RequestStore.class);
-  private static final Duration AFTER_FAILURE = Duration.ofMillis(500);
+
   private static final Duration LONGEST_DELAY = Duration.ofSeconds(1);
 
   volatile Runnable afterClose = () -> {};
+  volatile boolean oneOfMany;
 
   private final Ticker ticker;
   private final List<ChangeListener> listeners = new CopyOnWriteArrayList<>();
-  private final CountDownLatch closed = new CountDownLatch(1);
-  private Thread watcher;
+  private volatile boolean closed;
+  private Optional<ServerWatch<?>.Subscription> watch = Optional.empty();
   private List<?> heard = List.of();
   private MonoTime silentFrom = MonoTime.MAX;
 
@@ -86,9 +86,26 @@ public abstract class RequestStore implements SynchronousStore, ClusterAdmin {
    * @throws StoreUnavailableException the store is closed
    */
   protected final void checkOpen() throws StoreUnavailableException {
-    if (closed.getCount() == 0) {
+    if (closed) {
       throw new StoreUnavailableException("the store has been closed", null);
     }
+  }
+
+  /**
+   * {@return a part in a watch of many clusters; by default none, and {@link #follow} is used} Is
+   * asked once, if the connection has many stores: servers limit the connections of a client. Must
+   * not block.
+   *
+   * @param views as for {@link #follow}; gets nothing at a gap
+   */
+  protected Optional<ServerWatch<?>.Subscription> followWithOthers(
+      Consumer<Optional<ClusterView>> views) {
+    return Optional.empty();
+  }
+
+  /** {@return whether the watch has begun, and has had no gap since} Does not block. */
+  protected final synchronized boolean isWatched() {
+    return !heard.isEmpty();
   }
 
   /**
@@ -133,9 +150,7 @@ public abstract class RequestStore implements SynchronousStore, ClusterAdmin {
   public final ClusterView read(Call call) throws StoreException {
     checkOpen();
     try {
-      ClusterView view = view(call);
-      restartSilentWatch(view);
-      return view;
+      return checked(view(call));
     } catch (StoreException e) {
       restartWatch(); // Its connection may be lost as well.
       throw e;
@@ -144,12 +159,17 @@ public abstract class RequestStore implements SynchronousStore, ClusterAdmin {
 
   private synchronized void restartWatch() {
     if (!heard.isEmpty()) {
-      watcher.interrupt();
+      watch.ifPresent(subscription -> subscription.restart());
     }
   }
 
-  /** A dead connection looks like a quiet one, until reads show what the watch did not tell. */
-  private synchronized void restartSilentWatch(ClusterView view) {
+  /**
+   * {@return the same view} Restarts a watch that has not told what it shows: a dead connection
+   * looks like a quiet one. Does not block.
+   *
+   * @param view what the server has answered to a request
+   */
+  protected final synchronized ClusterView checked(ClusterView view) {
     if (heard.isEmpty() || heard.equals(watched(view))) {
       silentFrom = MonoTime.MAX;
     } else if (view.sentAt().hasReached(silentFrom)) {
@@ -158,37 +178,30 @@ public abstract class RequestStore implements SynchronousStore, ClusterAdmin {
     } else {
       silentFrom = MonoTime.earlier(silentFrom, ticker.now().plus(LONGEST_DELAY));
     }
+    return view;
   }
 
   @Override
   public final synchronized WatchHandle watch(ChangeListener listener) {
     listeners.add(listener);
-    if (watcher == null && closed.getCount() > 0) {
-      watcher = new Thread(this::followUntilClosed, "matriarch-" + traits().name() + "-watch");
-      watcher.setDaemon(true);
-      watcher.start();
+    if (watch.isEmpty() && !closed) {
+      watch = oneOfMany ? followWithOthers(this::told).or(this::followAlone) : followAlone();
     }
     return () -> listeners.remove(listener);
   }
 
-  private void followUntilClosed() {
-    while (closed.getCount() > 0) {
-      try {
-        follow(
-            view -> {
-              if (isNews(watched(view))) {
-                listeners.forEach(ChangeListener::changed);
-              }
-            });
-      } catch (StoreException | RuntimeException gap) {
-        LOG.debug("the watch begins anew: {}", gap.getMessage());
-      }
-      isNews(List.of());
-      try {
-        closed.await(AFTER_FAILURE.toMillis(), TimeUnit.MILLISECONDS);
-      } catch (InterruptedException restarted) {
-        LOG.debug("the watch was broken off");
-      }
+  private Optional<ServerWatch<?>.Subscription> followAlone() {
+    ServerWatch<Optional<ClusterView>> own =
+        new ServerWatch<>(
+            traits().name(),
+            Optional.empty(),
+            changes -> follow(view -> changes.accept(Map.of("", Optional.of(view)))));
+    return Optional.of(own.subscribe("", view -> told(view.orElse(Optional.empty()))));
+  }
+
+  private void told(Optional<ClusterView> view) {
+    if (isNews(view.map(RequestStore::watched).orElse(List.of())) && view.isPresent()) {
+      listeners.forEach(ChangeListener::changed);
     }
   }
 
@@ -215,19 +228,18 @@ public abstract class RequestStore implements SynchronousStore, ClusterAdmin {
   }
 
   final void end(MonoTime deadline, boolean withLease) {
-    Optional<Thread> thread;
+    Optional<ServerWatch<?>.Subscription> subscription;
     synchronized (this) {
-      if (closed.getCount() == 0) {
+      if (closed) {
         return;
       }
-      closed.countDown();
-      thread = Optional.ofNullable(watcher);
+      closed = true;
+      subscription = watch;
     }
-    thread.ifPresent(Thread::interrupt);
     boolean interrupted = Thread.interrupted();
     try {
-      if (thread.isPresent()) {
-        thread.get().join(AFTER_FAILURE.toMillis());
+      if (subscription.isPresent()) {
+        subscription.get().close();
       }
       leave(new Call(deadline, CLOSE_TIME), withLease);
     } catch (StoreException e) {

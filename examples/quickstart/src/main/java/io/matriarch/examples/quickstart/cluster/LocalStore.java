@@ -17,8 +17,12 @@ import java.util.Optional;
  */
 record LocalStore(StoreKind kind, LocalServer server, String hosts, String metrics, String requests)
     implements DemoStore {
-  static LocalStore consul(Path directory) throws IOException, InterruptedException {
+  static LocalStore consul(Path directory, boolean shortSessions)
+      throws IOException, InterruptedException {
     ConsulServer server = new ConsulServer(directory);
+    if (!shortSessions) {
+      server.config.remove("session_ttl_min");
+    }
     server.start();
     return new LocalStore(
         StoreKind.CONSUL,

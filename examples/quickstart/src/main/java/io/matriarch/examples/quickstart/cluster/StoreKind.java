@@ -64,7 +64,7 @@ public enum StoreKind {
     @Override
     public DemoStore start(Path directory, List<Integer> ports)
         throws IOException, InterruptedException {
-      return LocalStore.consul(directory);
+      return LocalStore.consul(directory, true);
     }
   },
   /** An API server alone: the nodes run beside it, and their pods are only objects. */
@@ -154,5 +154,11 @@ public enum StoreKind {
   /** Whether faults are tried with three of its servers; else with one, on loopback. */
   public boolean hasEnsemble() {
     return this == ZOOKEEPER || this == ETCD;
+  }
+
+  /** As {@link #start}, but Consul keeps its default of ten seconds for the shortest session. */
+  public DemoStore startWithDefaults(Path directory, List<Integer> ports)
+      throws IOException, InterruptedException {
+    return this == CONSUL ? LocalStore.consul(directory, false) : start(directory, ports);
   }
 }

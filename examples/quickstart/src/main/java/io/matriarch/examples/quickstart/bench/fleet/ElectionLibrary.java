@@ -7,6 +7,8 @@ import java.util.Locale;
 enum ElectionLibrary {
   OURS_ON_ZOOKEEPER("Matriarch on ZooKeeper", StoreKind.ZOOKEEPER),
   OURS_ON_ETCD("Matriarch on etcd", StoreKind.ETCD),
+  OURS_ON_CONSUL("Matriarch on Consul", StoreKind.CONSUL),
+  OURS_ON_KUBERNETES("Matriarch on Leases", StoreKind.KUBERNETES),
 
   LATCH("`LeaderLatch` on ZooKeeper", StoreKind.ZOOKEEPER);
 

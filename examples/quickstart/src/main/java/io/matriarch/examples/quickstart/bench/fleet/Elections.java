@@ -10,6 +10,7 @@ import io.matriarch.core.store.StoreConnection;
 import io.matriarch.examples.quickstart.cluster.StoreKind;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Ours. */
@@ -21,7 +22,12 @@ final class Elections implements Participants {
   private final List<LeaderElection> elections = new ArrayList<>();
 
   Elections(StoreKind kind, String hosts, String name) {
-    this.store = Stores.connect(kind.section(), kind.settings(hosts));
+    this.store =
+        Stores.connect(
+            kind.section(),
+            kind == StoreKind.KUBERNETES
+                ? Map.of("kubeconfig", hosts, "use_lease", true)
+                : kind.settings(hosts));
     this.name = name;
   }
 

@@ -65,7 +65,7 @@ final class Fleet {
     StoreKind kind = library.store();
     Path data = directory.resolve("store-of-" + library.file());
     Path log = directory.resolve(library.file() + ".log");
-    try (DemoStore store = kind.start(data, Ports.free(kind.ports()));
+    try (DemoStore store = kind.startWithDefaults(data, Ports.free(kind.ports()));
         Participant leader = Participant.start(library, store.hosts(), "a", log)) {
       Participant.Use before = leader.use();
       long residentBefore = leader.seenFromOutside().residentBytes();

@@ -1,0 +1,169 @@
+package io.matriarch.dcs.support;
+
+import io.matriarch.core.store.StoreException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Follows a server for one cluster or for many, and begins anew after each failure. It has one
+ * thread for as long as it has subscribers. Thread safe.
+ *
+ * @param <T> what the server tells of one cluster
+ */
+public final class ServerWatch<T> {
+  private static final Logger LOG = LoggerFactory.getLogger(ServerWatch.class);
+  private static final Duration AFTER_FAILURE = Duration.ofMillis(500);
+  private static final Duration LATELY = Duration.ofSeconds(1);
+
+  /**
+   * The requests of a watch.
+   *
+   * @param <T> what the server tells of one cluster
+   */
+  public interface Source<T> {
+    /**
+     * Blocks until the watch ends or its thread is interrupted.
+     *
+     * @param changes gets all clusters by name at once, then at least those that have changed
+     * @throws StoreException the watch has a gap
+     */
+    void follow(Consumer<Map<String, T>> changes) throws StoreException;
+  }
+
+  private final String store;
+  private final T absent;
+  private final Source<T> source;
+  private final Map<String, List<Subscription>> subscribers = new HashMap<>();
+  private final Map<String, T> known = new HashMap<>();
+  private boolean live;
+  private volatile Optional<Thread> thread = Optional.empty();
+  private volatile long trustedUntilNanos = System.nanoTime();
+
+  /**
+   * Starts nothing.
+   *
+   * @param store its name, for the thread's
+   * @param absent stands for a cluster that the server does not have
+   * @param source asks the server
+   */
+  public ServerWatch(String store, T absent, Source<T> source) {
+    this.store = store;
+    this.absent = absent;
+    this.source = source;
+  }
+
+  /**
+   * {@return a subscription to one cluster} Does no IO.
+   *
+   * @param name the cluster's
+   * @param listener gets it when it is known and after each change, and nothing at a gap; is called
+   *     on any thread, and must not block
+   */
+  public synchronized Subscription subscribe(String name, Consumer<Optional<T>> listener) {
+    Subscription subscription = new Subscription(name, listener);
+    subscribers.computeIfAbsent(name, any -> new ArrayList<>()).add(subscription);
+    if (thread.isEmpty()) {
+      thread = Optional.of(new Thread(this::run, "matriarch-" + store + "-watch"));
+      thread.get().setDaemon(true);
+      thread.get().start();
+    } else if (live) {
+      listener.accept(Optional.of(known.getOrDefault(name, absent)));
+    }
+    return subscription;
+  }
+
+  private void run() {
+    Optional<Thread> self = Optional.of(Thread.currentThread());
+    while (self.equals(thread)) {
+      try {
+        source.follow(changes -> heard(self, changes));
+      } catch (StoreException | RuntimeException gap) {
+        LOG.debug("the watch begins anew: {}", gap.getMessage());
+      }
+      ended(self);
+      try {
+        Thread.sleep(self.equals(thread) ? AFTER_FAILURE.toMillis() : 0);
+      } catch (InterruptedException restarted) {
+        LOG.debug("the watch was broken off");
+      }
+    }
+  }
+
+  private synchronized void heard(Optional<Thread> by, Map<String, T> changes) {
+    if (!by.equals(thread)) {
+      return;
+    }
+    if (subscribers.size() > 1) {
+      trustedUntilNanos = System.nanoTime() + LATELY.toNanos();
+    }
+    if (!live) {
+      known.clear();
+    }
+    changes.forEach(
+        (name, now) -> {
+          T before = now.equals(absent) ? known.remove(name) : known.put(name, now);
+          if (live && !now.equals(before)) {
+            tell(name, Optional.of(now));
+          }
+        });
+    if (!live) {
+      live = true;
+      List.copyOf(subscribers.keySet())
+          .forEach(name -> tell(name, Optional.of(known.getOrDefault(name, absent))));
+    }
+  }
+
+  private synchronized void ended(Optional<Thread> by) {
+    if (by.equals(thread)) {
+      live = false;
+      List.copyOf(subscribers.keySet()).forEach(name -> tell(name, Optional.empty()));
+    }
+  }
+
+  private void tell(String name, Optional<T> cluster) {
+    List.copyOf(subscribers.getOrDefault(name, List.of()))
+        .forEach(one -> one.listener.accept(cluster));
+  }
+
+  /** One store's part in the watch; {@link RequestStore} ends it. */
+  public final class Subscription {
+    private final String name;
+    private final Consumer<Optional<T>> listener;
+
+    private Subscription(String name, Consumer<Optional<T>> listener) {
+      this.name = name;
+      this.listener = listener;
+    }
+
+    /** A new beginning has every subscriber read, so one of many cannot end a watch that speaks. */
+    void restart() {
+      if (System.nanoTime() - trustedUntilNanos >= 0) {
+        thread.ifPresent(Thread::interrupt);
+      }
+    }
+
+    /** The last one waits a moment for the thread. */
+    void close() throws InterruptedException {
+      Thread last;
+      synchronized (ServerWatch.this) {
+        subscribers.get(name).remove(this);
+        subscribers.remove(name, List.<Subscription>of());
+        if (!subscribers.isEmpty()) {
+          return;
+        }
+        last = thread.orElseThrow();
+        thread = Optional.empty();
+        live = false;
+      }
+      last.interrupt();
+      last.join(AFTER_FAILURE.toMillis());
+    }
+  }
+}
