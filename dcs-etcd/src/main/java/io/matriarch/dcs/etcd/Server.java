@@ -165,6 +165,7 @@ final class Server {
             .loadBalancerPolicy("pick_first")
             .waitForReady(false)
             .retryMaxAttempts(0)
+            .interceptor(new SingleKeepAlive())
             .connectTimeout(CONNECT_TIME)
             .keepaliveTime(PING_AFTER)
             .keepaliveTimeout(PING_ANSWERED_WITHIN)

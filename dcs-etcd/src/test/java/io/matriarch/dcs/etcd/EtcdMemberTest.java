@@ -5,6 +5,9 @@ import static io.matriarch.dcs.etcd.Given.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.etcd.jetcd.options.LeaseOption;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Semaphore;
@@ -116,5 +119,26 @@ class EtcdMemberTest {
     return EtcdServer.answer(
             server.outside().getLeaseClient().timeToLive(lease, LeaseOption.DEFAULT))
         .getGrantedTTL();
+  }
+
+  @Test
+  void a_keep_alive_is_sent_once() throws Exception {
+    store.announce(member("a", 1), Given.lasting());
+    long before = keepAlives();
+    for (int i = 0; i < 20; i++) {
+      store.announce(member("a", 1), Given.lasting());
+    }
+    assertThat(keepAlives() - before).isEqualTo(20);
+  }
+
+  private static long keepAlives() throws Exception {
+    try (InputStream metrics =
+        URI.create("http://127.0.0.1:" + server.port() + "/metrics").toURL().openStream()) {
+      return new String(metrics.readAllBytes(), StandardCharsets.UTF_8)
+          .lines()
+          .filter(line -> line.matches("grpc_server_msg_received_total.*LeaseKeepAlive.*"))
+          .mapToLong(line -> Long.parseLong(line.substring(line.lastIndexOf(' ') + 1)))
+          .sum();
+    }
   }
 }
