@@ -5,6 +5,8 @@ enum Behaviour {
   ANSWERS,
   /** Does what it is asked and its answers are lost. */
   LOSES_ANSWERS,
+  /** A store that answers reads and rejects writes. */
+  READ_ONLY,
   /** Definitely does nothing, and says so. */
   UNAVAILABLE,
   /** Does nothing, and nobody can tell. */

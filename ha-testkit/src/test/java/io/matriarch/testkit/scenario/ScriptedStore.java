@@ -71,6 +71,13 @@ final class ScriptedStore {
     if (behaviour == Behaviour.UNAVAILABLE || behaviour == Behaviour.UNKNOWN) {
       return Optional.of(failed(effect, read));
     }
+    if (behaviour == Behaviour.READ_ONLY) {
+      return Optional.of(
+          read
+              ? new StoreEvent.Read(effect.id(), view(sentAt))
+              : new StoreEvent.WriteFailed(
+                  effect.id(), new Failure(Failure.Knowledge.REJECTED, "no rights")));
+    }
     if (read) {
       return Optional.of(
           behaviour == Behaviour.ANSWERS

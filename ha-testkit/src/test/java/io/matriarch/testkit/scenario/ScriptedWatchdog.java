@@ -15,7 +15,7 @@ final class ScriptedWatchdog {
 
   Optional<Event> tell(WatchdogEffect effect) {
     return switch (behaviour) {
-      case ANSWERS -> Optional.of(new WatchdogEvent.Confirmed(effect.id()));
+      case ANSWERS, READ_ONLY -> Optional.of(new WatchdogEvent.Confirmed(effect.id()));
       case UNAVAILABLE ->
           Optional.of(new WatchdogEvent.Failed(effect.id(), "the watchdog has ended"));
       default -> Optional.empty();

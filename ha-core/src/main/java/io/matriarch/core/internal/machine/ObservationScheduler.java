@@ -70,6 +70,7 @@ final class ObservationScheduler {
   private static boolean isRoutine(Draft draft) {
     return draft.store.dirtySince().isEmpty()
         && draft.store.readAt().isFinite()
+        && draft.store.showsOwnWrites()
         && !draft.memory.initializing()
         && draft.memory.announced().isPresent()
         && draft.situation().view().flatMap(view -> view.member(draft.settings.name())).isPresent()
@@ -84,7 +85,7 @@ final class ObservationScheduler {
     if (store.dirtySince().isPresent()) {
       return gap;
     }
-    if (!store.reachable()) {
+    if (!store.reachable() || !store.showsOwnWrites()) {
       return store.readAt().plus(AFTER_FAILURE);
     }
     Duration usual =

@@ -2,6 +2,7 @@ package io.matriarch.core.internal.machine;
 
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.StandbyCluster;
+import io.matriarch.core.internal.event.Failure;
 import io.matriarch.core.internal.event.StoreEvent;
 import io.matriarch.core.internal.state.Creation;
 import io.matriarch.core.internal.state.InFlight;
@@ -39,7 +40,10 @@ final class StoreFold {
       }
     } else if (event instanceof StoreEvent.WriteFailed failed
         && awaited(writing(draft), failed.id())) {
-      draft.store = draft.store.writeEnded(draft.now);
+      // A read at once would be followed by the same write, and so on without a pause.
+      boolean rejected = failed.failure().knowledge() == Failure.Knowledge.REJECTED;
+      StoreState ended = draft.store.writeEnded(draft.now);
+      draft.store = rejected ? ended.withReadAt(draft.store.readAt()) : ended;
       draft.memory = draft.memory.announced(Optional.empty(), draft.now);
       if (failed.failure().unknown()) {
         draft.storeDirty();

@@ -4,7 +4,6 @@ import io.matriarch.core.config.Timing;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.internal.state.Memory;
-import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import java.time.Duration;
@@ -37,20 +36,25 @@ public final class MemberAnnouncer implements WritePlanner {
     boolean moved = last.filter(old -> !old.equals(record)).isPresent();
     boolean changed = moved && !moved(last.get(), record).equals(record);
     boolean old = moved || !s.state().traits().clientPings();
-    return first || failed || vanished || changed || old && s.reached(due(s.state(), moved))
+    return first
+            || failed
+            || vanished
+            || changed
+            || old
+                && s.reached(
+                    memory.announcedAt().plus(interval(s.state().config().timing(), moved)))
         ? Optional.of(new Write.Announcement(record))
         : Optional.empty();
   }
 
   /** When the record is to be published again though nothing that others act upon has changed. */
-  private static MonoTime due(NodeState state, boolean moved) {
-    Timing timing = state.config().timing();
-    Duration lasts =
-        timing.ttl().minus(LeaseTimes.longer(RESERVE, LeaseTimes.share(timing.ttl(), 3)));
-    return state
-        .memory()
-        .announcedAt()
-        .plus(moved ? timing.loopWait() : LeaseTimes.longer(timing.loopWait(), lasts));
+  static Duration interval(Timing timing, boolean moved) {
+    Duration latest = timing.ttl().minus(LeaseTimes.share(timing.ttl(), 3));
+    return LeaseTimes.shorter(
+        latest,
+        moved
+            ? timing.loopWait()
+            : LeaseTimes.longer(timing.loopWait(), timing.ttl().minus(RESERVE)));
   }
 
   /** The old record with the positions of the new one, which move all the time. */
