@@ -45,19 +45,30 @@ tests_with_servers() {
     }' {} +
 }
 
-# Formatting, lints, and all tests but those with servers or the tag "slow".
+quick_build() {
+  remove_old_reports
+  step "formatting and compiler lints" quietly "$logs/build.log" "Compiling" \
+    mvn -B -T2 -Denforcer.skip -pl "$(paste -s -d , - <<<"$chosen")" -am spotless:check test-compile "${class_path_goal[@]}" ||
+    summary || exit 1
+}
+
+# quick_lane NAME CLASSES
+quick_lane() {
+  [ -z "$2" ] || run_built_tests "$1" surefire:test@default-test -Dsim.seconds=20 -DexcludedGroups=slow \
+    -pl "$(sed 's|/src/.*||' <<<"$2" | sort -u | paste -s -d , -)" -am <<<"$2"
+}
+
+# All tests but those with servers or the tag "slow". Many wait, so three lanes run at once.
 quick_tests() {
-  local servers
+  local servers classes
   servers=$(tests_with_servers)
   note about "no test that starts servers or processes: $(wc -l <<<"$servers") classes are left to ./verify"
-  remove_old_reports
-  if run_tests quick -T2 -Dsim.seconds=20 -DexcludedGroups=slow -pl "$(paste -s -d , - <<<"$chosen")" -am \
-    spotless:check test "${class_path_goal[@]}" < <(find $chosen -path '*/src/test/*Test.java' | grep -vxF "$servers"); then
-    pass "formatting and compiler lints"
-    note_test_results
-  else
-    summary || exit 1
-  fi
+  classes=$(find $chosen -path '*/src/test/*Test.java' | grep -vxF "$servers") || true
+  quick_lane core "$(grep -E '^ha-(core|postgres)/' <<<"$classes")" &
+  quick_lane testkit "$(grep '^ha-testkit/' <<<"$classes")" &
+  quick_lane others "$(grep -Ev '^ha-(core|postgres|testkit)/' <<<"$classes")"
+  wait
+  note_test_results
 }
 
 class_path_of_all() {
@@ -124,7 +135,8 @@ quick() {
   [ $# -eq 0 ] || choose "${1%/}"
   begin
   require_java_and_maven
-  part "formatting, lints and tests" quick_tests
+  part "formatting and lints" quick_build
+  part "tests" quick_tests
   part "Error Prone" examine_sources
   summary
 }
