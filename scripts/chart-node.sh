@@ -113,7 +113,7 @@ isolate_node() {
   say 1 >/proc/sys/net/ipv4/ip_forward
 }
 
-# run_node LOGS: the first process of the node's namespaces. Everything in them ends with it.
+# run_node LOGS PROXY-PERIOD: the first process of the node's namespaces. Everything in them ends with it.
 run_node() {
   local logs=$1
   start() { "$@" >"$logs/${1##*/}.log" 2>&1 & }
@@ -134,7 +134,7 @@ run_node() {
   start kube-scheduler --kubeconfig=kubeconfig --leader-elect=false --secure-port=0
   start kubelet --config=kubelet.yaml --kubeconfig=kubeconfig --node-ip=10.240.0.1
   start kube-proxy --kubeconfig=kubeconfig --cluster-cidr=10.241.0.0/24 --oom-score-adj=0 --conntrack-max-per-core=0 \
-    --conntrack-tcp-timeout-established=0 --conntrack-tcp-timeout-close-wait=0
+    --conntrack-tcp-timeout-established=0 --conntrack-tcp-timeout-close-wait=0 --iptables-min-sync-period="$2"
   wait
 }
 
@@ -160,7 +160,7 @@ make_node_cgroups() {
 start_node() {
   mkdir -p "$1" && node_dir=$(mktemp -d -t matriarch-node-XXXXXX) && make_node_cgroups || return 1
   (cd "$node_dir" && umask 077 && write_node_settings) >"$1/node.log" 2>&1 || return 1
-  { declare -f say await isolate_node run_node && printf 'run_node %q\n' "$(realpath "$1")"; } >"$node_dir/run"
+  { declare -f say await isolate_node run_node && printf 'run_node %q %q\n' "$(realpath "$1")" "${proxy_period:-1s}"; } >"$node_dir/run"
   env -C "$node_dir" PATH="$node_path" LD_LIBRARY_PATH="$(library_path "$node_tools")" \
     XTABLES_LIBDIR="$(find "$node_tools" /usr/lib -maxdepth 4 -name xtables -print -quit)" \
     setpriv --pdeathsig KILL unshare --mount --net --pid --uts --ipc --kill-child --mount-proc \

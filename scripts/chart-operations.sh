@@ -137,3 +137,11 @@ trial_of_operations() {
     trial_step "a new cluster is restored to a point in time" restore_to_a_time &&
     trial_of_moving_in
 }
+
+trial_of_hand_overs() {
+  trial_values+=,synchronous.enabled=false,synchronous.strict=false trial_synchronous=f
+  trial_step "helm install with asynchronous replication" install_and_write &&
+    under_writes "asynchronous: an upgrade replaces all pods" upgrade_image &&
+    under_writes "asynchronous: the primary's pod is deleted" delete_primary &&
+    under_writes "asynchronous: the primary is drained" drain_primary
+}

@@ -5,6 +5,7 @@
 trial_image=localhost/matriarch:1
 trial_release=db
 trial_pods=5
+trial_synchronous=t
 # The user is one that the image does not know.
 trial_values=synchronous.enabled=true,synchronous.strict=true,podSecurityContext.runAsUser=4711
 trial_values+=,resources.requests.cpu=10m,resources.requests.memory=128Mi,resources.limits.memory=512Mi
@@ -118,7 +119,7 @@ is_healthy() {
   local pods
   pods=$(of_pods '{.metadata.deletionTimestamp}{.metadata.labels.role} {.status.containerStatuses[-1].ready}') &&
     [[ $(grep -cx 'primary true' <<<"$pods") -eq 1 && $(grep -cx 'replica true' <<<"$pods") -eq $((trial_pods - 1)) ]] &&
-    [ "$(trial_sql "SELECT count(*), bool_or(sync_state <> 'async') FROM pg_stat_replication WHERE state = 'streaming'")" = "$((trial_pods - 1))|t" ]
+    [ "$(trial_sql "SELECT count(*), bool_or(sync_state <> 'async') FROM pg_stat_replication WHERE state = 'streaming'")" = "$((trial_pods - 1))|$trial_synchronous" ]
 }
 
 read_rows() { trial_sql 'SELECT id FROM writes' >"$trial_dir/rows"; }

@@ -19,9 +19,9 @@ agent() {
     "http://$(bracketed "$1"):8008/$2"
 }
 
-# A line for each pod: name, address, ending|ready|unready, revision.
+# A line for each pod, the oldest first: name, address, ending|ready|unready, revision.
 pods() {
-  kubernetes api/v1 pods -G --data-urlencode "labelSelector=$POD_SELECTOR" | jq -r '.items[]? | [
+  kubernetes api/v1 pods -G --data-urlencode "labelSelector=$POD_SELECTOR" | jq -r '.items // [] | sort_by(.metadata.creationTimestamp)[] | [
     .metadata.name,
     .status.podIP // "-",
     if .metadata.deletionTimestamp then "ending"
@@ -32,5 +32,20 @@ pods() {
 # leads ADDRESS
 leads() { [ "$1" != - ] && agent "$1" leader -m 10 >/dev/null 2>&1; }
 
-# switch_over NAME ADDRESS: from this leader to the best candidate.
-switch_over() { agent "$2" switchover -w '\n' --json "{\"leader\": \"$1\"}"; }
+# successor ADDRESS: the best of the ready replicas that this leader knows, if there is one. Among equals the oldest:
+# in failsafe mode an agent that has just started must ask all others first.
+successor() {
+  agent "$1" cluster -m 10 | jq -er --arg pods "$(pods)" '
+    [$pods | split("\n")[] | split(" ") | select(.[2] == "ready") | .[0]] as $ready
+    | [.members[] | select((.name | IN($ready[])) and .state == "streaming" and (.role | endswith("leader") | not))
+      | .priority = (.tags.failover_priority // 1 | tonumber) | select(.priority > 0 and (.tags.nofailover | not))]
+    | min_by([.role == "replica", -.priority, .lag > 16777216, (.name as $name | $ready | index($name))]).name'
+}
+
+# switch_over NAME ADDRESS: from this leader. A named candidate need not ask the others before it takes over; if it is
+# refused, the members choose.
+switch_over() {
+  local candidate
+  { candidate=$(successor "$2") && agent "$2" switchover -w '\n' --json "{\"leader\": \"$1\", \"candidate\": \"$candidate\"}"; } ||
+    agent "$2" switchover -w '\n' --json "{\"leader\": \"$1\"}"
+}
