@@ -70,6 +70,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <systemPropertyVariables>
+            <io.netty.jfr.enabled>false</io.netty.jfr.enabled>
             <org.slf4j.simpleLogger.defaultLogLevel>error</org.slf4j.simpleLogger.defaultLogLevel>
             <org.slf4j.simpleLogger.log.io.matriarch>info</org.slf4j.simpleLogger.log.io.matriarch>
             <!-- Each of a hundred clients would warn of the older server. -->

@@ -1,10 +1,12 @@
 package io.matriarch.dcs.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.store.StoreException;
 import java.io.File;
+import java.lang.ref.WeakReference;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
@@ -42,7 +44,20 @@ class RedeployTest {
   }
 
   @Test
-  void no_thread_of_grpc_is_left() throws Exception {
+  void neither_a_thread_nor_the_class_loader_is_left() throws Exception {
+    WeakReference<ClassLoader> first = deploy();
+    deploy(); // The JDK keeps the last class for which it made a record's methods.
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .pollInterval(Duration.ofSeconds(1))
+        .until(
+            () -> {
+              System.gc();
+              return first.refersTo(null);
+            });
+  }
+
+  private static WeakReference<ClassLoader> deploy() throws Exception {
     List<URL> path = new ArrayList<>();
     for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
       path.add(Path.of(entry).toUri().toURL());
@@ -60,6 +75,7 @@ class RedeployTest {
       deployer.start();
 
       assertThat(left.get(3, TimeUnit.MINUTES)).isEmpty();
+      return new WeakReference<>(loader);
     } finally {
       server.stop();
     }
