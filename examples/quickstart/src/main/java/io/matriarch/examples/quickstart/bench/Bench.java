@@ -148,7 +148,8 @@ final class Bench {
 
   private void idle() throws InterruptedException, IOException {
     Duration window = IDLE.multipliedBy(2);
-    Wait.pause(brief ? LOOP.multipliedBy(5) : window);
+    // Autovacuum's first round through the new databases writes WAL, and members publish positions.
+    Wait.pause(IDLE.multipliedBy(5));
     List<ProcessUse> before = use();
     long requests = cluster.server().received();
     Wait.pause(window);
