@@ -8,10 +8,12 @@ unwanted="-Xep:FutureReturnValueIgnored:OFF -Xep:MissingSummary:OFF -Xep:Operato
 
 # Those that are looked at.
 chosen=$(modules)
+named=
 
 # choose MODULE: it and those that use it.
 choose() {
   local before='' names
+  named=$1
   chosen=$(modules | grep -xF -e "$1" -e "examples/$1") || bad_option "there is no module '$1': write one of" $(modules)
   until [ "$chosen" = "$before" ]; do
     before=$chosen
@@ -64,6 +66,7 @@ quick_tests() {
   servers=$(tests_with_servers)
   note about "no test that starts servers or processes: $(wc -l <<<"$servers") classes are left to ./verify"
   classes=$(find $chosen -path '*/src/test/*Test.java' | grep -vxF "$servers") || true
+  [ -z "$named" ] || grep -qE "(^|/)$named/" <<<"$classes" || note about "no test of $named itself: all of them need a server"
   quick_lane core "$(grep -E '^ha-(core|postgres)/' <<<"$classes")" &
   quick_lane testkit "$(grep '^ha-testkit/' <<<"$classes")" &
   quick_lane others "$(grep -Ev '^ha-(core|postgres|testkit)/' <<<"$classes")"

@@ -173,7 +173,9 @@ final class ConsulClient {
       throw failure(
           writes && sent,
           cause.getMessage()
-              + (cause instanceof SSLException ? "; check cacert, cert and key" : ""));
+              + (cause instanceof SSLException
+                  ? "; check cacert, cert and key, and that this port speaks https"
+                  : ""));
     } finally {
       exchange.close();
     }

@@ -34,7 +34,14 @@ public final class KubernetesStoreProvider implements ClusterStoreProvider {
 
   @Override
   public StoreConnection connect(Map<String, Object> section, Ticker ticker) {
-    return connection(new SectionReader(section(), section), ticker);
+    SectionReader reader = new SectionReader(section(), section);
+    for (String key : section.keySet()) {
+      // Ignored, it would hold the election on another object than the other participants do.
+      if (!key.equals("use_lease") && key.matches("(?i).*(use.?l|lease).*")) {
+        throw reader.wrong(key, "is not known; write use_lease");
+      }
+    }
+    return connection(reader, ticker);
   }
 
   private static RequestConnection connection(SectionReader section, Ticker ticker) {

@@ -232,6 +232,17 @@ class KubernetesStoreTest {
     }
   }
 
+  @Test
+  void aMisspeltUseLeaseIsRefused() {
+    for (String key : List.of("use_leases", "useLease", "use_laese")) {
+      assertThatThrownBy(
+              () ->
+                  Stores.connect(
+                      "kubernetes", Map.of(key, true, "kubeconfig", section.get("kubeconfig"))))
+          .hasMessage("kubernetes." + key + ": is not known; write use_lease");
+    }
+  }
+
   private void lead(ClusterStore store, String name) throws Exception {
     store.announce(member(name, "primary", "running"), call());
     store.acquire(new LeaseClaim(NodeName.of(name), store.read(call()).leader(), false), call());

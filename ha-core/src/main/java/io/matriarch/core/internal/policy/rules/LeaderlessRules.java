@@ -42,7 +42,7 @@ final class LeaderlessRules {
               .when(Fact.ELECTED_LATELY)
               .unless(Fact.REQUEST_NAMES_ME)
               .then(s -> Plan.hold(NONE, "waiting: the last leader began a moment ago")),
-          row("600.20", "Leadership was given up here a moment ago")
+          row("600.20", "A claim failed or leadership was given up here a moment ago")
               .when(Fact.CLAIM_BACKOFF)
               .then(s -> Plan.hold(NONE, "leaving the leader race to others for a while")),
           row("600.22", "The promotion was forbidden here a moment ago")
