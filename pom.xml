@@ -476,7 +476,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>-XX:TieredStopAtLevel=${test.compiler.level} -XX:+UseSerialGC -Xshare:auto</argLine>
+            <argLine>-XX:TieredStopAtLevel=${test.compiler.level} -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xshare:auto</argLine>
             <forkCount>1</forkCount>
             <reuseForks>true</reuseForks>
             <trimStackTrace>false</trimStackTrace>

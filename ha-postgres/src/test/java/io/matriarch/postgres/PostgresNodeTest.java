@@ -76,7 +76,8 @@ class PostgresNodeTest {
   @Test
   @DisplayName("is waited for, asked and ended, whatever its listener does meanwhile")
   void itsLife() throws Exception {
-    assertThat(node.awaitRole(Role.PRIMARY, SOON).leading()).isTrue();
+    assertThat(node.awaitRole(Role.PRIMARY, SOON).role()).isEqualTo(Role.PRIMARY);
+    await().atMost(SOON).until(() -> node.ha().status().leading());
     assertThatThrownBy(() -> node.awaitRole(Role.REPLICA, Duration.ofMillis(100)))
         .isInstanceOf(TimeoutException.class)
         .hasMessageStartingWith("node1 does not run as REPLICA after PT0.1S: ");

@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -141,7 +142,8 @@ public final class Leash implements Watchdog {
       replace();
       say(command, within);
     } catch (IOException e) {
-      throw new ResourceException("no leash: " + e.getMessage(), e);
+      throw new ResourceException(
+          "no leash: " + Objects.requireNonNullElse(e.getMessage(), e.toString()), e);
     }
   }
 

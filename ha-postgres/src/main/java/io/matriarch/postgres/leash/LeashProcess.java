@@ -28,6 +28,9 @@ final class LeashProcess {
 
   private static final Duration GONE = Duration.ofSeconds(1);
 
+  /** On a busy machine one search takes all that time, and one process may have made another. */
+  private static final int FEWEST_ROUNDS = 5;
+
   private LeashProcess() {}
 
   /** Those of the leash that listens there, frozen or not; the elder one first. */
@@ -75,12 +78,12 @@ final class LeashProcess {
   static void kill(Path socket) throws IOException {
     long deadline = System.nanoTime() + GONE.toNanos();
     List<ProcessHandle> old = find(socket);
-    while (!old.isEmpty()) {
+    for (int round = 1; !old.isEmpty(); round++) {
       old.forEach(ProcessHandle::destroyForcibly);
       // The end of a process that is nobody's child is announced to nobody.
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
       old = find(socket);
-      if (!old.isEmpty() && System.nanoTime() > deadline) {
+      if (!old.isEmpty() && round >= FEWEST_ROUNDS && System.nanoTime() > deadline) {
         throw new IOException(
             "the former leash, process " + old.get(0).pid() + ", cannot be killed");
       }

@@ -18,7 +18,8 @@ import org.junit.jupiter.api.Test;
 
 /** What participants of an election experience when everybody behaves well. */
 class LeaderElectionTest {
-  private final Match match = new Match();
+  // No lease is to run out here, also when a busy machine holds this process up.
+  private final Match match = new Match(Duration.ofSeconds(6));
 
   @AfterEach
   void end() {
@@ -39,7 +40,7 @@ class LeaderElectionTest {
     await().atMost(SOON).until(() -> permit.deadline().isAfter(first.plusSeconds(1)));
 
     assertThat(permit.orThrow().term()).isPositive();
-    assertThat(permit.remaining()).isPositive().isLessThan(Match.TTL);
+    assertThat(permit.remaining()).isPositive().isLessThan(match.ttl);
     assertThat(a.calls()).containsExactly("elected");
     assertThat(match.of(a).permit()).contains(permit);
   }

@@ -30,6 +30,16 @@ final class Match implements AutoCloseable {
   final Map<String, Player> players = new LinkedHashMap<>();
   final Map<String, LeaderElection> elections = new LinkedHashMap<>();
 
+  final Duration ttl;
+
+  Match() {
+    this(TTL);
+  }
+
+  Match(Duration ttl) {
+    this.ttl = ttl;
+  }
+
   Player add(String name) {
     return add(name, settings -> settings);
   }
@@ -49,7 +59,7 @@ final class Match implements AutoCloseable {
                 LeaderElection.on(connection)
                     .of("match")
                     .as(player.name)
-                    .ttl(TTL)
+                    .ttl(ttl)
                     .ticker(ticker)
                     .listener(player))
             .start());

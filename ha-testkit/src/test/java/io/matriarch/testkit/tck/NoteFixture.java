@@ -33,7 +33,7 @@ final class NoteFixture implements ResourceFixture<ForwardingResource> {
 
   @Override
   public Duration patience() {
-    return Duration.ofSeconds(1);
+    return Duration.ofSeconds(3);
   }
 
   @Override

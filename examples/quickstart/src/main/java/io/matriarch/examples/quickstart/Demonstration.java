@@ -4,6 +4,7 @@ import io.matriarch.core.model.Lsn;
 import io.matriarch.examples.quickstart.cluster.DemoCluster;
 import io.matriarch.examples.quickstart.cluster.DemoNode;
 import io.matriarch.examples.quickstart.cluster.LeaderEvents;
+import io.matriarch.examples.quickstart.cluster.StoreKind;
 import io.matriarch.examples.quickstart.cluster.Wait;
 import io.matriarch.examples.quickstart.load.Acknowledged;
 import io.matriarch.examples.quickstart.load.FlushWatch;
@@ -124,7 +125,9 @@ final class Demonstration {
     Milestones milestones = new Milestones(blow.at());
     milestones.add(
         Duration.ZERO, "crash: " + blow.processes() + " processes of " + lost.name() + " killed");
-    milestones.store(leader);
+    if (cluster.server().kind() != StoreKind.KUBERNETES) {
+      milestones.store(leader); // On Kubernetes the successor writes over the record.
+    }
     cluster.nodes().stream().filter(node -> !node.equals(lost)).forEach(milestones::replica);
     milestones.add(since(blow, gap.to()), "first write, on " + successor.name());
     return milestones.inOrder();

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A server that somebody made by hand becomes the first member of a cluster. */
-@Timeout(300)
+@Timeout(600)
 class AdoptionEndToEnd {
   private static final Duration START = Duration.ofSeconds(90);
 

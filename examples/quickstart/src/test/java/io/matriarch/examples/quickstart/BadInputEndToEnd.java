@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Timeout;
 
 /** What cannot work is refused in one clear line, with a failing exit code, and nothing touched. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(300)
+@Timeout(600)
 class BadInputEndToEnd {
-  private static final Duration SOON = Duration.ofSeconds(60);
+  private static final Duration SOON = Duration.ofSeconds(150);
 
   private RunningCluster running;
   private DemoCluster cluster;

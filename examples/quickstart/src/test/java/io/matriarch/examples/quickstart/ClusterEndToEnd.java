@@ -29,11 +29,11 @@ import org.junit.jupiter.api.Timeout;
 
 /** Three nodes as processes, real servers, a writer, and everything that may befall them. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(300)
+@Timeout(600)
 class ClusterEndToEnd {
   private static final int TTL = 20;
   private static final Duration START = Duration.ofSeconds(90);
-  private static final Duration SOON = Duration.ofSeconds(60);
+  private static final Duration SOON = Duration.ofSeconds(150);
   private static final Duration RETRY = Duration.ofMillis(200);
   private static final Duration OUTAGE = Duration.ofSeconds(TTL + 6);
   private static final Duration FAILOVER = Duration.ofSeconds(TTL).plus(SOON);

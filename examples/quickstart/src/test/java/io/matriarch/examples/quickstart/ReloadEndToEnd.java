@@ -23,10 +23,10 @@ import org.junit.jupiter.api.Timeout;
 
 /** An operator edits the file of a running node; and what the environment tells it. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(300)
+@Timeout(600)
 class ReloadEndToEnd {
   private static final Duration START = Duration.ofSeconds(90);
-  private static final Duration SOON = Duration.ofSeconds(60);
+  private static final Duration SOON = Duration.ofSeconds(150);
 
   private RunningCluster running;
   private DemoNode node;

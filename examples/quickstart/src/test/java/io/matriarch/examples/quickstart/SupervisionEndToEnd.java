@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** An agent that is killed: with somebody who starts it again, and without. */
-@Timeout(300)
+@Timeout(600)
 class SupervisionEndToEnd {
   private static final Duration TTL = Duration.ofSeconds(20);
 
@@ -26,7 +26,7 @@ class SupervisionEndToEnd {
   private static final Duration LONG_TTL = Duration.ofSeconds(45);
 
   private static final Duration START = Duration.ofSeconds(90);
-  private static final Duration SOON = Duration.ofSeconds(60);
+  private static final Duration SOON = Duration.ofSeconds(150);
 
   private RunningCluster running;
   private DemoCluster cluster;

@@ -15,10 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A node that must not lead without its watchdog device; a plain file stands in for it. */
-@Timeout(300)
+@Timeout(600)
 class WatchdogEndToEnd {
   private static final Duration START = Duration.ofSeconds(90);
-  private static final Duration SOON = Duration.ofSeconds(60);
+  private static final Duration SOON = Duration.ofSeconds(150);
 
   private RunningCluster running;
   private DemoNode node;

@@ -59,8 +59,9 @@ class FailoverTest {
     try (LogSession waiting = new LogSession(cluster.a.logPort, LogCluster.PATIENCE)) {
       assertThat(waiting.append("before")).startsWith("OK ");
       cluster.a.freeze();
-      waiting.send("APPEND while it is frozen");
       LogProcess leader = cluster.newLeader(cluster.b, cluster.c);
+      // Not sooner: a signal takes a while to stop all threads.
+      waiting.send("APPEND while it is frozen");
       writer.await(leader, 10);
       long thawed = System.nanoTime();
       cluster.a.thaw();

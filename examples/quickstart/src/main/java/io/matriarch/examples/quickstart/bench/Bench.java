@@ -146,16 +146,25 @@ final class Bench {
     }
   }
 
+  private void countRequests(String what, Duration window)
+      throws InterruptedException, IOException {
+    long before = cluster.server().received();
+    Wait.pause(window);
+    note(Series.of(what, ""), (cluster.server().received() - before) / (double) window.toSeconds());
+  }
+
   private void idle() throws InterruptedException, IOException {
     Duration window = IDLE.multipliedBy(2);
-    // Autovacuum's first round through the new databases writes WAL, and members publish positions.
-    Wait.pause(IDLE.multipliedBy(5));
-    List<ProcessUse> before = use();
-    long requests = cluster.server().received();
+    Wait.pause(LOOP.multipliedBy(5));
+    countRequests("idle: requests a second to the store, three nodes", window);
+    // Autovacuum's rounds through new databases write WAL, so that members publish positions.
+    cluster
+        .awaitPrimary(LONGEST)
+        .rest()
+        .send("PATCH", "/config", "{\"postgresql\": {\"parameters\": {\"autovacuum\": \"off\"}}}");
     Wait.pause(window);
-    note(
-        Series.of("idle: requests a second to the store, three nodes", ""),
-        (cluster.server().received() - requests) / (double) window.toSeconds());
+    List<ProcessUse> before = use();
+    countRequests("the same without autovacuum", window);
     if (brief) {
       return; // The agents have not settled yet.
     }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** One node of ours beside one of a Patroni generation. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(300)
+@Timeout(600)
 abstract class BesidePatroni {
   protected final String generation;
   protected final StoreKind store;

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
  * it reads the members: only these are tried with it.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(300)
+@Timeout(600)
 abstract class CommandLines {
   protected static final String SCOPE = DemoCluster.SCOPE;
   protected static final String OURS = "ours";

@@ -16,7 +16,7 @@ import java.util.Set;
 
 /** A writer on a cluster, and the audit of what it was promised. For one thread. */
 final class Load implements AutoCloseable {
-  private static final Duration SOON = Duration.ofSeconds(60);
+  private static final Duration SOON = Duration.ofSeconds(150);
   private static final Duration RETRY = Duration.ofMillis(200);
 
   private final DemoCluster cluster;

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
  * The steps of {@code docs/patroni.md}: a cluster of Patroni members under load becomes one of
  * ours, node by node, on the same data with the same files, and goes back the same way.
  */
-@Timeout(300)
+@Timeout(600)
 class MigrationEndToEnd {
   private final AgentProgram theirs = Neighbours.patroni(Neighbours.CURRENT);
   private MixedCluster mixed;

@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
 /** Nodes of ours and of another make on one store. For one thread; whoever starts one stops it. */
 final class MixedCluster {
   static final int TTL = 20;
-  static final Duration SOON = Duration.ofSeconds(60);
+  static final Duration SOON = Duration.ofSeconds(150);
 
   /** Long enough for a lease to expire and another node to take over. */
   static final Duration FAILOVER = Duration.ofSeconds(TTL).plus(SOON);

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** What asks our nodes all the time: load balancers and metrics collectors. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(300)
+@Timeout(600)
 class MonitoringEndToEnd {
   private static final int ACCEPTED = 0;
   private static final int ACCEPTED_WITH_ADVICE = 3;

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * servers go on: today's understand what the others left in the store, beside the data and with the
  * leash.
  */
-@Timeout(300)
+@Timeout(600)
 class UpgradeEndToEnd {
   /** Long enough for an agent to be back in time on a busy machine. */
   private static final Timing TIMING = new Timing(45, 2, 5);

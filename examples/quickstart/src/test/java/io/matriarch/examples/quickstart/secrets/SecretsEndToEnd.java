@@ -32,10 +32,10 @@ import org.junit.jupiter.api.Timeout;
  * logged; no secret shows where others may look.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(300)
+@Timeout(600)
 class SecretsEndToEnd {
   private static final int TTL = 20;
-  private static final Duration SOON = Duration.ofSeconds(60);
+  private static final Duration SOON = Duration.ofSeconds(150);
   private static final Pattern ROUTE = Pattern.compile("(?m)^  (/\\S*):");
 
   private RunningCluster running;

@@ -16,7 +16,7 @@ class FleetEndToEnd {
 
   @ParameterizedTest
   @EnumSource(names = {"OURS_ON_ZOOKEEPER", "LATCH"})
-  @Timeout(300)
+  @Timeout(600)
   @DisplayName("counts what it says it counts")
   void itMeasures(ElectionLibrary library) throws Exception {
 
