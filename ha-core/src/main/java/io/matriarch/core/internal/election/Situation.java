@@ -2,6 +2,7 @@ package io.matriarch.core.internal.election;
 
 import io.matriarch.core.config.StandbyCluster;
 import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.state.Creation;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.NodeState;
@@ -37,6 +38,9 @@ import java.util.TreeMap;
  * of them ask for is found once and kept; used by one thread.
  */
 public final class Situation {
+  private static final Duration UNTIL_ASKED_AGAIN = Duration.ofMillis(200);
+  private static final Duration RESTART = Duration.ofSeconds(3);
+
   /**
    * How long the answers of others are worth anything at all: a loaded resource is looked at late.
    */
@@ -345,9 +349,23 @@ public final class Situation {
     return survey().id() != 0 && !survey().running() && !reached(surveyWorthUntil());
   }
 
+  /** Everybody's word is needed, and a leader that has just handed over has none until it runs. */
+  private boolean lacksDenial() {
+    return state.decision().filter(last -> last.facts().has(Fact.PROMISE_FORGOTTEN)).isPresent()
+        && survey().answers().values().stream().anyMatch(peer -> !peer.reachable())
+        && state
+            .memory()
+            .leaderlessSince()
+            .filter(since -> survey().doneAt().isBefore(since.plus(RESTART)))
+            .isPresent();
+  }
+
   /** When the answers of the survey that has ended are to be asked for again. */
   private MonoTime surveyWorthUntil() {
     MonoTime doneAt = survey().doneAt();
+    if (lacksDenial()) {
+      return doneAt.plus(UNTIL_ASKED_AGAIN);
+    }
     MonoTime longest = doneAt.plus(LONGEST_SURVEY_LIFE);
     if (!hasOwnPosition()) {
       return longest;

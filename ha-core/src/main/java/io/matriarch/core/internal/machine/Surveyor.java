@@ -2,7 +2,6 @@ package io.matriarch.core.internal.machine;
 
 import io.matriarch.core.internal.effect.PeerEffect;
 import io.matriarch.core.internal.event.PeerEvent;
-import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.policy.FailsafeFacts;
 import io.matriarch.core.internal.state.SurveyState;
 import io.matriarch.core.model.ClusterView;
@@ -25,10 +24,6 @@ import java.util.TreeSet;
 final class Surveyor {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final Duration FORMER_LEADER_TIMEOUT = Duration.ofMillis(300);
-
-  /** For a former leader without whose answer nobody may claim; it may be busy with its restart. */
-  private static final Duration DENIAL_TIMEOUT = Duration.ofSeconds(1);
-
   private static final Duration GRACE = Duration.ofMillis(100);
   private static final Duration GAP = Duration.ofMillis(20);
   private static final Duration LONG_GAP = Duration.ofMillis(200);
@@ -46,13 +41,10 @@ final class Surveyor {
     List<PeerEffect.Question> questions = new ArrayList<>();
     TreeSet<NodeName> asked = new TreeSet<>();
     MonoTime deadline = draft.now;
-    boolean needsDenial =
-        draft.decision.filter(decision -> decision.facts().has(Fact.PROMISE_FORGOTTEN)).isPresent();
-    Duration formerTimeout = needsDenial ? DENIAL_TIMEOUT : FORMER_LEADER_TIMEOUT;
     for (MemberRecord member : worthAsking(draft).values()) {
       // Its lease is over, so it cannot be a legitimate primary: its silence is not waited for.
       boolean former = formerLeader.filter(member.name()::equals).isPresent();
-      Duration timeout = former ? formerTimeout : TIMEOUT;
+      Duration timeout = former ? FORMER_LEADER_TIMEOUT : TIMEOUT;
       questions.add(new PeerEffect.Question(member, timeout));
       asked.add(member.name());
       deadline = MonoTime.later(deadline, draft.now.plus(timeout).plus(GRACE));

@@ -140,6 +140,8 @@ public final class DemoCluster {
 
   /** Stops the nodes in an orderly way, kills what does not stop, and ends the store. */
   public void stop() throws InterruptedException {
+    boolean interrupted = Thread.interrupted(); // It would leave the nodes running.
+
     try {
       Optional<DemoNode> primary = primary();
       List<DemoNode> replicas =
@@ -149,6 +151,9 @@ public final class DemoCluster {
     } finally {
       store.close();
       server.close();
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
     }
   }
 
