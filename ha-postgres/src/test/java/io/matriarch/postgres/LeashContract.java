@@ -194,8 +194,22 @@ abstract class LeashContract {
       ofB.guard(clock.now(), clock.now().plus(Duration.ofMinutes(1)), WITHIN);
       await().atMost(SOON).until(() -> b.look().running() == RunPhase.STOPPED);
 
-      b.startFollowing(a);
-      await().during(Duration.ofMillis(500)).until(() -> b.look().running() == RunPhase.RUNNING);
+      // Nothing tells when the leash has seen that nothing is left; until then it ends this one
+      // too.
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .pollInterval(Duration.ofMillis(500))
+          .ignoreExceptions()
+          .untilAsserted(
+              () -> {
+                if (b.look().running() == RunPhase.STOPPED) {
+                  b.startFollowing(a);
+                }
+                await()
+                    .during(Duration.ofSeconds(1))
+                    .atMost(WITHIN)
+                    .until(() -> b.look().running() == RunPhase.RUNNING);
+              });
       promote(b);
       await().atMost(SOON).until(() -> b.look().running() == RunPhase.STOPPED);
     } finally {
