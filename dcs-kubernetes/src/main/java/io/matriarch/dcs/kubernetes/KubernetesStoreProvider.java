@@ -37,7 +37,7 @@ public final class KubernetesStoreProvider implements ClusterStoreProvider {
     SectionReader reader = new SectionReader(section(), section);
     for (String key : section.keySet()) {
       // Ignored, it would hold the election on another object than the other participants do.
-      if (!key.equals("use_lease") && key.matches("(?i).*(use.?l|lease).*")) {
+      if (!key.equals("use_lease") && key.matches("(?i)use.?l[aes]+|(us[a-z]?.?)?leases?")) {
         throw reader.wrong(key, "is not known; write use_lease");
       }
     }

@@ -233,7 +233,9 @@ class KubernetesStoreTest {
   }
 
   @Test
-  void aMisspeltUseLeaseIsRefused() {
+  void aMisspeltUseLeaseIsRefusedAndOtherUnknownKeysAreNot() {
+    section.put("release", "shop");
+    Stores.connect("kubernetes", section).close();
     for (String key : List.of("use_leases", "useLease", "use_laese")) {
       assertThatThrownBy(
               () ->
