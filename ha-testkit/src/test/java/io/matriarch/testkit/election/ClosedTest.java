@@ -40,7 +40,7 @@ class ClosedTest {
   void noSharedThreadIsLeft() {
     try (Match match = new Match()) {
       HaThreads shared = HaThreads.builder().name("closing-shared").build();
-      match.add("a", it -> it.threads(shared));
+      Player player = match.add("a", it -> it.threads(shared));
       match.awaitLeader();
 
       Thread.currentThread().interrupt();
@@ -48,6 +48,7 @@ class ClosedTest {
 
       assertThat(Thread.interrupted()).isTrue();
       assertThat(threads("closing-shared")).isEmpty();
+      assertThat(player.calls()).containsExactly("elected", "revoked CLOSED");
     }
   }
 

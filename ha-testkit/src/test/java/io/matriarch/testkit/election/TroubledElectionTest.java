@@ -41,6 +41,10 @@ class TroubledElectionTest {
 
     assertThat(match.awaitLeaderBut(a)).isSameAs(b);
     assertThat(a.calls()).containsExactly("elected", "revoked NOT_RENEWED");
+    await()
+        .atMost(SOON)
+        .until(
+            () -> match.of(a).why().reason(), why -> why.endsWith("the store cannot be reached"));
     match.cut(a, false);
   }
 

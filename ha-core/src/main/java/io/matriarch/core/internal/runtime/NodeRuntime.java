@@ -88,6 +88,7 @@ public final class NodeRuntime implements HaNode {
   private volatile StatusBuilder status;
   private volatile NodeState state;
   private volatile Optional<Thread> stopper = Optional.empty();
+  private volatile boolean closing;
   private MonoTime wakeAt;
 
   /** Nothing runs before {@link #start}. */
@@ -287,7 +288,13 @@ public final class NodeRuntime implements HaNode {
 
   @Override
   public void shutdown() {
+    closing = true;
     queue.shutdown();
+  }
+
+  /** Whether it was told to end, by its owner or by that of its threads. */
+  public boolean isClosing() {
+    return closing;
   }
 
   @Override

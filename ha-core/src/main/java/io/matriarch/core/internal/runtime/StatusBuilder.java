@@ -97,6 +97,7 @@ final class StatusBuilder implements Supplier<NodeStatus> {
         decision.map(d -> d.rule().id()).orElse("000.00"),
         decision.map(d -> d.rule().title()).orElse("Nothing has been decided yet"),
         refusal
+            .or(state.store()::failure)
             .or(
                 () ->
                     state

@@ -5,13 +5,13 @@ import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -39,7 +39,7 @@ public final class ThreadPools implements AutoCloseable {
   private final boolean shared;
   private final ThreadPoolExecutor loops;
   private final ScheduledThreadPoolExecutor timer;
-  private final Optional<Fencers> fencers;
+  private final ThreadPoolExecutor fencers;
   private final GuardThread guard;
   private final Map<LaneKind, Workers> workers = new EnumMap<>(LaneKind.class);
   private final Workers callbackWorkers;
@@ -83,10 +83,8 @@ public final class ThreadPools implements AutoCloseable {
         new ScheduledThreadPoolExecutor(
             1, factories.apply("timer"), new ThreadPoolExecutor.DiscardPolicy());
     timer.setRemoveOnCancelPolicy(true);
-    fencers = Optional.of(shared).filter(s -> s).map(s -> new Fencers(factories.apply("fence")));
-    guard =
-        new GuardThread(
-            factories.apply("guard"), fencers.<Executor>map(f -> f).orElse(Runnable::run));
+    fencers = fencers(factories.apply("fence"));
+    guard = new GuardThread(factories.apply("guard"), shared ? fencers : Runnable::run);
     for (LaneKind kind : LaneKind.values()) {
       workers.put(kind, new Workers(size.calls, factories.apply(kind.word())));
     }
@@ -107,6 +105,12 @@ public final class ThreadPools implements AutoCloseable {
     return new ThreadPools(maker, false, new Size(1, 1, 1), kind -> maker.of(kind, whose));
   }
 
+  /** No fence waits for another: one thread stands by, more are made as they are needed. */
+  static ThreadPoolExecutor fencers(ThreadFactory factory) {
+    return new ThreadPoolExecutor(
+        1, Integer.MAX_VALUE, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), factory);
+  }
+
   private static Thread daemon(Runnable work) {
     // What the embedder's thread inherits is none of ours, and would be kept for as long as we run.
     Thread thread = new Thread(null, work, "ha", 0, false);
@@ -123,7 +127,9 @@ public final class ThreadPools implements AutoCloseable {
     }
     if (state == State.NEW) {
       loops.prestartAllCoreThreads();
-      fencers.ifPresent(Fencers::start);
+      if (shared) {
+        fencers.prestartAllCoreThreads();
+      }
       guard.start();
       timer.scheduleWithFixedDelay(this::tick, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
       state = State.RUNNING;
@@ -194,7 +200,7 @@ public final class ThreadPools implements AutoCloseable {
     loops.shutdown();
     timer.shutdownNow();
     guard.close();
-    fencers.ifPresent(Fencers::close);
+    fencers.shutdown();
     workers.values().forEach(Workers::abandon);
     callbackWorkers.finish();
   }

@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -25,7 +26,7 @@ class SharedGuardTest {
   private static final Duration SOON = Duration.ofSeconds(5);
 
   private final ManualTicker ticker = new ManualTicker();
-  private final Fencers fencers = new Fencers(ThreadPools.DAEMONS);
+  private final ThreadPoolExecutor fencers = ThreadPools.fencers(ThreadPools.DAEMONS);
   private final GuardThread thread =
       new GuardThread(new ThreadMaker("test", ThreadPools.DAEMONS).of("guard", "x"), fencers);
   private final CountDownLatch released = new CountDownLatch(1);
@@ -34,7 +35,7 @@ class SharedGuardTest {
 
   @BeforeEach
   void start() {
-    fencers.start();
+
     thread.start();
   }
 
@@ -42,7 +43,7 @@ class SharedGuardTest {
   void close() {
     released.countDown();
     thread.close();
-    fencers.close();
+    fencers.shutdown();
   }
 
   private LeaseGuard guard(Runnable fence, Ticker clock) {

@@ -54,7 +54,7 @@ public final class ElectionRun implements LeaderElection {
   private final ElectionOnlyResource resource;
   private final NodeRuntime node;
   private final AtomicInteger failures = new AtomicInteger();
-  private volatile boolean closing;
+
   private volatile boolean steppingDown;
   private volatile boolean listenerFailed;
 
@@ -135,7 +135,7 @@ public final class ElectionRun implements LeaderElection {
     if (steppingDown) {
       return RevocationReason.STEPPED_DOWN;
     }
-    if (closing) {
+    if (node.isClosing()) {
       return RevocationReason.CLOSED;
     }
     return fenced ? whyFenced(permit) : whyStopped(permit);
@@ -237,7 +237,7 @@ public final class ElectionRun implements LeaderElection {
 
   @Override
   public void close() {
-    closing = true;
+
     node.close();
   }
 }
