@@ -39,8 +39,9 @@ await() {
 write_node_settings() {
   local token plugins=$node_tools/usr/lib/cni
   [ -d "$plugins" ] || plugins=/usr/lib/cni
+  # Older pgBackRest looks for an address among the DNS names.
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 30 -subj /CN=kubernetes \
-    -addext subjectAltName=IP:127.0.0.1,IP:10.240.0.1,IP:10.242.0.1 -keyout api.key -out api.crt
+    -addext subjectAltName=DNS:10.240.0.1,IP:127.0.0.1,IP:10.240.0.1,IP:10.242.0.1 -keyout api.key -out api.crt
   openssl ecparam -name prime256v1 -genkey -noout -out accounts.key
   token=$(openssl rand -hex 16)
   say "$token,admin,admin,system:masters" >tokens.csv

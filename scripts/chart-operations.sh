@@ -22,20 +22,34 @@ drain_primary() {
     kubectl uncordon node1 >/dev/null && await 60 "another primary" another_primary "$primary"
 }
 
-# A folder of the node stands in for the bucket.
-write_repository_values() {
-  in_node mkdir -p -m 777 /var/lib/backups && cat >"$trial_dir/repository.yaml" <<'YAML'
-backup: {options: {repo1-type: posix, repo1-path: /backups}}
-extraVolumes: [{name: backups, hostPath: {path: /var/lib/backups}}]
-extraVolumeMounts: [{name: backups, mountPath: /backups}]
+usable_minio() { [ -x "$cache/minio/bin/minio" ]; }
+
+fetch_minio() { from_conda_forge "$cache/minio" minio-server; }
+
+# MinIO runs on the node and ends with it. It shows the API server's certificate, which every pod can verify.
+start_s3() {
+  local password
+  ensure_neighbour "$trial_dir/minio.log" MinIO usable_minio fetch_minio && usable_minio && password=$(openssl rand -hex 16) &&
+    install -D "$node_dir/api.crt" "$node_dir/s3/public.crt" && cp "$node_dir/api.key" "$node_dir/s3/private.key" &&
+    in_node mkdir -p /var/lib/s3/backups || return 1
+  HOME=$node_dir MINIO_ROOT_USER=trial MINIO_ROOT_PASSWORD=$password MINIO_UPDATE=off MINIO_BROWSER=off \
+    in_node "$cache/minio/bin/minio" server --certs-dir "$node_dir/s3" --address 10.240.0.1:443 /var/lib/s3 >>"$trial_dir/minio.log" 2>&1 &
+  cat >"$trial_dir/repository.yaml" <<'YAML'
+backup:
+  s3: {bucket: backups, endpoint: 10.240.0.1, region: local}
+  existingSecret: s3
+  options: {repo1-s3-uri-style: path, repo1-storage-ca-file: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt}
 YAML
+  printf '[global]\nrepo1-s3-key=trial\nrepo1-s3-key-secret=%s\n' "$password" |
+    kubectl create secret generic s3 --from-file=secret.conf=/dev/stdin >/dev/null &&
+    await 60 "MinIO; see $trial_dir/minio.log" grep API: "$trial_dir/minio.log"
 }
 
 has_backup() { kubectl exec "$trial_release-0" -c backup -- pgbackrest info | grep 'full backup'; }
 
 switch_on_tls_and_backup() {
   openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=db -keyout "$node_dir/tls.key" -out "$node_dir/tls.crt" 2>/dev/null &&
-    kubectl create secret tls tls --key "$node_dir/tls.key" --cert "$node_dir/tls.crt" >/dev/null && write_repository_values &&
+    kubectl create secret tls tls --key "$node_dir/tls.key" --cert "$node_dir/tls.crt" >/dev/null && start_s3 &&
     upgrade_release -f "$trial_dir/repository.yaml" --set backup.enabled=true,tls.enabled=true,tls.existingSecret=tls &&
     expect TLS t "$(trial_sql 'SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()')" && await 300 "a backup" has_backup
 }
@@ -131,10 +145,12 @@ trial_of_operations() {
   trial_step "helm install with a quorum" install_and_write &&
     under_writes "scaling to 7" scale_to 7 &&
     under_writes "scaling to 3 removes the primary" shrink_without_the_primary &&
+    under_writes "an upgrade right after that" upgrade_image &&
+    trial_step "writes did not wait for the removed pods" awk 'END { exit $(NF - 3) >= 5 }' "$trial_dir/table" &&
     under_writes "the primary is drained from its node" drain_primary &&
     under_writes "uninstall, and install again" reinstall --set "service.primary.spec.clusterIP=$(service_address "$trial_release")" &&
-    under_writes "an upgrade switches TLS and backup on" switch_on_tls_and_backup &&
-    trial_step "a new cluster is restored to a point in time" restore_to_a_time &&
+    under_writes "an upgrade switches TLS and backup to S3 on" switch_on_tls_and_backup &&
+    trial_step "a new cluster is restored from S3 to a point in time" restore_to_a_time &&
     trial_of_moving_in
 }
 

@@ -42,10 +42,26 @@ successor() {
     | min_by([.role == "replica", -.priority, .lag > 16777216, (.name as $name | $ready | index($name))]).name'
 }
 
+# await_candidate NAME ADDRESS CANDIDATE: while a member of the failsafe topology is silent, as after scaling down, an
+# agent does not take over in its first ttl. That time passes here, where the leader still takes writes.
+await_candidate() {
+  local listed ttl seconds
+  listed=$(agent "$2" failsafe -m 10 2>/dev/null) && ttl=$(agent "$2" config -m 10 | jq '.ttl // 30 | tonumber') &&
+    seconds=$(kubernetes api/v1 pods -G --data-urlencode "labelSelector=$POD_SELECTOR" |
+      jq -e --argjson listed "$listed" --argjson ttl "$ttl" --arg leader "$1" --arg candidate "$3" '
+        [.items[] | select(.metadata.deletionTimestamp | not) | {key: .metadata.name,
+          value: .status.conditions[]? | select(.type == "Ready" and .status == "True") | .lastTransitionTime | fromdate}]
+        | from_entries | select(($listed | keys) - keys - [$leader] != [])
+        | [.[$candidate] + $ttl - now, $ttl] | min | ceil | select(. > 0)') && [ -n "$seconds" ] || return 0
+  echo "waiting $seconds s until $3 may take over"
+  sleep "$seconds"
+}
+
 # switch_over NAME ADDRESS: from this leader. A named candidate need not ask the others before it takes over; if it is
 # refused, the members choose.
 switch_over() {
   local candidate
-  { candidate=$(successor "$2") && agent "$2" switchover -w '\n' --json "{\"leader\": \"$1\", \"candidate\": \"$candidate\"}"; } ||
+  { candidate=$(successor "$2") && await_candidate "$1" "$2" "$candidate" &&
+    agent "$2" switchover -w '\n' --json "{\"leader\": \"$1\", \"candidate\": \"$candidate\"}"; } ||
     agent "$2" switchover -w '\n' --json "{\"leader\": \"$1\"}"
 }
