@@ -33,7 +33,7 @@ end_trial() {
     say "took: $(minutes_seconds $((SECONDS - began))), and $(node_processor_seconds) s of processor time in the cluster, at a load of $(cut -d ' ' -f 2 /proc/loadavg)"
     stop_node
   elif [ -n "$own_namespace" ]; then
-    kubectl delete namespace "$chart_namespace" --timeout=10m
+    "$(kubernetes_client kubectl)" --context "$chart_context" delete namespace "$chart_namespace" --timeout=10m
   fi
 }
 
