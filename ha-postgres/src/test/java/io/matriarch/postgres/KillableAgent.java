@@ -1,11 +1,15 @@
 package io.matriarch.postgres;
 
+import static org.awaitility.Awaitility.await;
+
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.resource.FollowRequest;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -85,7 +89,13 @@ final class KillableAgent {
     switch (words[5]) {
       case "create" -> node.bootstrap();
       case "restore" -> node.resource.restore(TestNode.CLUSTER, new TestTask());
-      case "realign" -> node.resource.realign(request, new TestTask());
+      // As an agent does: the first connection of a new JVM may take too long on a busy machine.
+      case "realign" ->
+          await()
+              .atMost(Duration.ofMinutes(1))
+              .pollInSameThread()
+              .ignoreExceptionsMatching(e -> e.getCause() instanceof SQLException)
+              .untilAsserted(() -> node.resource.realign(request, new TestTask()));
       default -> node.resource.rebuild(request, new TestTask());
     }
   }

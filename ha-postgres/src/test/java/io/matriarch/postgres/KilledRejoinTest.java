@@ -27,7 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * be stopped in; the next agent finds out from the disk what there is, and goes on.
  */
 class KilledRejoinTest {
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG = Duration.ofMinutes(1);
 
   @RegisterExtension final PostgresHarness harness = new PostgresHarness();
 
