@@ -29,7 +29,9 @@ fetch_minio() { from_conda_forge "$cache/minio" minio-server; }
 # MinIO runs on the node and ends with it. It shows the API server's certificate, which every pod can verify.
 start_s3() {
   local password
-  ensure_neighbour "$trial_dir/minio.log" MinIO usable_minio fetch_minio && usable_minio && password=$(openssl rand -hex 16) &&
+  ensure_neighbour "$trial_dir/minio.log" MinIO usable_minio fetch_minio
+  usable_minio || { say "no MinIO in $cache/minio/bin: install micromamba, with which it is fetched"; return 1; }
+  password=$(openssl rand -hex 16) &&
     install -D "$node_dir/api.crt" "$node_dir/s3/public.crt" && cp "$node_dir/api.key" "$node_dir/s3/private.key" &&
     in_node mkdir -p /var/lib/s3/backups || return 1
   HOME=$node_dir MINIO_ROOT_USER=trial MINIO_ROOT_PASSWORD=$password MINIO_UPDATE=off MINIO_BROWSER=off \

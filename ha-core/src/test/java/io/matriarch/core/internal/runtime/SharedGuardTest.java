@@ -35,7 +35,7 @@ class SharedGuardTest {
 
   @BeforeEach
   void start() {
-
+    fencers.prestartAllCoreThreads();
     thread.start();
   }
 

@@ -54,7 +54,6 @@ public final class ElectionRun implements LeaderElection {
   private final ElectionOnlyResource resource;
   private final NodeRuntime node;
   private final AtomicInteger failures = new AtomicInteger();
-
   private volatile boolean steppingDown;
   private volatile boolean listenerFailed;
 
@@ -237,7 +236,6 @@ public final class ElectionRun implements LeaderElection {
 
   @Override
   public void close() {
-
     node.close();
   }
 }
