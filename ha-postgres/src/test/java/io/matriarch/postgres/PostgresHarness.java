@@ -68,8 +68,8 @@ final class PostgresHarness implements BeforeEachCallback, AfterEachCallback {
   /** The newest server's programs; null if there are none. */
   static Path binDir() {
     List<Path> candidates = new ArrayList<>();
-    if (System.getenv("PG_BIN") != null) {
-      candidates.add(Path.of(System.getenv("PG_BIN")));
+    if (System.getenv("MATRIARCH_POSTGRES_BIN") != null) {
+      candidates.add(Path.of(System.getenv("MATRIARCH_POSTGRES_BIN")));
     }
     for (String parent : List.of("/usr/lib/postgresql", "/usr/pgsql", "/opt/homebrew/opt")) {
       try (Stream<Path> versions = Files.list(Path.of(parent))) {

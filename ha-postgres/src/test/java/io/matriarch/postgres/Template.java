@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Comparator;
 import java.util.stream.Stream;
+import org.postgresql.util.PasswordUtil;
 
 /** One stopped new cluster per test run, of which tests take copies: initdb takes its time. */
 final class Template {
@@ -35,11 +36,20 @@ final class Template {
     TestNode node = new TestNode("template", folder.resolve("node"), PostgresHarness.freePort());
     try {
       node.bootstrap();
+      quickenLogin(node, "postgres", "super-secret");
+      quickenLogin(node, "replicator", "repl-secret");
+      quickenLogin(node, "rewinder", "rewind-secret");
       node.stop(StopMode.FAST);
     } finally {
       node.end();
     }
     return node.dataDir;
+  }
+
+  /** SCRAM with one round: the usual 4096 would take most of the tests' processor time. */
+  private static void quickenLogin(TestNode node, String role, String password) throws Exception {
+    String secret = PasswordUtil.encodeScramSha256(password.toCharArray(), 1, new byte[16]);
+    node.sql("ALTER ROLE " + role + " PASSWORD '" + secret + "'");
   }
 
   static void remove(Path folder) {

@@ -80,7 +80,7 @@ public final class TestAuthority {
 
   public static KeyPair rsa() throws Exception {
     KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
-    generator.initialize(2048);
+    generator.initialize(1024); // A longer key takes a second to find.
     return generator.generateKeyPair();
   }
 

@@ -78,6 +78,10 @@ final class PostgresServer implements AutoCloseable {
   }
 
   private static Optional<Path> programs() throws IOException {
+    String named = System.getenv("MATRIARCH_POSTGRES_BIN");
+    if (named != null) {
+      return Optional.of(Path.of(named));
+    }
     Path parent = Path.of("/usr/lib/postgresql");
     if (!Files.isDirectory(parent)) {
       return Optional.empty();

@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.postgresql.util.PasswordUtil;
 
 /** Nodes of ours and of another make on one store. For one thread; whoever starts one stops it. */
 final class MixedCluster {
@@ -39,6 +40,7 @@ final class MixedCluster {
 
   private final RunningCluster running;
   private final DemoCluster cluster;
+  private boolean quickLogin;
 
   private MixedCluster(RunningCluster running) {
     this.running = running;
@@ -111,6 +113,26 @@ final class MixedCluster {
 
   void awaitHealthy() throws InterruptedException {
     Wait.until("one primary with all others streaming", START, this::isHealthy);
+    if (!quickLogin) {
+      quickenLogin(cluster.awaitPrimary(SOON));
+    }
+  }
+
+  /** SCRAM with one round: each look at a server logs in, and would pay for the usual 4096. */
+  void quickenLogin(DemoNode primary) throws InterruptedException {
+    char[] password = cluster.file().passwords().superuser().toCharArray();
+    String secret = PasswordUtil.encodeScramSha256(password, 1, new byte[16]);
+    Wait.until(
+        "a quicker login",
+        SOON,
+        () -> {
+          try (Connection connection = cluster.database().node(primary.spec(), "test");
+              Statement statement = connection.createStatement()) {
+            statement.execute("ALTER ROLE CURRENT_USER PASSWORD '" + secret + "'");
+            return true;
+          }
+        });
+    quickLogin = true;
   }
 
   /** Makes this node the leader, by an orderly end of the present one's agent. */

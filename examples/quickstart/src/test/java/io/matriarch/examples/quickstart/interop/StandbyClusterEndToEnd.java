@@ -135,6 +135,7 @@ class StandbyClusterEndToEnd {
     MixedCluster.edit(west, "  dcs:\n", "  dcs:\n    standby_cluster: " + section + "\n");
     east.get(0).start();
     sql(east, "CREATE TABLE t (x int)");
+    mixed.quickenLogin(east.get(0));
     east.stream().skip(1).forEach(DemoNode::start);
     west.get(0).start();
     leader(west, "/standby-leader");
