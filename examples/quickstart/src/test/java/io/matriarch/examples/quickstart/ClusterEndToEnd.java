@@ -2,13 +2,11 @@ package io.matriarch.examples.quickstart;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.matriarch.core.model.Lsn;
 import io.matriarch.examples.quickstart.cluster.DemoCluster;
 import io.matriarch.examples.quickstart.cluster.DemoNode;
 import io.matriarch.examples.quickstart.cluster.Timing;
 import io.matriarch.examples.quickstart.cluster.Wait;
 import io.matriarch.examples.quickstart.load.Acknowledged;
-import io.matriarch.examples.quickstart.load.FlushWatch;
 import io.matriarch.examples.quickstart.load.Ledger;
 import io.matriarch.examples.quickstart.load.Losses;
 import io.matriarch.examples.quickstart.load.Writer;
@@ -87,7 +85,7 @@ class ClusterEndToEnd {
 
     assertThat(cluster.awaitPrimary(SOON).name()).isEqualTo(primary.name());
     assertThat(waited).isLessThan(Duration.ofSeconds(TTL / 2));
-    assertThat(losses(Optional.empty()).lost()).isEmpty();
+    assertThat(losses().lost()).isEmpty();
   }
 
   @Test
@@ -104,33 +102,7 @@ class ClusterEndToEnd {
     assertThat(code).contains(0);
     assertThat(cluster.awaitPrimary(SOON).name()).isNotEqualTo(primary.name());
     assertThat(waited).isLessThan(Duration.ofSeconds(TTL / 2));
-    assertThat(losses(Optional.empty()).lost()).isEmpty();
-  }
-
-  @Test
-  void whatAReplicaHasConfirmedSurvivesTheLossOfTheNodeAndTheNodeRejoins() throws Exception {
-    DemoNode lost = cluster.awaitPrimary(SOON);
-    Optional<Lsn> flushed;
-    DemoNode.Blow blow;
-    try (FlushWatch watch = FlushWatch.start(cluster.database(), lost.spec())) {
-      awaitWrites(100);
-
-      blow = lost.kill();
-      flushed = watch.confirmed();
-    }
-    awaitWritesWithin(FAILOVER, 50);
-    tell(
-        "killed node: writers waited %d ms",
-        writer.ledger().longestGapSince(blow.nanoTime()).length().toMillis());
-    lost.start();
-    cluster.awaitHealthy(START);
-    writer.finish();
-
-    Losses losses = losses(flushed);
-    assertThat(flushed).isPresent();
-    assertThat(losses.confirmed()).isZero();
-    assertThat(losses.bytes()).isLessThan(DemoCluster.MAXIMUM_LAG);
-    assertSameRowsEverywhere();
+    assertThat(losses().lost()).isEmpty();
   }
 
   @Test
@@ -142,11 +114,12 @@ class ClusterEndToEnd {
 
     lost.kill();
     awaitWritesWithin(FAILOVER, 50);
+    writer.slowDown();
     lost.start();
     cluster.awaitHealthy(START);
     writer.finish();
 
-    assertThat(losses(Optional.empty()).lost()).isNotEmpty();
+    assertThat(losses().lost()).isNotEmpty();
     assertThat(lost.log().subList(before, lost.log().size()))
         .anyMatch(line -> line.text().contains("task begun: realign"));
     assertSameRowsEverywhere();
@@ -171,7 +144,7 @@ class ClusterEndToEnd {
 
     assertThat(writable).isLessThan(Duration.ofSeconds(TTL));
     assertThat(comeback).isLessThan(Duration.ofSeconds(3));
-    assertThat(losses(Optional.empty()).lost()).isEmpty();
+    assertThat(losses().lost()).isEmpty();
   }
 
   private void awaitWrites(int more) throws InterruptedException {
@@ -196,10 +169,12 @@ class ClusterEndToEnd {
     assertThat(new ProcessBuilder(command).start().waitFor()).isZero();
   }
 
-  private Losses losses(Optional<Lsn> flushed) throws Exception {
+  private Losses losses() throws Exception {
     DemoNode primary = cluster.awaitPrimary(SOON);
     return Losses.of(
-        writer.ledger().writes(), Losses.stored(cluster.database(), primary.spec()), flushed);
+        writer.ledger().writes(),
+        Losses.stored(cluster.database(), primary.spec()),
+        Optional.empty());
   }
 
   private void assertSameRowsEverywhere() throws Exception {

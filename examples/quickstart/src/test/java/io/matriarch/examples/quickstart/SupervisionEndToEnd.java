@@ -56,6 +56,7 @@ class SupervisionEndToEnd {
     try (Writer writer = Writer.start(cluster.database())) {
       Wait.until("writes", SOON, () -> writer.ledger().size() > 50);
 
+      writer.slowDown();
       long killed = System.nanoTime();
       agent.destroyForcibly();
       Wait.until("another agent", SOON, () -> agent().filter(p -> !p.equals(agent)).isPresent());

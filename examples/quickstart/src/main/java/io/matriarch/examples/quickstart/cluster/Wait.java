@@ -31,7 +31,8 @@ public final class Wait {
 
   /** Blocks until the condition holds, or the time is over; tells which. */
   public static boolean within(Duration longest, Condition condition) throws InterruptedException {
-    long deadline = System.nanoTime() + longest.toNanos();
+    long first = System.nanoTime();
+    long deadline = first + longest.toNanos();
     while (true) {
       long begun = System.nanoTime();
       if (holds(condition)) {
@@ -41,13 +42,17 @@ public final class Wait {
       if (ended >= deadline) {
         return false;
       }
-      pause(after(Duration.ofNanos(ended - begun)));
+      pause(after(Duration.ofNanos(ended - begun), Duration.ofNanos(ended - first)));
     }
   }
 
-  /** A look may keep several processes of this machine busy: most of the time is theirs. */
-  private static Duration after(Duration look) {
-    long pause = Math.min(4 * look.toMillis(), LONGEST_PAUSE_MILLIS);
+  /**
+   * A look may keep several processes of this machine busy: most of the time is theirs. What has
+   * taken long may be seen a twentieth of that time late.
+   */
+  private static Duration after(Duration look, Duration waited) {
+    long pause =
+        Math.min(Math.max(4 * look.toMillis(), waited.toMillis() / 20), LONGEST_PAUSE_MILLIS);
     return Duration.ofMillis(Math.max(pause, SHORTEST_PAUSE_MILLIS));
   }
 

@@ -10,9 +10,10 @@ import java.util.stream.Stream;
 
 /** A new directory that the owner of the data can pass through, to be removed as a whole. */
 public record WorkDirectory(Path path) {
-  private static final Path PARENT = Path.of("/tmp");
+  private static final Path PARENT =
+      Path.of(System.getenv().getOrDefault("MATRIARCH_WORK_DIR", "/tmp"));
 
-  /** Creates one with a name of its own. */
+  /** Creates one with a name of its own, in {@code MATRIARCH_WORK_DIR} or else {@code /tmp}. */
   public static WorkDirectory create() throws IOException {
     Path path = Files.createTempDirectory(PARENT, "matriarch-");
     Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwxr-xr-x"));

@@ -24,6 +24,7 @@ public final class Writer implements AutoCloseable {
       "CREATE TABLE IF NOT EXISTS " + TABLE + " (id bigint PRIMARY KEY, at timestamptz)";
 
   private static final Duration PAUSE = Duration.ofMillis(4);
+  private static final Duration LONG_PAUSE = Duration.ofMillis(100);
 
   /** Every attempt costs the nodes a process each, and they share this machine. */
   private static final Duration RETRY = Duration.ofMillis(15);
@@ -35,6 +36,7 @@ public final class Writer implements AutoCloseable {
   private final Duration retry;
   private final Ledger ledger = new Ledger();
   private final Thread thread = new Thread(this::run, NAME);
+  private volatile Duration pause = PAUSE;
   private volatile boolean open = true;
   private long nextId = 1;
 
@@ -66,6 +68,16 @@ public final class Writer implements AutoCloseable {
 
   public Ledger ledger() {
     return ledger;
+  }
+
+  /** From now on it writes rarely: enough to see an outage, too little to lose a race. */
+  public void slowDown() {
+    pause = LONG_PAUSE;
+  }
+
+  /** From now on it writes as often as at first. */
+  public void speedUp() {
+    pause = PAUSE;
   }
 
   /** Ends writing; blocks until the last write is decided. Does nothing the second time. */
@@ -105,7 +117,7 @@ public final class Writer implements AutoCloseable {
         insert.executeUpdate();
         long acknowledged = System.nanoTime();
         ledger.acknowledged(new Acknowledged(id, acknowledged, position(position)));
-        Wait.pause(PAUSE);
+        Wait.pause(pause);
       }
     }
   }

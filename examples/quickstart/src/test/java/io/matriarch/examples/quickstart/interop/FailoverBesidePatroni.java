@@ -69,6 +69,7 @@ abstract class FailoverBesidePatroni extends BesidePatroni {
       mixed.awaitPrimary(to, SOON);
       load.awaitMore(50);
       tell("terminated", load, blow);
+      load.slowDown();
       mixed.startAll();
 
       assertThat(load.audit(Optional.empty()).lost()).isEmpty();
@@ -87,6 +88,7 @@ abstract class FailoverBesidePatroni extends BesidePatroni {
       mixed.awaitPrimary(other, FAILOVER);
       load.awaitMore(50);
       tell("lost", load, blow);
+      load.slowDown();
       mixed.startAll();
 
       Losses losses = load.audit(flushed);

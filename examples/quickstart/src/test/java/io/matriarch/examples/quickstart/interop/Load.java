@@ -17,7 +17,7 @@ import java.util.Set;
 /** A writer on a cluster, and the audit of what it was promised. For one thread. */
 final class Load implements AutoCloseable {
   private static final Duration SOON = Duration.ofSeconds(150);
-  private static final Duration RETRY = Duration.ofMillis(200);
+  private static final Duration RETRY = Duration.ofMillis(400);
 
   private final DemoCluster cluster;
   private final Writer writer;
@@ -42,8 +42,14 @@ final class Load implements AutoCloseable {
     return writer.ledger();
   }
 
+  /** Spares the processors while the leader stays, until more rows are waited for. */
+  void slowDown() {
+    writer.slowDown();
+  }
+
   /** Waits until the writer was promised that many more rows. */
   void awaitMore(int rows, Duration longest) throws InterruptedException {
+    writer.speedUp();
     int wanted = ledger().size() + rows;
     Wait.until(rows + " more writes", longest, () -> ledger().size() >= wanted);
   }

@@ -48,9 +48,9 @@ class MigrationEndToEnd {
     }
     String file = Files.readString(mixed.node(0).spec().configuration());
     try (Load load = Load.on(mixed.cluster())) {
-      exchangeAll(ours);
+      exchangeAll(ours, load);
       load.awaitMore(50);
-      exchangeAll(theirs);
+      exchangeAll(theirs, load);
       load.awaitMore(50);
       System.out.printf(
           "measured: there and back, the longest time without a write was %d ms%n",
@@ -83,6 +83,7 @@ class MigrationEndToEnd {
     try (Load load = Load.on(mixed.cluster())) {
       mixed.pause(mixed.node(0), true);
       for (AgentProgram other : List.of(ours, theirs)) {
+        load.slowDown();
         for (DemoNode node : mixed.cluster().nodes()) {
           node.terminate();
           assertThat(node.awaitExit(SOON)).contains(0);
@@ -111,14 +112,17 @@ class MigrationEndToEnd {
   }
 
   /** Replicas first; the leader when one of those can lead in its place. */
-  private void exchangeAll(AgentProgram other) throws Exception {
+  private void exchangeAll(AgentProgram other, Load load) throws Exception {
     DemoNode leader = mixed.cluster().awaitPrimary(SOON);
     List<DemoNode> replicas =
         mixed.cluster().nodes().stream().filter(node -> !node.equals(leader)).toList();
+    load.slowDown();
     for (DemoNode replica : replicas) {
       exchange(replica, other);
     }
+    load.awaitMore(50);
     mixed.switchOver(leader, replicas.get(0));
+    load.slowDown();
     exchange(leader, other);
   }
 

@@ -153,6 +153,7 @@ abstract class OrdersBesidePatroni extends BesidePatroni {
           () -> node.rest().document("/failsafe").orElseThrow().size() == cluster.nodes().size());
     }
     try (Load load = Load.on(cluster)) {
+      load.slowDown();
       long stopped = System.nanoTime();
       cluster.server().stop();
       Wait.pause(OUTAGE);

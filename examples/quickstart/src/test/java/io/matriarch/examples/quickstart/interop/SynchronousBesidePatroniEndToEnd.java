@@ -32,6 +32,7 @@ class SynchronousBesidePatroniEndToEnd extends BesidePatroni {
       lost.kill();
       mixed.awaitPrimary(other, FAILOVER);
       load.awaitMore(50);
+      load.slowDown();
       mixed.startAll();
 
       assertThat(load.audit(Optional.empty()).lost()).isEmpty();

@@ -84,6 +84,7 @@ class UpgradeEndToEnd {
     List<String> started = startTimes();
     long errors = load.ledger().errors();
 
+    load.slowDown();
     exchange.run();
     mixed.awaitHealthy();
     load.awaitMore(50);
