@@ -87,11 +87,11 @@
     <!-- The newest that runs on Java 17. -->
     <error-prone.version>2.42.0</error-prone.version>
     <record-builder.version>52</record-builder.version>
+    <testcontainers.version>2.0.5</testcontainers.version>
 
     <!-- They wait for servers and leases most of the time. -->
-    <testcontainers.version>2.0.5</testcontainers.version>
     <test.classes.at.once>4</test.classes.at.once>
-    <test.compiler.level>1</test.compiler.level>
+    <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
 
     <!-- Packages of a module that are not for its users and stand in no Javadoc; see VERSIONING.md. -->
     <internal.packages/>
@@ -476,7 +476,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>-XX:TieredStopAtLevel=${test.compiler.level} -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xshare:auto</argLine>
+            <argLine>${test.compiler} -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xshare:auto</argLine>
             <forkCount>1</forkCount>
             <reuseForks>true</reuseForks>
             <trimStackTrace>false</trimStackTrace>

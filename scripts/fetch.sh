@@ -25,14 +25,17 @@ in_suite() {
     -o Dir::State::Lists="$dir/lists" -o Dir::Cache="$dir/cache" -o Acquire::http::Timeout=20 "$@"
 }
 
-# look_at_suite SUITE: fetches its lists.
+# look_at_suite SUITE: fetches its lists, unless that was done minutes ago.
 look_at_suite() {
   local dir=$cache/apt/$1 archive keys=/usr/share/keyrings/debian-archive-keyring.gpg
+  [ -z "$(find "$dir/fetched" -mmin -10 2>/dev/null)" ] || return 0
   archive=$(debian_archive)
   [ -n "$archive" ] || { say "apt knows no Debian archive"; return 1; }
   mkdir -p "$dir/lists/partial" "$dir/cache/archives/partial" || return 1
   printf 'deb [signed-by=%s] %s %s main\n' "$keys" "$archive" "$1" >"$dir/sources.list"
-  in_suite "$1" apt-get update -q
+  in_suite "$1" apt-get update -q || return 1
+  # apt only warns when the archive is out of reach.
+  ! compgen -G "$dir/lists/*Packages*" >/dev/null || touch "$dir/fetched"
 }
 
 # unpack SUITE FOLDER PACKAGE...: the folder appears only when it is complete.

@@ -56,19 +56,20 @@ quick_build() {
 
 # quick_lane NAME CLASSES
 quick_lane() {
-  [ -z "$2" ] || run_built_tests "$1" surefire:test@default-test -Dsim.seconds=20 -DexcludedGroups=slow \
+  [ -z "$2" ] || run_built_tests "$1" surefire:test@default-test -DexcludedGroups=slow \
     -pl "$(sed 's|/src/.*||' <<<"$2" | sort -u | paste -s -d , -)" -am <<<"$2"
 }
 
-# All tests but those with servers or the tag "slow". Many wait, so three lanes run at once.
+# All tests but those with servers or the tag "slow". Many wait, so several lanes run at once.
 quick_tests() {
   local servers classes
   servers=$(tests_with_servers)
   note about "no test that starts servers or processes: $(wc -l <<<"$servers") classes are left to ./verify"
   classes=$(find $chosen -path '*/src/test/*Test.java' | grep -vxF "$servers") || true
   [ -z "$named" ] || grep -qE "(^|/)$named/" <<<"$classes" || note about "no test of $named itself: all of them need a server"
+  ! grep -qE "$of_simulator" <<<"$classes" || grep -E "$of_simulator" <<<"$classes" | simulator_tests 200 -DexcludedGroups=slow &
   quick_lane core "$(grep -E '^ha-(core|postgres)/' <<<"$classes")" &
-  quick_lane testkit "$(grep '^ha-testkit/' <<<"$classes")" &
+  quick_lane testkit "$(grep '^ha-testkit/' <<<"$classes" | grep -Ev "$of_simulator")" &
   quick_lane others "$(grep -Ev '^ha-(core|postgres|testkit)/' <<<"$classes")"
   wait
   note_test_results
@@ -94,7 +95,8 @@ error_prone() {
     access+=("-J--add-exports=jdk.compiler/com.sun.tools.javac.$package=ALL-UNNAMED")
   done
   for package in code comp; do access+=("-J--add-opens=jdk.compiler/com.sun.tools.javac.$package=ALL-UNNAMED"); done
-  "${java}c" -J-XX:+UseSerialGC -J-XX:TieredStopAtLevel=1 "${access[@]}" --release 17 -proc:none -Xmaxerrs 1000 \
+  "${java}c" -J-XX:+UseSerialGC -J-XX:TieredStopAtLevel=1 -J-XX:ReservedCodeCacheSize=200m -J-Xms1g \
+    "${access[@]}" --release 17 -proc:none -Xmaxerrs 1000 \
     -XDcompilePolicy=simple --should-stop=ifError=FLOW --should-stop=ifNoError=FLOW "$@" \
     -processorpath "$(cat "$logs/error-prone")" -Xplugin:"ErrorProne $flags" -cp "$(class_path_of_all)" @"$files"
 }
@@ -103,9 +105,26 @@ new_files() {
   git diff --diff-filter=A --name-only "$strict_since" -- '*.java' && git ls-files -o --exclude-standard -- '*.java'
 }
 
-# With Error Prone: only what has changed since it found nothing in all modules.
-examine_sources() {
-  local found_nothing=$logs/error-prone-found-nothing all=$logs/error-prone-files new=$logs/error-prone-new status=0 version
+all_sources() { find $chosen -path '*/src/*.java' ! -name package-info.java; }
+
+# Those that differ from the upstream branch, or without one from the last commit. All where git does not know.
+changed_sources() {
+  local changed
+  if changed=$(git diff --name-only "$(git merge-base HEAD '@{upstream}' || say HEAD)" && git ls-files -o --exclude-standard); then
+    all_sources | grep -xF "$changed" || true
+  else
+    all_sources
+  fi 2>/dev/null
+}
+
+# examine LIST: with Error Prone, the files that this function prints.
+examine() {
+  local all=$logs/error-prone-files new=$logs/error-prone-new status=0 version
+  "$1" >"$all"
+  if [ ! -s "$all" ]; then
+    note about "no Error Prone: no source has changed"
+    return 0
+  fi
   version=$(sed -n 's|.*<error-prone.version>\(.*\)</.*|\1|p' pom.xml)
   if ! grep -qsF "error_prone_core-$version.jar" "$logs/error-prone" && ! quietly "$logs/error-prone.log" "Fetching Error Prone" fetch_error_prone; then
     skip "Error Prone" "it cannot be fetched"
@@ -115,7 +134,6 @@ examine_sources() {
     say "  commit $strict_since is not in this clone: all files count as old, and warnings about them as nothing"
     : >"$new"
   fi
-  find $chosen -path '*/src/*.java' ! -name package-info.java $([ ! -e "$found_nothing" ] || say -newer "$found_nothing") >"$all"
   grep -vxFf "$new" "$all" >"$all-old" || true
   grep -xFf "$new" "$all" >"$all-new" || true
   error_prone -XepDisableAllWarnings "$all-old" || status=1
@@ -125,12 +143,6 @@ examine_sources() {
     return 0
   fi
   pass "Error Prone on $(wc -l <"$all") files, $(wc -l <"$all-new") of them new"
-  [ "$chosen" != "$(modules)" ] || touch -r "$new" "$found_nothing"
-}
-
-examine_everything() {
-  rm -f "$logs/error-prone-found-nothing"
-  examine_sources
 }
 
 # quick [MODULE]
@@ -139,7 +151,8 @@ quick() {
   begin
   require_java_and_maven
   part "formatting and lints" quick_build
+  beside "Error Prone" "examine changed_sources"
   part "tests" quick_tests
-  part "Error Prone" examine_sources
+  wait
   summary
 }

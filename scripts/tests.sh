@@ -2,6 +2,7 @@
 # shellcheck disable=SC2046,SC2086 # names of modules have no spaces
 
 most_unsteady=5
+of_simulator='^ha-testkit/.*/sim/'
 
 modules() { sed -n 's|.*<module>\(.*\)</module>.*|\1|p' pom.xml | grep -vx ha-bom; }
 
@@ -59,6 +60,14 @@ run_tests() {
 run_built_tests() {
   run_tests "$1" -Dmaven.main.skip -Dmaven.resources.skip compile "${@:2}" || return 0
   grep -q 'Tests run: [1-9]' "$logs/tests-$1.log" || fail "no test ($1) ran; see $logs/tests-$1.log"
+}
+
+# simulator_tests SEEDS MAVEN-ARGUMENT...: all in one process, which runs long enough for the optimizing compiler to
+# pay, unless that inlines as much as it likes.
+simulator_tests() {
+  run_built_tests simulator surefire:test@default-test -pl ha-testkit -am -Dtest.classes.at.once=2 -Dsim.seeds="$1" \
+    -Dtest.compiler='-XX:MaxInlineLevel=6 -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000' "${@:2}"
+  each "note about" < <(sed -n 's/.*SimSmokeTest - simulator: /the simulator: /p' "$logs/tests-simulator.log")
 }
 
 # Only what this kind of machine cannot offer may be skipped where everything must run.

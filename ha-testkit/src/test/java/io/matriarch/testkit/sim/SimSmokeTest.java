@@ -14,22 +14,28 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** As many seeds as fit the time; {@code -Dsim.seconds=N} gives more of it. */
+/**
+ * A cluster and an election of each of the first seeds; {@code -Dsim.seeds=N} says how many. They
+ * are the same on every machine, so that no change fails for a seed that nobody had run before.
+ */
 class SimSmokeTest {
   private static final Logger LOG = LoggerFactory.getLogger(SimSmokeTest.class);
-  private static final Duration BUDGET = Duration.ofSeconds(Integer.getInteger("sim.seconds", 10));
+  private static final int SEEDS = Integer.getInteger("sim.seeds", 30);
   private static final int LINES = 200;
 
   @Test
   void noSeedBreaksAnInvariant() {
     int threads = Runtime.getRuntime().availableProcessors();
 
-    Report report = new Campaign(HaMachine::standard, threads, 1).run(1, Long.MAX_VALUE, BUDGET);
+    Report report =
+        new Campaign(HaMachine::standard, threads, 1).run(1, SEEDS + 1, Duration.ofHours(1));
 
     LOG.info("{}", report.text());
-    assertThat(report.clusterHours()).isPositive();
     assertThat(report.failed().stream().map(SimSmokeTest::story).toList()).isEmpty();
     assertThat(report.failedElections().stream().map(SimSmokeTest::story).toList()).isEmpty();
+    assertThat(report.clusters().runs()).isEqualTo(SEEDS);
+    assertThat(report.clusterHours()).isPositive();
+    assertThat(report.elections().elections()).isPositive();
   }
 
   @Test

@@ -8,11 +8,13 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A resource that breaks one rule makes the kit fail with the name of this rule, and no other. */
+@Tag("slow")
 class PlantedResourceFaultsTest {
   private static final Pattern LISTED = Pattern.compile("(?m)^\\| ([A-Z]\\d\\d) \\| ([^|]*) \\|$");
   private static Function<NoteResource, ForwardingResource> underTest;

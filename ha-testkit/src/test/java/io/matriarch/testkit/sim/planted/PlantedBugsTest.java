@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.planted;
 
+import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -21,13 +22,20 @@ class PlantedBugsTest {
 
   /** Tried first, to save the search. A seed that no longer shows its bug only costs that time. */
   private static final Map<String, Integer> LATE_SEEDS =
-      Map.of(
-          "validity is counted from the answer, not from the request", 21,
-          "a candidate ignores the cluster's timeline", 15,
-          "a replica takes over that is no synchronous member", 75,
-          "a replica may take over as soon as it is waited for", 41,
-          "strict mode acknowledges alone while there is no replica", 23,
-          "commits cease to wait once all is settled", 22);
+      Map.ofEntries(
+          entry("validity is counted from the answer, not from the request", 21),
+          entry("a definite loss is taken for one more failed attempt", 7),
+          entry("a candidate ignores that another one is ahead", 5),
+          entry("a candidate ignores the cluster's timeline", 15),
+          entry("a member races in spite of its promise", 6),
+          entry("a command is never answered", 5),
+          entry("a replica is promoted before the store says that it takes over", 6),
+          entry("a replica takes over that is no synchronous member", 75),
+          entry("commits cease to wait for a replica that may still take over", 6),
+          entry("a replica may take over as soon as it is waited for", 41),
+          entry("strict mode acknowledges alone while there is no replica", 23),
+          entry("the document stays when the mode is switched off", 7),
+          entry("commits cease to wait once all is settled", 4));
 
   static List<PlantedBug> bugs() {
     return PlantedBugs.all();

@@ -90,8 +90,9 @@ class ShrinkerTest {
   /** The first seed that shows the bug among many faults. */
   private static RunResult failed() {
     return LongStream.rangeClosed(1, SEEDS)
+        .filter(seed -> SimCase.of(seed).swarm().faults().size() > MANY)
         .mapToObj(seed -> SeedRun.quietly(seed, BUG.machine().get()))
-        .filter(run -> run.violation().isPresent() && run.swarm().faults().size() > MANY)
+        .filter(run -> run.violation().isPresent())
         .findFirst()
         .orElseThrow();
   }
