@@ -348,6 +348,10 @@ class SharedConnectionTest {
   private void claimAll(List<String> scopes) throws StoreException {
     for (String scope : scopes) {
       takeKey(scope, Given.TTL);
+      // On a busy machine many claims take longer than the first lease lasts.
+      if (leases.size() % 5 == 0) {
+        renewAll();
+      }
     }
   }
 
