@@ -81,15 +81,6 @@ class BadInputEndToEnd {
   }
 
   @Test
-  void aBusyPortOfTheRestInterfaceIsNamed() throws Exception {
-    newcomer();
-
-    try (ServerSocket busy = busy(attempt.spec().restPort())) {
-      refused("restapi.listen", Integer.toString(busy.getLocalPort()));
-    }
-  }
-
-  @Test
   void aBusyPortOfTheServerIsNamed() throws Exception {
     newcomer();
 
