@@ -47,11 +47,14 @@ tests_with_servers() {
     }' {} +
 }
 
+# name_the_formatter LOG: the command that Spotless suggests does not find it from ha-bom.
+name_the_formatter() { ! grep -q 'spotless:apply' "$1" || say "  to mend the formatting, run: mvn spotless:apply -pl '!ha-bom'"; }
+
 quick_build() {
   remove_old_reports
   step "formatting and compiler lints" quietly "$logs/build.log" "Compiling" \
     mvn -B -T2 -Denforcer.skip -pl "$(paste -s -d , - <<<"$chosen")" -am spotless:check test-compile "${class_path_goal[@]}" ||
-    summary || exit 1
+    { name_the_formatter "$logs/build.log"; summary; } || exit 1
 }
 
 # quick_lane NAME CLASSES
@@ -67,7 +70,11 @@ quick_tests() {
   note about "no test that starts servers or processes: $(wc -l <<<"$servers") classes are left to ./verify"
   classes=$(find $chosen -path '*/src/test/*Test.java' | grep -vxF "$servers") || true
   [ -z "$named" ] || grep -qE "(^|/)$named/" <<<"$classes" || note about "no test of $named itself: all of them need a server"
-  ! grep -qE "$of_simulator" <<<"$classes" || grep -E "$of_simulator" <<<"$classes" | simulator_tests 200 -DexcludedGroups=slow &
+  if grep -qE "$of_simulator" <<<"$classes"; then
+    grep -E "$of_simulator" <<<"$classes" | simulator_tests 200 -DexcludedGroups=slow &
+  else
+    note about "no seeds: the simulator does not use $named"
+  fi
   quick_lane core "$(grep -E '^ha-(core|postgres)/' <<<"$classes")" &
   quick_lane testkit "$(grep '^ha-testkit/' <<<"$classes" | grep -Ev "$of_simulator")" &
   quick_lane others "$(grep -Ev '^ha-(core|postgres|testkit)/' <<<"$classes")"
@@ -136,10 +143,10 @@ examine() {
   fi
   grep -vxFf "$new" "$all" >"$all-old" || true
   grep -xFf "$new" "$all" >"$all-new" || true
-  error_prone -XepDisableAllWarnings "$all-old" || status=1
-  error_prone "$unwanted" "$all-new" -Werror || status=1
+  error_prone -XepDisableAllWarnings "$all-old" 2>&1 | tee "$logs/error-prone.log" || status=1
+  error_prone "$unwanted" "$all-new" -Werror 2>&1 | tee -a "$logs/error-prone.log" || status=1
   if [ "$status" -ne 0 ]; then
-    fail "Error Prone: see above"
+    fail "Error Prone, whose warnings count in new files; see $logs/error-prone.log"
     return 0
   fi
   pass "Error Prone on $(wc -l <"$all") files, $(wc -l <"$all-new") of them new"
@@ -151,8 +158,11 @@ quick() {
   begin
   require_java_and_maven
   part "formatting and lints" quick_build
-  beside "Error Prone" "examine changed_sources"
-  part "tests" quick_tests
+  part "tests" quick_tests &
+  local testing=$!
+  beside "Error Prone" "examine changed_sources" >"$logs/quick-error-prone.log"
+  wait "$testing" || fail "the tests: they ended with $?"
   wait
+  cat "$logs/quick-error-prone.log"
   summary
 }
