@@ -65,12 +65,15 @@ final class PostgresHarness implements BeforeEachCallback, AfterEachCallback {
     return node;
   }
 
-  /** The newest server's programs; null if there are none. */
+  /** The programs of the server to be tested; null if there are none. */
   static Path binDir() {
+    String named = System.getenv("MATRIARCH_POSTGRES_BIN");
+    return named == null ? installedBinDir() : Path.of(named);
+  }
+
+  /** The newest installed server's programs; null if there are none. */
+  static Path installedBinDir() {
     List<Path> candidates = new ArrayList<>();
-    if (System.getenv("MATRIARCH_POSTGRES_BIN") != null) {
-      candidates.add(Path.of(System.getenv("MATRIARCH_POSTGRES_BIN")));
-    }
     for (String parent : List.of("/usr/lib/postgresql", "/usr/pgsql", "/opt/homebrew/opt")) {
       try (Stream<Path> versions = Files.list(Path.of(parent))) {
         versions

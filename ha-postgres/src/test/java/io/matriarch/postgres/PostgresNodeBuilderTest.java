@@ -92,8 +92,8 @@ class PostgresNodeBuilderTest {
   @Test
   @DisplayName("takes only a server with all its tools, of the version of the data")
   void theServerIsFound() throws Exception {
-    assumeThat(PostgresHarness.binDir()).isNotNull();
-    assertThat(InstalledServer.find(folder)).isEqualTo(PostgresHarness.binDir());
+    assumeThat(PostgresHarness.installedBinDir()).isNotNull();
+    assertThat(InstalledServer.find(folder)).isEqualTo(PostgresHarness.installedBinDir());
 
     Files.writeString(folder.resolve("PG_VERSION"), "999\n");
     assertThat(InstalledServer.find(folder).resolve("pg_basebackup")).isExecutable();
