@@ -35,7 +35,6 @@ import io.matriarch.postgres.timeline.LocalHistory;
 import io.matriarch.postgres.timeline.LocalTimeline;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -60,6 +59,7 @@ final class PostgresReporter {
   private final Checkpoints checkpoints;
   private final LocalTimeline timeline;
   private final LocalHistory history;
+  private final LocalPosition localPosition;
   private final ExitWatch exitWatch;
   private final ReplicationSlots replicationSlots;
   private final SenderWatch senderWatch;
@@ -82,6 +82,7 @@ final class PostgresReporter {
     this.checkpoints = checkpoints;
     this.timeline = timeline;
     this.history = new LocalHistory(instance.config().dataDir());
+    this.localPosition = new LocalPosition(instance);
     this.exitWatch = exitWatch;
     this.replicationSlots = replicationSlots;
     this.senderWatch = senderWatch;
@@ -176,16 +177,17 @@ final class PostgresReporter {
   private ResourceReport running(ServerStatus status, Call call) throws InterruptedException {
     boolean primary = !status.inRecovery();
     long epoch = timeline.of(status, call.remaining(instance.ticker().now()));
-    Lsn lsn =
+    MonoTime deadline = call.deadline().minus(CONTROL_RESERVE);
+    Optional<Position> position =
         primary
-            ? status.flushLsn()
-            : Collections.max(List.of(status.receiveLsn(), status.replayLsn()));
+            ? Optional.of(new Position(epoch, status.flushLsn().bytes()))
+            : localPosition.ofReplica(status, epoch, deadline);
+    Lsn lsn = position.map(end -> new Lsn(end.offset())).orElse(status.replayLsn());
     boolean checkpointPending = primary && status.checkpointTimeline() != status.timeline();
     if (checkpointPending) {
       checkpoints.inBackground();
     }
     streamWatch.look(status, instance.postmaster()::complaint);
-    MonoTime deadline = call.deadline().minus(CONTROL_RESERVE);
     reloadCertificates(status, deadline);
     SortedMap<String, ParameterChange> tooLow = tooLow(status, deadline);
     SortedMap<String, ParameterChange> pending =
@@ -200,8 +202,8 @@ final class PostgresReporter {
         Optional.of(status.systemId()),
         RunPhase.RUNNING,
         primary ? Role.PRIMARY : Role.REPLICA,
-        Optional.of(new Position(epoch, lsn.bytes())),
-        primary ? OptionalLong.empty() : OptionalLong.of(status.receiveLsn().bytes()),
+        position,
+        primary || position.isEmpty() ? OptionalLong.empty() : OptionalLong.of(lsn.bytes()),
         primary ? OptionalLong.empty() : OptionalLong.of(status.replayLsn().bytes()),
         false,
         primary
@@ -342,7 +344,7 @@ final class PostgresReporter {
         Optional.of(control.systemId()),
         phase,
         role(control, phase),
-        Optional.of(control.end()),
+        localPosition.ofFiles(control),
         OptionalLong.empty(),
         OptionalLong.empty(),
         phase == RunPhase.STOPPED && control.isShutDown(),

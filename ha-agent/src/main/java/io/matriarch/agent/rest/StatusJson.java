@@ -97,8 +97,11 @@ final class StatusJson {
 
   private static Map<String, Object> replicaLog(ResourceReport report) {
     Map<String, Object> xlog = new LinkedHashMap<>();
-    xlog.put("received_location", received(report));
-    xlog.put("replayed_location", report.replayed().orElse(0));
+    // Members take the greater of the two for all that this one has, and 0 for unknown.
+    long end = report.position().map(Position::offset).orElse(0L);
+    long replayed = end == 0 ? 0 : report.replayed().orElse(0);
+    xlog.put("received_location", end > replayed || end == 0 ? end : received(report));
+    xlog.put("replayed_location", replayed);
     xlog.put(REPLAYED_TIMESTAMP, value(report, REPLAYED_TIMESTAMP).orElse(null));
     xlog.put("paused", value(report, REPLAY_PAUSED).orElse(false));
     return xlog;

@@ -3,8 +3,13 @@ package io.matriarch.agent.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.api.NodeStatus;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Position;
+import io.matriarch.core.peer.PeerStatus;
+import io.matriarch.core.resource.ResourceReport.RunPhase;
 import java.io.IOException;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -54,6 +59,25 @@ class InformationRoutesTest {
     assertThat(http.get("/patroni").body()).doesNotContain("watchdog_failed");
     node(s -> s.facts = List.of("WATCHDOG_MISSING"));
     assertThat(http.get("/patroni").body()).contains("\"watchdog_failed\": true");
+  }
+
+  @Test
+  void membersAreToldAllThatAReplicaHasOrNothing() throws Exception {
+    node.status = Statuses.replica().with(s -> s.inFiles = 3_000_000).build();
+    assertThat(asPeersReadIt().position()).contains(new Position(3, 3_000_000));
+
+    node.status = Statuses.replica().with(s -> s.knowsItsEnd = false).build();
+    assertThat(asPeersReadIt().position()).isEmpty();
+    assertThat(http.get("/patroni").body())
+        .contains("\"received_location\": 0, \"replayed_location\": 0");
+
+    node.status = Statuses.replica().with(s -> s.running = RunPhase.STARTING).build();
+    assertThat(asPeersReadIt().position()).isEmpty();
+  }
+
+  private PeerStatus asPeersReadIt() throws Exception {
+    return PeerAnswer.parse(
+        NodeName.of("b"), http.get("/patroni").body().getBytes(StandardCharsets.UTF_8));
   }
 
   @Test

@@ -48,6 +48,8 @@ final class Statuses {
   long timeline = 3;
   long received = 2_000_000;
   long replayed = 1_900_000;
+  boolean knowsItsEnd = true;
+  long inFiles;
   String replicationState = "streaming";
   boolean inView = true;
   String leader = "a";
@@ -125,7 +127,8 @@ final class Statuses {
         systemId.isEmpty() ? Optional.empty() : Optional.of(systemId),
         running,
         reportedRole,
-        Optional.of(new Position(timeline, Math.max(received, replayed))),
+        Optional.of(new Position(timeline, Math.max(inFiles, Math.max(received, replayed))))
+            .filter(end -> knowsItsEnd),
         primary ? OptionalLong.empty() : OptionalLong.of(received),
         primary ? OptionalLong.empty() : OptionalLong.of(replayed),
         false,
