@@ -1,5 +1,7 @@
 package io.matriarch.postgres.parameters;
 
+import static io.matriarch.postgres.parameters.StandbySettings.APPLY_DELAY;
+
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.resource.ResourceException;
@@ -37,6 +39,9 @@ public final class ConfigurationFiles {
 
   /** Present in the data directory while a promotion does without the archive. */
   public static final String ARCHIVE_GIVEN_UP = "matriarch.archive_given_up";
+
+  /** Present in the data directory while the archive has a timeline that would mislead recovery. */
+  public static final String ARCHIVE_FOREIGN = "matriarch.archive_foreign";
 
   /**
    * Which member has {@code synchronous_standby_names} set, by its slot's name; unset if they are
@@ -108,16 +113,14 @@ public final class ConfigurationFiles {
 
   private Map<String, String> usable(
       EffectiveSettings settings, ServerRole role, Optional<String> standbyNames)
-      throws InterruptedException {
+      throws ResourceException, InterruptedException {
     Map<String, String> parameters = new TreeMap<>(settings.parameters(role));
     parameters.putAll(settings.recovery());
-    if (role == ServerRole.STANDBY_LEADER) {
-      settings
-          .standby()
-          .flatMap(StandbySettings::applyDelay)
-          .ifPresent(delay -> parameters.put("recovery_min_apply_delay", delay));
-    }
     Map<String, String> usable = check.usable(parameters);
+    if (parameters.containsKey(APPLY_DELAY) && !usable.containsKey(APPLY_DELAY)) {
+      // A misspelt delay keeps the former one: replay without a delay cannot be undone.
+      value(lines(main()), APPLY_DELAY).ifPresent(former -> usable.put(APPLY_DELAY, former));
+    }
     if (standbyNames.isPresent()) {
       usable.put(STANDBY_NAMES, standbyNames.get());
       usable.put(STANDBY_NAMES_OF, self());

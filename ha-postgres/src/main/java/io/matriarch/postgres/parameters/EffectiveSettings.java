@@ -92,7 +92,7 @@ public record EffectiveSettings(
     List<String> pgIdent = postgresql.lines("pg_ident");
     ClusterConfig common = ClusterConfig.parse(clusterConfig);
     Optional<StandbySettings> standby = StandbySettings.of(common, cluster);
-    standby.ifPresent(section -> recovery.putAll(section.archive()));
+    standby.ifPresent(section -> section.addTo(recovery));
     return new EffectiveSettings(
         clusterConfig,
         problems,

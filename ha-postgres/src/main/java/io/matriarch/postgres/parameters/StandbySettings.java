@@ -2,6 +2,7 @@ package io.matriarch.postgres.parameters;
 
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.UnknownSettings;
+import io.matriarch.core.config.Values;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.postgres.slots.SlotNames;
@@ -17,13 +18,15 @@ import java.util.TreeMap;
  * @param source what the standby leader follows
  * @param slot its slot on the remote primary; empty: none
  * @param archive parameters with which every member reads the remote cluster's archive
- * @param applyDelay the standby leader's {@code recovery_min_apply_delay}
+ * @param applyDelay the least {@code recovery_min_apply_delay} of every member
  */
 public record StandbySettings(
     ReplicationSource source,
     String slot,
     Map<String, String> archive,
     Optional<String> applyDelay) {
+  static final String APPLY_DELAY = "recovery_min_apply_delay";
+
   private static final Set<String> KEYS =
       Set.of(
           "host",
@@ -31,7 +34,7 @@ public record StandbySettings(
           "primary_slot_name",
           "restore_command",
           "archive_cleanup_command",
-          "recovery_min_apply_delay",
+          APPLY_DELAY,
           "create_replica_methods");
 
   static Optional<StandbySettings> of(ClusterConfig common, ClusterSection cluster) {
@@ -57,8 +60,7 @@ public record StandbySettings(
     for (String key : List.of("restore_command", "archive_cleanup_command")) {
       section.text(key).ifPresent(command -> archive.put(key, command));
     }
-    Optional<String> delay =
-        Optional.ofNullable(section.get("recovery_min_apply_delay")).map(String::valueOf);
+    Optional<String> delay = Optional.ofNullable(section.get(APPLY_DELAY)).map(String::valueOf);
     return common
         .standbyCluster()
         .map(
@@ -68,5 +70,24 @@ public record StandbySettings(
                     slot.isEmpty() ? "" : SlotNames.of(NodeName.of(slot.replace('/', '_'))),
                     archive,
                     delay));
+  }
+
+  /**
+   * Adds this section to a member's parameters of recovery. The delay does not depend on the role:
+   * a member starts before it knows its role, and one moment without the delay replays all WAL.
+   * Delays count from the commit on the remote primary, so those of a cascade do not add up.
+   */
+  void addTo(Map<String, String> recovery) {
+    recovery.putAll(archive);
+    applyDelay.ifPresent(delay -> recovery.merge(APPLY_DELAY, delay, StandbySettings::longer));
+  }
+
+  /** A value that cannot be read wins, so that the check of the parameters reports it. */
+  private static String longer(String one, String other) {
+    return millis(one) > millis(other) ? one : other;
+  }
+
+  private static long millis(String delay) {
+    return Values.integer(delay, "ms").orElse(Long.MAX_VALUE);
   }
 }
