@@ -31,6 +31,7 @@ import io.matriarch.postgres.slots.ReplicationSlots;
 import io.matriarch.postgres.tasks.BootstrapTask;
 import io.matriarch.postgres.tasks.Checkpoints;
 import io.matriarch.postgres.tasks.FollowTask;
+import io.matriarch.postgres.tasks.ForeignTimelines;
 import io.matriarch.postgres.tasks.Instance;
 import io.matriarch.postgres.tasks.InterruptedWork;
 import io.matriarch.postgres.tasks.PromoteTask;
@@ -111,7 +112,11 @@ public final class PostgresResource
   @Override
   public void start(StartRequest request, TaskContext task)
       throws ResourceException, TaskCancelled {
-    interruptible(() -> start.run(request, task));
+    interruptible(
+        () -> {
+          new ForeignTimelines(instance, comparison).checkArchiveAgain(request, task);
+          start.run(request, task);
+        });
   }
 
   @Override
@@ -123,9 +128,10 @@ public final class PostgresResource
   public void restart(StartRequest request, TaskContext task)
       throws ResourceException, TaskCancelled {
     interruptible(
-        () ->
-            new RestartTask(instance, stop, start)
-                .run(request, slots.logical()::installCopies, task));
+        () -> {
+          new ForeignTimelines(instance, comparison).checkArchiveAgain(request, task);
+          new RestartTask(instance, stop, start).run(request, slots.logical()::installCopies, task);
+        });
   }
 
   @Override
@@ -148,7 +154,11 @@ public final class PostgresResource
   @Override
   public void rebuild(FollowRequest request, TaskContext task)
       throws ResourceException, TaskCancelled {
-    interruptible(() -> new ReinitializeTask(instance, interrupted, stop).run(request, task));
+    interruptible(
+        () -> {
+          new ReinitializeTask(instance, interrupted, stop).run(request, task);
+          new ForeignTimelines(instance, comparison).keepOut(request.source(), task);
+        });
   }
 
   @Override
@@ -170,7 +180,10 @@ public final class PostgresResource
   public Divergence compare(ReplicationSource source, Call call) {
     Divergence found =
         instance.workMark().forbidsUse() ? Divergence.DIVERGED : comparison.with(source, call);
-    instance.state().rewindUndecided();
+    if (instance.settings().standby().isEmpty()) {
+      // A standby cluster compares after each refused rewind, and must then go on to a new copy.
+      instance.state().rewindUndecided();
+    }
     if (found != Divergence.UNKNOWN) {
       instance.state().diverged(found == Divergence.DIVERGED);
     }

@@ -43,6 +43,9 @@ record ServerConf(
   private static final String UNLESS_GIVEN_UP =
       "[ -e " + ConfigurationFiles.ARCHIVE_GIVEN_UP + " ] && exit 1; ";
 
+  private static final String UNLESS_FOREIGN =
+      "[ -e " + ConfigurationFiles.ARCHIVE_FOREIGN + " ] && exit 1; ";
+
   String text(int major) {
     Map<String, String> others = new TreeMap<>(settings.controlled());
     others.putAll(parameters);
@@ -94,14 +97,21 @@ record ServerConf(
    * The {@code restore_command} on one line; an empty one stays empty. The server waits for the
    * command without end, and gives up recovery if the command dies by a signal. So it is run by a
    * shell that reports "not found" if the command was killed for the sake of a promotion, and that
-   * does not even begin it once that was necessary. Otherwise nothing changes.
+   * does not even begin it once that was necessary, or while the archive has a foreign timeline.
+   * Otherwise nothing changes.
    */
   static String endable(String command) {
     if (command.isBlank()) {
       return command;
     }
     String quoted = "'" + command.replace("'", "'\\''") + "'";
-    return UNLESS_GIVEN_UP + "sh -c " + quoted + " || { s=$?; " + UNLESS_GIVEN_UP + "exit $s; }";
+    return UNLESS_FOREIGN
+        + UNLESS_GIVEN_UP
+        + "sh -c "
+        + quoted
+        + " || { s=$?; "
+        + UNLESS_GIVEN_UP
+        + "exit $s; }";
   }
 
   static String lines(Map<String, String> parameters) {

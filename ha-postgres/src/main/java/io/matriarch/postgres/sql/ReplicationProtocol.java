@@ -1,13 +1,21 @@
 package io.matriarch.postgres.sql;
 
+import io.matriarch.core.model.Lsn;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.Optional;
+import org.postgresql.PGConnection;
+import org.postgresql.copy.CopyDual;
 
 /** The few commands of the replication protocol that are needed. */
 public final class ReplicationProtocol {
+  /** Type, two LSNs and a time precede the WAL in a message. */
+  private static final int WAL_MESSAGE_HEADER = 25;
+
   private ReplicationProtocol() {}
 
   /**
@@ -15,14 +23,16 @@ public final class ReplicationProtocol {
    *
    * @param systemId identity of the cluster
    * @param timeline the timeline it is on
+   * @param flushed the end of the WAL that it can send
    */
-  public record Identity(String systemId, long timeline) {}
+  public record Identity(String systemId, long timeline, Lsn flushed) {}
 
   public static Identity identify(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement();
         ResultSet row = statement.executeQuery("IDENTIFY_SYSTEM")) {
       row.next();
-      return new Identity(row.getString("systemid"), row.getLong("timeline"));
+      return new Identity(
+          row.getString("systemid"), row.getLong("timeline"), Lsn.parse(row.getString("xlogpos")));
     }
   }
 
@@ -33,5 +43,44 @@ public final class ReplicationProtocol {
       row.next();
       return new String(row.getBytes("content"), StandardCharsets.UTF_8);
     }
+  }
+
+  /**
+   * A short range of WAL, which must not reach beyond the timeline's end or what is flushed. No
+   * position is reported back, so no commit takes this connection for a synchronous standby.
+   *
+   * @return empty if the server no longer has it
+   */
+  public static Optional<byte[]> wal(Connection connection, long timeline, Lsn from, Lsn to)
+      throws SQLException {
+    ByteBuffer wal = ByteBuffer.allocate(Math.toIntExact(to.bytes() - from.bytes()));
+    try {
+      CopyDual stream =
+          connection
+              .unwrap(PGConnection.class)
+              .getCopyAPI()
+              .copyDual("START_REPLICATION PHYSICAL " + from + " TIMELINE " + timeline);
+      while (wal.hasRemaining()) {
+        byte[] message = stream.readFromCopy();
+        if (message == null) {
+          throw new SQLException("the server ended the WAL stream before " + to);
+        }
+        if (message[0] == 'w') {
+          int length = Math.min(wal.remaining(), message.length - WAL_MESSAGE_HEADER);
+          wal.put(message, WAL_MESSAGE_HEADER, length);
+        }
+      }
+      stream.endCopy();
+    } catch (SQLException e) {
+      if (!isMissingFile(e)) {
+        throw e;
+      }
+    }
+    return wal.hasRemaining() ? Optional.empty() : Optional.of(wal.array());
+  }
+
+  /** True if a command failed because the server does not have a WAL or history file. */
+  public static boolean isMissingFile(SQLException e) {
+    return "58P01".equals(e.getSQLState());
   }
 }

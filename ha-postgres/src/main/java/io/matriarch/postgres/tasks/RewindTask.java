@@ -14,6 +14,8 @@ import io.matriarch.postgres.parameters.EffectiveSettings;
 import io.matriarch.postgres.parameters.ServerRole;
 import io.matriarch.postgres.process.CommandResult;
 import io.matriarch.postgres.timeline.Comparison;
+import io.matriarch.postgres.timeline.Finding;
+import io.matriarch.postgres.timeline.Lineage;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -63,9 +65,17 @@ public final class RewindTask {
         && !new CrashRecovery(instance).run(task)) {
       throw refused("crash recovery failed");
     }
-    rejectSameTimelinePromotion(request, task);
+    // Only now does the control file tell for sure on which timeline a crashed primary was.
+    Finding finding = comparison.examine(request.source(), instance.limit(task));
+    refuseUnsoundRewind(finding, request.source(), major);
     new UnarchivedWal(instance).archive(task);
-    rewind(request, settings, major, task);
+    ForeignTimelines foreign = new ForeignTimelines(instance, comparison);
+    if (foreign.removeFromWal(finding)) {
+      becomeReplica(request, settings, major);
+    } else {
+      rewind(request, settings, major, task);
+    }
+    foreign.keepOut(request.source(), task);
   }
 
   private void plan(ReplicationSource source, EffectiveSettings settings, TaskContext task)
@@ -101,15 +111,16 @@ public final class RewindTask {
     }
   }
 
-  /** Only now does the control file tell for sure on which timeline a crashed primary was. */
-  private void rejectSameTimelinePromotion(FollowRequest request, TaskContext task)
-      throws ResourceException, InterruptedException {
-    if (comparison.twins(request.source(), instance.limit(task))) {
-      // Once it has run as a replica nothing would tell it from a copy of the source's history.
+  private void refuseUnsoundRewind(Finding finding, ReplicationSource source, int major)
+      throws ResourceException {
+    if (finding.twins()) {
+      // Once it has run as a replica only its WAL tells it from a copy, and that may be gone.
       instance.workMark().set(Work.CHANGING);
+    }
+    Optional<String> objection = finding.objectionToRewind(major);
+    if (objection.isPresent()) {
       throw refused(
-          request.source().name()
-              + " and this node were both primary on one timeline: pg_rewind cannot undo that");
+          "pg_rewind cannot undo the difference to " + source.name() + ": " + objection.get());
     }
   }
 
@@ -125,7 +136,7 @@ public final class RewindTask {
       FollowRequest request, EffectiveSettings settings, int major, TaskContext task)
       throws ResourceException, TaskCancelled, InterruptedException {
     MonoTime limit = instance.limit(task);
-    long timeline = comparison.timeline(request.source(), limit);
+    Lineage timeline = comparison.lineage(request.source(), limit);
     Optional<OwnWal> own =
         OwnWal.save(
             instance, comparison.fork(request.source(), limit), instance.control().read(limit));
@@ -164,7 +175,7 @@ public final class RewindTask {
    * Waits for the source, and makes the data ready for another run. On another timeline the source
    * may have lost what was already copied from it: nothing would undo that here.
    */
-  private boolean returns(ReplicationSource source, long timeline, OwnWal own, TaskContext task)
+  private boolean returns(ReplicationSource source, Lineage timeline, OwnWal own, TaskContext task)
       throws TaskCancelled, InterruptedException {
     task.stage(
         TaskStage.progress(
@@ -173,7 +184,7 @@ public final class RewindTask {
     while (!instance.ticker().now().hasReached(limit)) {
       task.checkCancelled();
       try (Connection connection = instance.connections().remote(source, CONNECT)) {
-        if (comparison.timeline(source, limit) != timeline) {
+        if (!comparison.lineage(source, limit).equals(timeline)) {
           return false;
         }
         own.putBack(connection);

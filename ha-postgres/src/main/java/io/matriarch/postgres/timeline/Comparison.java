@@ -7,6 +7,7 @@ import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.postgres.control.ControlFile;
+import io.matriarch.postgres.parameters.StandbySettings;
 import io.matriarch.postgres.sql.Connections;
 import io.matriarch.postgres.sql.ReplicationProtocol;
 import io.matriarch.postgres.sql.ServerStatus;
@@ -19,6 +20,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,6 +28,11 @@ import org.slf4j.LoggerFactory;
 /** Asks both sides and compares their histories. */
 public final class Comparison {
   private static final Logger LOG = LoggerFactory.getLogger(Comparison.class);
+
+  /** A comparison with the standby leader keeps this much of its time for the answer. */
+  private static final Duration RESERVE = Duration.ofSeconds(1);
+
+  private static final Duration REMOTE_CONNECT = Duration.ofSeconds(1);
 
   private final Instance instance;
   private final LocalTimeline localTimeline;
@@ -41,8 +48,7 @@ public final class Comparison {
       return Divergence.UNKNOWN;
     }
     try {
-      Side side = local(call.deadline());
-      return judge(side, source, call.deadline());
+      return judge(local(call.deadline()), source, call.deadline());
     } catch (SQLException | ResourceException e) {
       LOG.info("cannot compare with {}: {}", source.name(), e.getMessage());
       return Divergence.UNKNOWN;
@@ -53,29 +59,27 @@ public final class Comparison {
   }
 
   /**
-   * True if the local copy was a primary on the very timeline on which the source is one now: both
-   * were promoted to it, unseen by each other. {@code pg_rewind} takes such copies for the same.
+   * Compares the local copy with a source that is a primary.
    *
    * @throws ResourceException the source cannot be asked
    */
-  public boolean twins(ReplicationSource source, MonoTime deadline)
+  public Finding examine(ReplicationSource source, MonoTime deadline)
       throws ResourceException, InterruptedException {
-    try {
-      return twins(local(deadline), timeline(source, deadline));
+    try (Connection connection = connect(source, deadline)) {
+      return examine(local(deadline), connection);
     } catch (SQLException e) {
       throw new ResourceException("cannot ask " + source.name() + ": " + e.getMessage(), e);
     }
   }
 
   /**
-   * The timeline that a source is on.
+   * The timeline that a source is on, with its history.
    *
    * @throws ResourceException it cannot be asked
    */
-  public long timeline(ReplicationSource source, MonoTime deadline) throws ResourceException {
-    try (Connection connection = instance.connections().replication(source, left(deadline))) {
-      connection.setNetworkTimeout(Runnable::run, (int) left(deadline).toMillis());
-      return ReplicationProtocol.identify(connection).timeline();
+  public Lineage lineage(ReplicationSource source, MonoTime deadline) throws ResourceException {
+    try (Connection connection = connect(source, deadline)) {
+      return lineage(connection, ReplicationProtocol.identify(connection).timeline());
     } catch (SQLException e) {
       throw new ResourceException("cannot ask " + source.name() + ": " + e.getMessage(), e);
     }
@@ -88,47 +92,31 @@ public final class Comparison {
    */
   public Optional<Fork> fork(ReplicationSource source, MonoTime deadline)
       throws ResourceException, InterruptedException {
-    try (Connection connection = instance.connections().replication(source, left(deadline))) {
-      connection.setNetworkTimeout(Runnable::run, (int) left(deadline).toMillis());
+    Lineage theirs = lineage(source, deadline);
+    try {
       long own = local(deadline).end().epoch();
-      long theirs = ReplicationProtocol.identify(connection).timeline();
-      String history = theirs > 1 ? ReplicationProtocol.history(connection, theirs) : "";
       Optional<TimelineHistory> ours = new LocalHistory(instance.data().path()).of(own);
-      return ours.flatMap(known -> Fork.of(own, known, theirs, TimelineHistory.parse(history)));
+      return ours.flatMap(known -> Fork.of(own, known, theirs.timeline(), theirs.history()));
     } catch (SQLException e) {
-      throw new ResourceException("cannot ask " + source.name() + ": " + e.getMessage(), e);
+      throw new ResourceException("cannot ask the local server: " + e.getMessage(), e);
     }
   }
 
-  private static boolean twins(Side side, long leaderTimeline) {
-    return side.wasPrimary() && side.end().epoch() == leaderTimeline;
-  }
-
-  /**
-   * @param wasPrimary nothing says that it is to be a replica
-   */
-  private record Side(Local kind, String systemId, Position end, boolean wasPrimary) {}
-
-  private Side local(MonoTime deadline)
+  private LocalCopy local(MonoTime deadline)
       throws SQLException, ResourceException, InterruptedException {
+    ControlFile control = instance.control().read(deadline);
     Optional<ServerStatus> running =
         instance.postmaster().alive() ? ask(deadline) : Optional.empty();
     if (running.isPresent()) {
       ServerStatus status = running.get();
-      if (!status.inRecovery()) {
-        return new Side(
-            Local.CRASHED_PRIMARY,
-            status.systemId(),
-            new Position(status.timeline(), status.flushLsn().bytes()),
-            true);
-      }
-      return new Side(
-          Local.REPLICA,
-          status.systemId(),
-          new Position(localTimeline.of(status, left(deadline)), status.replayLsn().bytes()),
-          false);
+      boolean primary = !status.inRecovery();
+      Position end =
+          new Position(
+              localTimeline.of(status, left(deadline)),
+              (primary ? status.flushLsn() : status.replayLsn()).bytes());
+      return new LocalCopy(
+          primary ? Local.CRASHED_PRIMARY : Local.REPLICA, control, end, true, primary);
     }
-    ControlFile control = instance.control().read(deadline);
     Local kind =
         control.isShutDownAsPrimary()
             ? Local.STOPPED_PRIMARY
@@ -136,7 +124,7 @@ public final class Comparison {
                 ? Local.REPLICA
                 : Local.CRASHED_PRIMARY;
     boolean wasPrimary = kind != Local.REPLICA && !instance.data().hasStandbySignal();
-    return new Side(kind, control.systemId(), control.end(), wasPrimary);
+    return new LocalCopy(kind, control, control.end(), false, wasPrimary);
   }
 
   /** Empty while the server is starting: its files tell more then. */
@@ -151,40 +139,115 @@ public final class Comparison {
     }
   }
 
-  private Divergence judge(Side side, ReplicationSource source, MonoTime deadline)
+  private Divergence judge(LocalCopy copy, ReplicationSource source, MonoTime deadline)
       throws SQLException {
-    try (Connection connection = instance.connections().replication(source, left(deadline))) {
-      connection.setNetworkTimeout(Runnable::run, (int) left(deadline).toMillis());
-      ReplicationProtocol.Identity leader = ReplicationProtocol.identify(connection);
-      if (!leader.systemId().equals(side.systemId())) {
-        LOG.warn("{} belongs to another cluster: {}", source.name(), leader.systemId());
+    Optional<StandbySettings> standby =
+        instance.settings().standby().filter(any -> source.kind() == ReplicationSource.Kind.MEMBER);
+    Finding finding;
+    try (Connection connection = connect(source, deadline)) {
+      String systemId = ReplicationProtocol.identify(connection).systemId();
+      if (!systemId.equals(copy.control().systemId())) {
+        LOG.warn("{} belongs to another cluster: {}", source.name(), systemId);
         return Divergence.UNKNOWN;
       }
+      boolean writable = Connections.isWritable(connection);
       boolean remote = source.kind() == ReplicationSource.Kind.REMOTE;
-      boolean standbyCluster = remote || instance.settings().standby().isPresent();
-      if (standbyCluster && side.end().epoch() >= leader.timeline()) {
-        // The source may have yet to catch up, or be the wrong server. That is no reason to undo
-        // anything.
-        return Divergence.IN_LINE;
-      }
-      if ((remote || !standbyCluster)
-          && !Connections.isWritable(connection)
-          && isInRecovery(source, deadline)) {
+      if (!writable && (remote || standby.isEmpty() && isInRecovery(source, deadline))) {
         LOG.info("cannot compare with {}: it is not writable yet", source.name());
         return Divergence.UNKNOWN;
       }
-      // Asked again, since only the timeline of a primary counts.
-      leader = ReplicationProtocol.identify(connection);
-      if (twins(side, leader.timeline())) {
-        return Divergence.DIVERGED;
+      finding = examine(copy, connection);
+      if (writable || standby.isEmpty()) {
+        return verdict(finding, source);
       }
-      TimelineHistory history =
-          TimelineHistory.parse(
-              side.end().epoch() < leader.timeline()
-                  ? ReplicationProtocol.history(connection, leader.timeline())
-                  : "");
-      return DivergenceCheck.judge(side.kind(), side.end(), leader.timeline(), history);
     }
+    return finding.isProvenInLine()
+        ? Divergence.IN_LINE
+        : arbitrate(copy, finding, source, standby.get().source(), deadline);
+  }
+
+  /**
+   * A standby leader may have yet to catch up, or may be the one that has diverged. The remote
+   * primary decides that, if it can be reached.
+   */
+  private Divergence arbitrate(
+      LocalCopy copy,
+      Finding withLeader,
+      ReplicationSource leader,
+      ReplicationSource remote,
+      MonoTime deadline) {
+    Optional<Finding> withRemote = examineAny(copy, remote.servers(), deadline.minus(RESERVE));
+    if (withRemote.flatMap(Finding::obstacle).isPresent()) {
+      return verdict(withRemote.get(), remote);
+    }
+    if (!withLeader.conflicts()) {
+      return Divergence.IN_LINE;
+    }
+    if (withRemote.filter(Finding::isProvenInLine).isPresent()) {
+      LOG.info("cannot follow {} yet: it has diverged from {}", leader.name(), remote.name());
+      return Divergence.UNKNOWN;
+    }
+    return verdict(withLeader, leader);
+  }
+
+  /** With the first of these servers that is a primary of this cluster and answers in time. */
+  private Optional<Finding> examineAny(
+      LocalCopy copy, List<ReplicationSource> servers, MonoTime deadline) {
+    for (ReplicationSource server : servers) {
+      if (left(deadline).compareTo(REMOTE_CONNECT) < 0) {
+        break;
+      }
+      try (Connection connection = instance.connections().replication(server, REMOTE_CONNECT)) {
+        connection.setNetworkTimeout(Runnable::run, (int) left(deadline).toMillis());
+        if (Connections.isWritable(connection)
+            && ReplicationProtocol.identify(connection)
+                .systemId()
+                .equals(copy.control().systemId())) {
+          return Optional.of(examine(copy, connection));
+        }
+      } catch (SQLException e) {
+        LOG.info("cannot compare with {}: {}", server.address(), e.getMessage());
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static Divergence verdict(Finding finding, ReplicationSource source) {
+    finding.obstacle().ifPresent(why -> LOG.warn("diverged from {}: {}", source.name(), why));
+    return finding.obstacle().isPresent() ? Divergence.DIVERGED : Divergence.IN_LINE;
+  }
+
+  /** A history file that one side lacks is taken to agree with the other side's. */
+  private Finding examine(LocalCopy copy, Connection connection) throws SQLException {
+    LocalHistory files = new LocalHistory(instance.data().path());
+    long timeline = copy.end().epoch();
+    long theirs = ReplicationProtocol.identify(connection).timeline();
+    Lineage source;
+    try {
+      source = lineage(connection, theirs);
+    } catch (SQLException e) {
+      source =
+          files
+              .lineage(theirs)
+              .filter(same -> ReplicationProtocol.isMissingFile(e))
+              .orElseThrow(() -> e);
+    }
+    Lineage own = files.lineage(timeline).orElse(source.upTo(timeline));
+    Lineage followed = files.newest(timeline).orElse(own);
+    Lineage compared = followed.contains(own) ? followed : own;
+    WalComparison wal = new WalComparison(instance.data().path(), copy, compared, connection);
+    return new Finding(copy, own, followed, source, wal.with(source));
+  }
+
+  private static Lineage lineage(Connection connection, long timeline) throws SQLException {
+    String history = timeline > 1 ? ReplicationProtocol.history(connection, timeline) : "";
+    return new Lineage(timeline, TimelineHistory.parse(history));
+  }
+
+  private Connection connect(ReplicationSource source, MonoTime deadline) throws SQLException {
+    Connection connection = instance.connections().replication(source, left(deadline));
+    connection.setNetworkTimeout(Runnable::run, (int) left(deadline).toMillis());
+    return connection;
   }
 
   /**

@@ -5,7 +5,9 @@ import io.matriarch.core.model.Position;
 import io.matriarch.core.resource.Divergence;
 import java.util.Optional;
 
-/** Judges whether a local copy can follow a leader. Pure. */
+/**
+ * Judges whether a copy on one of a leader's timelines has gone beyond that timeline's end. Pure.
+ */
 public final class DivergenceCheck {
   private DivergenceCheck() {}
 

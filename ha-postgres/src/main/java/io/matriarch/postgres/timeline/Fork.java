@@ -1,7 +1,6 @@
 package io.matriarch.postgres.timeline;
 
 import io.matriarch.core.model.Lsn;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -28,36 +27,17 @@ public record Fork(Lsn at, List<Stretch> local) {
   /** Empty if they have nothing in common, or nothing apart. */
   public static Optional<Fork> of(
       long localTimeline, TimelineHistory local, long sourceTimeline, TimelineHistory source) {
-    List<Stretch> ours = stretches(localTimeline, local);
-    List<Stretch> theirs = stretches(sourceTimeline, source);
-    int common = -1;
-    while (common + 1 < Math.min(ours.size(), theirs.size())
-        && ours.get(common + 1).timeline() == theirs.get(common + 1).timeline()
-        && (common < 0 || ours.get(common).end().equals(theirs.get(common).end()))) {
-      common++;
-    }
-    if (common < 0) {
+    Lineage ours = new Lineage(localTimeline, local);
+    List<Lineage.Span> shared = ours.shared(new Lineage(sourceTimeline, source));
+    if (shared.isEmpty()) {
       return Optional.empty();
     }
-    Optional<Lsn> end = earlier(ours.get(common).end(), theirs.get(common).end());
-    List<Stretch> rest = ours.subList(common, ours.size());
-    return end.map(at -> new Fork(at, rest));
-  }
-
-  private static List<Stretch> stretches(long newest, TimelineHistory history) {
-    List<Stretch> all = new ArrayList<>();
-    history.branches().stream()
-        .filter(branch -> branch.timeline() < newest)
-        .forEach(branch -> all.add(new Stretch(branch.timeline(), Optional.of(branch.end()))));
-    all.add(new Stretch(newest, Optional.empty()));
-    return all;
-  }
-
-  private static Optional<Lsn> earlier(Optional<Lsn> one, Optional<Lsn> other) {
-    if (one.isEmpty() || other.isEmpty()) {
-      return one.or(() -> other);
-    }
-    return one.get().compareTo(other.get()) <= 0 ? one : other;
+    List<Stretch> rest =
+        ours.spans().stream()
+            .skip(shared.size() - 1L)
+            .map(span -> new Stretch(span.timeline(), span.end()))
+            .toList();
+    return shared.get(shared.size() - 1).end().map(at -> new Fork(at, rest));
   }
 
   /** The copy's WAL file in which the last shared record is, or the last part of it. */

@@ -14,6 +14,7 @@ import java.util.Optional;
 public final class LocalHistory {
   private final Path walDir;
   private long timeline;
+  private long modified;
   private List<HistoryEntry> entries = List.of();
 
   public LocalHistory(Path dataDir) {
@@ -22,12 +23,15 @@ public final class LocalHistory {
 
   /** The branches that ended before this timeline began; empty while its file cannot be read. */
   public List<HistoryEntry> upTo(long newest) {
-    if (newest != timeline) {
+    // A rewind or a new copy may bring another timeline with the same number.
+    long written = file(newest).toFile().lastModified();
+    if (newest != timeline || written != modified) {
       entries = List.of();
     }
     if (newest > 1 && entries.isEmpty()) {
       entries = read(newest);
       timeline = newest;
+      modified = written;
     }
     return entries;
   }
@@ -39,6 +43,19 @@ public final class LocalHistory {
     } catch (IOException notKept) {
       return Optional.empty();
     }
+  }
+
+  /** The lineage that recovery follows from a timeline on: it takes the last file in a row. */
+  Optional<Lineage> newest(long from) {
+    long number = from;
+    while (Files.exists(file(number + 1))) {
+      number++;
+    }
+    return lineage(number);
+  }
+
+  Optional<Lineage> lineage(long number) {
+    return of(number).map(history -> new Lineage(number, history));
   }
 
   private List<HistoryEntry> read(long newest) {

@@ -91,7 +91,8 @@ class ConfigurationFilesTest {
   void theRestoreCommandCanBeEndedAndStaysOnOneLine() {
     assertThat(ServerConf.endable("cp '/arc/%f' \"%p\""))
         .isEqualTo(
-            "[ -e matriarch.archive_given_up ] && exit 1; sh -c 'cp '\\''/arc/%f'\\'' \"%p\"' ||"
+            "[ -e matriarch.archive_foreign ] && exit 1; "
+                + "[ -e matriarch.archive_given_up ] && exit 1; sh -c 'cp '\\''/arc/%f'\\'' \"%p\"' ||"
                 + " { s=$?; [ -e matriarch.archive_given_up ] && exit 1; exit $s; }");
     assertThat(ServerConf.endable("")).isEmpty();
   }

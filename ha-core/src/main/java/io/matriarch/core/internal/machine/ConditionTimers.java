@@ -71,6 +71,13 @@ final class ConditionTimers {
     if (seesSourceReturn(memory, situation)) {
       draft.resource = draft.resource.dirty(draft.now);
     }
+    if (situation.state().inStandbyCluster()
+        && situation.lease().isEmpty()
+        && situation.otherLeader().isPresent()
+        && situation.source().isEmpty()) {
+      // A standby leader keeps its term while it is rewound or copied to another history.
+      draft.resource = draft.resource.judged(Optional.empty());
+    }
     if (ResourceFacts.stalled(situation)) {
       forgetOldVerdict(draft);
     }

@@ -4,6 +4,7 @@ import io.matriarch.core.internal.state.ResourceState;
 import io.matriarch.core.internal.state.StoreState;
 import io.matriarch.core.internal.state.SurveyState;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.resource.Divergence;
 import java.util.Optional;
 
 /** Closes what has waited too long: nothing is awaited for ever. */
@@ -27,7 +28,16 @@ final class Deadlines {
       draft.resource = draft.resource.observeFailed(now);
     }
     if (draft.overdue(draft.resource.comparing().map(ResourceState.Comparison::request))) {
-      draft.resource = draft.resource.withComparing(Optional.empty());
+      // A standby leader goes on without an answer, so it has to learn that none came.
+      draft.resource =
+          draft.resource.judged(
+              draft
+                  .resource
+                  .comparing()
+                  .map(
+                      late ->
+                          new ResourceState.Verdict(
+                              Divergence.UNKNOWN, late.leader(), late.term(), now)));
     }
     if (draft.overdue(draft.resource.retaining())) {
       draft.resource = draft.resource.retaining(Optional.empty(), draft.resource.retainAt());

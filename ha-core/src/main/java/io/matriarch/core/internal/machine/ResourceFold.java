@@ -3,6 +3,7 @@ package io.matriarch.core.internal.machine;
 import io.matriarch.core.internal.event.ResourceEvent;
 import io.matriarch.core.internal.state.InFlight;
 import io.matriarch.core.internal.state.ResourceState;
+import io.matriarch.core.resource.ResourceReport;
 import java.util.Optional;
 
 /** Takes in what looking at the resource brings. */
@@ -14,7 +15,14 @@ final class ResourceFold {
       draft.resourceDirty();
     } else if (event instanceof ResourceEvent.Reported reported) {
       if (awaited(draft.resource.observing(), reported.id())) {
+        Optional<String> before = streamsFrom(draft);
         draft.resource = draft.resource.reported(reported.report(), reported.askedAt(), draft.now);
+        if (draft.config.standbyCluster().isPresent()
+            && streamsFrom(draft).isPresent()
+            && !streamsFrom(draft).equals(before)) {
+          // The server connects by itself, also to another history with the same timeline number.
+          draft.resource = draft.resource.judged(Optional.empty());
+        }
         draft.resource.report().ifPresent(seen -> draft.sync = draft.sync.seen(seen, draft.now));
       }
     } else if (event instanceof ResourceEvent.ObserveFailed failed) {
@@ -52,6 +60,14 @@ final class ResourceFold {
         && awaited(draft.resource.retaining(), retained.id())) {
       draft.resource = draft.resource.retaining(Optional.empty(), draft.resource.retainAt());
     }
+  }
+
+  private static Optional<String> streamsFrom(Draft draft) {
+    return draft
+        .resource
+        .report()
+        .filter(ResourceReport::streaming)
+        .flatMap(ResourceReport::sourceAddress);
   }
 
   private static boolean awaited(Optional<InFlight> request, long id) {

@@ -90,8 +90,11 @@ final class StandbyRules {
 
   static final List<Rule> LEADING =
       List.of(
+          row("750.05", "Compare first: a stream would overwrite the WAL that shows a difference")
+              .unless(Fact.FOLLOWS_REMOTE, Fact.REMOTE_COMPARED)
+              .then(StandbyRules::compare),
           row("750.10", "Follow the remote cluster")
-              .unless(Fact.FOLLOWS_REMOTE)
+              .unless(Fact.FOLLOWS_REMOTE, Fact.REMOTE_DIVERGED)
               .then(
                   s ->
                       Plan.of(
@@ -107,8 +110,7 @@ final class StandbyRules {
           row("750.30", "Could a member take over as requested?")
               .when(Fact.MOVE_DUE)
               .then(s -> Plan.of(KEEP, Intent.SURVEY, "switchover: asking the candidates")),
-          row("750.40", "The stream does not come: has the remote history changed?")
-              .when(Fact.STALLED)
+          row("750.40", "The stream is new, or does not come: has the remote history changed?")
               .unless(Fact.REMOTE_COMPARED)
               .then(StandbyRules::compare),
           row("750.50", "The copy cannot follow: stop it, to rewind or replace it")
@@ -120,6 +122,12 @@ final class StandbyRules {
                           KEEP,
                           new Intent.Run(new TaskSpec.Stop(StopMode.FAST)),
                           "my history diverged from that of the remote primary: stopping")),
+          row("750.55", "The copy cannot follow, and in pause it is left as it is")
+              .when(Fact.REMOTE_DIVERGED)
+              .then(
+                  s ->
+                      Plan.hold(
+                          KEEP, "PAUSE: my history diverged from that of the remote primary")),
           row("750.60", "The stream does not come")
               .when(Fact.STALLED)
               .then(

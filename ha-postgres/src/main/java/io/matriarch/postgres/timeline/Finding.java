@@ -1,0 +1,115 @@
+package io.matriarch.postgres.timeline;
+
+import io.matriarch.core.model.Lsn;
+import io.matriarch.core.resource.Divergence;
+import io.matriarch.postgres.timeline.WalComparison.Result;
+import java.util.Optional;
+
+/** How the local copy stands to one source. Pure. */
+public final class Finding {
+  private static final int REWIND_SEES_REPLAY_FROM = 16;
+
+  private final LocalCopy copy;
+  private final Lineage own;
+  private final Lineage followed;
+  private final Lineage source;
+  private final Result wal;
+
+  /**
+   * @param own the lineage of the local data
+   * @param followed the newest one in {@code pg_wal}, which recovery follows
+   */
+  Finding(LocalCopy copy, Lineage own, Lineage followed, Lineage source, Result wal) {
+    this.copy = copy;
+    this.own = own;
+    this.followed = followed;
+    this.source = source;
+    this.wal = wal;
+  }
+
+  /** Why the copy cannot follow a source that is a primary; empty if it can. */
+  Optional<String> obstacle() {
+    if (unseenByRewind().isPresent()) {
+      return unseenByRewind();
+    }
+    if (hasForked()) {
+      return Optional.of(
+          "its history does not contain this node's timeline %d up to %s"
+              .formatted(own.timeline(), new Lsn(copy.end().offset())));
+    }
+    return isMisled()
+        ? Optional.of("pg_wal has a timeline " + followed.timeline() + " that it never had")
+        : Optional.empty();
+  }
+
+  /** True if recovery would follow a timeline that is not in the source's history. */
+  public boolean isMisled() {
+    return !source.contains(followed);
+  }
+
+  /** True if the data are the source's, whatever other timelines lie in {@code pg_wal}. */
+  public boolean dataAreInLine() {
+    return !hasForked() && unseenByRewind().isEmpty();
+  }
+
+  /** True if records were compared, and nothing stands against following. */
+  boolean isProvenInLine() {
+    return wal == Result.SAME && obstacle().isEmpty();
+  }
+
+  /** True if the copy cannot follow even a source that is a replica and has yet to catch up. */
+  boolean conflicts() {
+    boolean onTheWay = followed.contains(source) && followed.timeline() > source.timeline();
+    return wal == Result.DIFFERENT || !onTheWay && (hasForked() || isMisled());
+  }
+
+  /** True if the copy was a primary on a timeline with the number of the source's. */
+  public boolean twins() {
+    return copy.wasPrimary() && own.timeline() == source.timeline();
+  }
+
+  /**
+   * Why {@code pg_rewind} would leave changes of a stopped copy in place and yet succeed. It goes
+   * by the history files alone, and by those only if the timelines have different numbers.
+   *
+   * @param major its version; before 16 it takes the timeline from the last checkpoint
+   */
+  public Optional<String> objectionToRewind(int major) {
+    if (dataAreInLine()) {
+      return Optional.empty();
+    }
+    if (unseenByRewind().isPresent()) {
+      return unseenByRewind();
+    }
+    if (own.timeline() == source.timeline()) {
+      return Optional.of("it has another timeline " + own.timeline() + " than this node");
+    }
+    return major < REWIND_SEES_REPLAY_FROM && copy.control().checkpointTimeline() != own.timeline()
+        ? Optional.of("this node has no checkpoint on timeline " + own.timeline() + " yet")
+        : Optional.empty();
+  }
+
+  /** The number of the newest timeline that {@code pg_wal} shares with the source. */
+  public long lastSharedTimeline() {
+    return followed.shared(source).stream()
+        .mapToLong(Lineage.Span::timeline)
+        .reduce(own.timeline(), Math::max);
+  }
+
+  private Optional<String> unseenByRewind() {
+    if (twins()) {
+      return Optional.of("it and this node were both primary on one timeline");
+    }
+    return switch (wal) {
+      case DIFFERENT -> Optional.of("it has other WAL than this node on a timeline of both");
+      case AHEAD -> Optional.of("its WAL ends before that of this node on a timeline of both");
+      case SAME, UNKNOWN -> Optional.empty();
+    };
+  }
+
+  private boolean hasForked() {
+    return !source.contains(own)
+        || DivergenceCheck.judge(copy.kind(), copy.end(), source.timeline(), source.history())
+            == Divergence.DIVERGED;
+  }
+}

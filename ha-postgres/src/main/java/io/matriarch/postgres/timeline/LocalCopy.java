@@ -1,0 +1,21 @@
+package io.matriarch.postgres.timeline;
+
+import io.matriarch.core.model.Position;
+import io.matriarch.postgres.control.ControlFile;
+import io.matriarch.postgres.timeline.DivergenceCheck.Local;
+
+/**
+ * The local side of a comparison.
+ *
+ * @param end as {@link DivergenceCheck#judge} takes it
+ * @param running the server itself told the end, so that is reached and not only aimed at
+ * @param wasPrimary nothing says that it is to be a replica
+ */
+record LocalCopy(
+    Local kind, ControlFile control, Position end, boolean running, boolean wasPrimary) {
+
+  /** An LSN in the last record that is known to be applied. */
+  long lastByte() {
+    return kind == Local.REPLICA || running ? end.offset() - 1 : control.checkpoint().bytes();
+  }
+}

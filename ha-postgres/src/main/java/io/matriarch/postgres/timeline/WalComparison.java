@@ -1,0 +1,146 @@
+package io.matriarch.postgres.timeline;
+
+import io.matriarch.core.model.Lsn;
+import io.matriarch.postgres.sql.ReplicationProtocol;
+import io.matriarch.postgres.timeline.Lineage.Span;
+import io.matriarch.postgres.timeline.WalPages.WalRecord;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Compares the WAL that two servers share according to their history files. Those files are equal
+ * after two promotions at the same LSN, and after a primary has lost WAL and written other records.
+ *
+ * <p>Two samples are read: the last records that the local copy has applied, and the first records
+ * of the newest shared timeline, which hold the time of its promotion.
+ */
+final class WalComparison {
+
+  /** Of two samples the later constant counts. */
+  enum Result {
+    /** One side no longer has the WAL. */
+    UNKNOWN,
+    SAME,
+    /** The local copy has records beyond the end of the source's WAL. */
+    AHEAD,
+    DIFFERENT
+  }
+
+  private final Path walDir;
+  private final LocalCopy copy;
+  private final Lineage own;
+  private final Connection source;
+
+  /**
+   * @param own the lineage that the local copy's recovery follows
+   * @param source a replication connection
+   */
+  WalComparison(Path dataDir, LocalCopy copy, Lineage own, Connection source) {
+    this.walDir = dataDir.resolve("pg_wal");
+    this.copy = copy;
+    this.own = own;
+    this.source = source;
+  }
+
+  Result with(Lineage theirs) throws SQLException {
+    List<Span> shared = own.shared(theirs);
+    if (shared.isEmpty()) {
+      return Result.UNKNOWN;
+    }
+    Span newest = shared.get(shared.size() - 1);
+    long last = Math.min(copy.lastByte(), end(newest) - 1);
+    Span holder = shared.stream().filter(span -> last < end(span)).findFirst().orElseThrow();
+    Result tail = sample(holder, last, last);
+    long begin = newest.begin().bytes();
+    Result head = begin == 0 ? Result.UNKNOWN : sample(newest, begin, Math.max(begin, last));
+    return tail.compareTo(head) < 0 ? head : tail;
+  }
+
+  /** Compares the records around an LSN that begin no later than {@code last}. */
+  private Result sample(Span span, long around, long last) throws SQLException {
+    Optional<WalPages> pages = localPages(span, around);
+    List<WalRecord> ours =
+        pages.map(WalPages::records).orElse(List.of()).stream()
+            .filter(record -> record.start() <= firstRecordFrom(last, span))
+            .filter(record -> record.end() <= end(span))
+            .toList();
+    // The source is asked after the local read, or a replica that streams would seem to be ahead.
+    ReplicationProtocol.Identity now = ReplicationProtocol.identify(source);
+    long limit = end(span);
+    boolean ahead = false;
+    if (now.timeline() == span.timeline()) {
+      long flushed = now.flushed().bytes();
+      ahead =
+          copy.running() && Math.min(copy.end().offset(), limit) > flushed
+              || ours.stream().anyMatch(record -> record.end() > flushed);
+      limit = Math.min(limit, flushed);
+    }
+    Result found = pages.isEmpty() ? Result.UNKNOWN : compare(ours, pages.get(), span, limit);
+    return ahead && found != Result.DIFFERENT ? Result.AHEAD : found;
+  }
+
+  /** A timeline that begins with a page has its first record behind the page's header. */
+  private static long firstRecordFrom(long lsn, Span span) {
+    return lsn == span.begin().bytes() ? lsn + WalPages.LONG_HEADER : lsn;
+  }
+
+  private Result compare(List<WalRecord> ours, WalPages pages, Span span, long limit)
+      throws SQLException {
+    long to = Math.min(pages.to(), limit);
+    Optional<byte[]> fetched =
+        to > pages.from()
+            ? ReplicationProtocol.wal(source, span.timeline(), new Lsn(pages.from()), new Lsn(to))
+            : Optional.empty();
+    if (fetched.isEmpty()) {
+      return Result.UNKNOWN;
+    }
+    Set<WalRecord> theirs = Set.copyOf(pages.with(fetched.get()).records());
+    List<WalRecord> expected = ours.stream().filter(record -> record.end() <= to).toList();
+    if (!theirs.containsAll(expected) || theirs.stream().anyMatch(this::contradicts)) {
+      return Result.DIFFERENT;
+    }
+    return expected.isEmpty() ? Result.UNKNOWN : Result.SAME;
+  }
+
+  /**
+   * A WAL receiver overwrites the local segment with the source's, so equal records prove little
+   * once it has connected. The end of replay and the last checkpoint must still fit those records.
+   */
+  private boolean contradicts(WalRecord theirs) {
+    long end = copy.end().offset();
+    long checkpoint = copy.control().checkpoint().bytes();
+    boolean atCheckpoint = theirs.start() <= checkpoint && checkpoint < theirs.end();
+    boolean endsRecord = copy.running() ? !copy.wasPrimary() : copy.control().isShutDown();
+    return endsRecord && theirs.start() < end && end < theirs.end()
+        || atCheckpoint && !(theirs.checkpoint() && theirs.start() == checkpoint);
+  }
+
+  /** The segment in which a timeline ended may be kept only under the next timeline's name. */
+  private Optional<WalPages> localPages(Span span, long lsn) {
+    long bytes = copy.control().segmentBytes();
+    String segment = Fork.segmentName(new Lsn(lsn + 1), bytes);
+    return own.spans().stream()
+        .filter(later -> later.timeline() >= span.timeline())
+        .map(later -> String.format(Locale.ROOT, "%08X%s", later.timeline(), segment))
+        .flatMap(name -> read(walDir.resolve(name), bytes, lsn).stream())
+        .findFirst();
+  }
+
+  private static Optional<WalPages> read(Path file, long segmentBytes, long lsn) {
+    try {
+      return WalPages.read(file, segmentBytes, lsn);
+    } catch (IOException notKept) {
+      return Optional.empty();
+    }
+  }
+
+  private static long end(Span span) {
+    return span.end().map(Lsn::bytes).orElse(Long.MAX_VALUE);
+  }
+}
