@@ -213,6 +213,9 @@ final class KubernetesLease {
       annotations.put(
           "retain_slots",
           beacon.retainSlots().isEmpty() ? null : Json.compact(beacon.retainSlots()));
+      annotations.put(
+          "required",
+          beacon.required().map(at -> Json.compact(List.of(at.epoch(), at.offset()))).orElse(null));
     }
     beacon
         .failsafe()

@@ -16,12 +16,16 @@ import java.util.TreeMap;
  * @param retainSlots slots that every node keeps although their member is away, sorted
  * @param failsafe members and the addresses of their APIs, who must all agree before the leader
  *     goes on without the store; absent: what is published stays
+ * @param required what a candidate must have: with synchronous replication the position that
+ *     standbys have confirmed, otherwise the end of a planned stop. A store that drops it leaves
+ *     candidates to {@code maximum_lag_on_failover}
  */
 public record LeaderBeacon(
     long position,
     SortedMap<String, Long> slots,
     List<String> retainSlots,
-    Optional<SortedMap<NodeName, String>> failsafe) {
+    Optional<SortedMap<NodeName, String>> failsafe,
+    Optional<Position> required) {
   /** Nothing known and nothing to say. */
   public static final LeaderBeacon EMPTY = new LeaderBeacon(0, Map.of(), List.of());
 
@@ -30,6 +34,22 @@ public record LeaderBeacon(
     slots = Collections.unmodifiableSortedMap(new TreeMap<>(slots));
     retainSlots = retainSlots.stream().sorted().distinct().toList();
     failsafe = failsafe.map(TreeMap::new).map(Collections::unmodifiableSortedMap);
+  }
+
+  /**
+   * A beacon that requires nothing of a candidate.
+   *
+   * @param position offset of the leader's last position; 0 if unknown
+   * @param slots position per replication slot, by slot name
+   * @param retainSlots slots that every node keeps although their member is away
+   * @param failsafe members and the addresses of their APIs; absent: what is published stays
+   */
+  public LeaderBeacon(
+      long position,
+      SortedMap<String, Long> slots,
+      List<String> retainSlots,
+      Optional<SortedMap<NodeName, String>> failsafe) {
+    this(position, slots, retainSlots, failsafe, Optional.empty());
   }
 
   /**
@@ -49,7 +69,7 @@ public record LeaderBeacon(
    * @param newPosition offset; 0 if unknown
    */
   public LeaderBeacon withPosition(long newPosition) {
-    return new LeaderBeacon(newPosition, slots, retainSlots, failsafe);
+    return new LeaderBeacon(newPosition, slots, retainSlots, failsafe, required);
   }
 
   /**
@@ -58,6 +78,15 @@ public record LeaderBeacon(
    * @param members names and addresses; absent: what is published stays
    */
   public LeaderBeacon withFailsafe(Optional<SortedMap<NodeName, String>> members) {
-    return new LeaderBeacon(position, slots, retainSlots, members);
+    return new LeaderBeacon(position, slots, retainSlots, members, required);
+  }
+
+  /**
+   * {@return the same beacon with another requirement}
+   *
+   * @param newRequired what a candidate must have; absent: nothing
+   */
+  public LeaderBeacon withRequired(Optional<Position> newRequired) {
+    return new LeaderBeacon(position, slots, retainSlots, failsafe, newRequired);
   }
 }

@@ -2,6 +2,7 @@ package io.matriarch.core.wire;
 
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.LeaderBeacon;
+import io.matriarch.core.model.Position;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +14,7 @@ public final class StatusCodec {
   private static final String POSITION = "optime";
   private static final String SLOTS = "slots";
   private static final String RETAIN_SLOTS = "retain_slots";
+  private static final String REQUIRED = "required";
 
   private StatusCodec() {}
 
@@ -31,6 +33,7 @@ public final class StatusCodec {
     if (!beacon.retainSlots().isEmpty()) {
       fields.put(RETAIN_SLOTS, beacon.retainSlots());
     }
+    beacon.required().ifPresent(at -> fields.put(REQUIRED, List.of(at.epoch(), at.offset())));
     return Json.compact(fields);
   }
 
@@ -51,9 +54,17 @@ public final class StatusCodec {
     }
     Map<String, Object> fields = value.flatMap(Json::asObject).orElse(Map.of());
     return new LeaderBeacon(
-        position(fields.get(POSITION)),
-        slots(fields.get(SLOTS)),
-        retainSlots(fields.get(RETAIN_SLOTS)));
+            position(fields.get(POSITION)),
+            slots(fields.get(SLOTS)),
+            retainSlots(fields.get(RETAIN_SLOTS)))
+        .withRequired(required(fields.get(REQUIRED)));
+  }
+
+  private static Optional<Position> required(Object field) {
+    return unwrapped(field)
+        .flatMap(Json::asArray)
+        .filter(pair -> pair.size() == 2)
+        .map(pair -> new Position(position(pair.get(0)), position(pair.get(1))));
   }
 
   private static LeaderBeacon ofPosition(Object value) {

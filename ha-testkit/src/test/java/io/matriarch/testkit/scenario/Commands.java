@@ -27,7 +27,11 @@ final class Commands {
           Map.entry(
               "sync",
               (stage, words) -> {
-                stage.store.sync(Optional.of(words.from(1)));
+                if (words.get(1).equals("restored")) {
+                  stage.store.restoreSync(words.from(2));
+                } else {
+                  stage.store.sync(Optional.of(words.from(1)).filter(text -> !text.equals("none")));
+                }
                 stage.happens(new StoreEvent.Hint());
               }),
           Map.entry("replicas", (stage, words) -> stage.resource.replicas(words)),
@@ -74,6 +78,9 @@ final class Commands {
     if (words.get(1).equals("tags")) {
       return "tags " + MemberRecordFactory.tags(stage.state()).values();
     }
+    if (words.get(1).equals("required")) {
+      return "required " + stage.store.status.required().map(Object::toString).orElse("(none)");
+    }
     if (words.get(1).equals("topology")) {
       return "topology " + stage.store.status.failsafe().orElseThrow().keySet();
     }
@@ -81,7 +88,9 @@ final class Commands {
   }
 
   private static LeaderBeacon status(Words words) {
-    return LeaderBeacon.EMPTY.withPosition(Lsn.parse(words.get(1)).bytes());
+    return LeaderBeacon.EMPTY
+        .withPosition(Lsn.parse(words.get(1)).bytes())
+        .withRequired(words.after("required").map(Words::position));
   }
 
   /** {@code vote c accepts}, {@code vote c refuses}, {@code vote c silent}. */

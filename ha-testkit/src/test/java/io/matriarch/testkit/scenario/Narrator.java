@@ -130,7 +130,9 @@ final class Narrator {
       return "claim";
     }
     if (effect instanceof LeaseEffect.Release release) {
-      return "release, last position " + new Lsn(release.last().position());
+      return "release, last position "
+          + new Lsn(release.last().position())
+          + release.last().required().map(at -> ", required " + at).orElse("");
     }
     return topics.contains("renewals") ? "renew" : "";
   }

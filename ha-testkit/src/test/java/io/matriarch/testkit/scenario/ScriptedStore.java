@@ -40,7 +40,12 @@ final class ScriptedStore {
   }
 
   void sync(Optional<String> text) {
-    sync = text.map(given -> new Versioned(given, "v" + version++));
+    sync = text.map(given -> new Versioned(given, Long.toString(version++)));
+  }
+
+  /** With a version that is older than all others. */
+  void restoreSync(String text) {
+    sync = Optional.of(new Versioned(text, "1"));
   }
 
   String shown(DocumentKind kind) {

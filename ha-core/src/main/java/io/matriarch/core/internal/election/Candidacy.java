@@ -3,8 +3,8 @@ package io.matriarch.core.internal.election;
 import io.matriarch.core.internal.state.SurveyState;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Position;
+import io.matriarch.core.model.Role;
 import io.matriarch.core.peer.PeerStatus;
-import io.matriarch.core.resource.ResourceReport;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -16,6 +16,9 @@ import java.util.List;
  * primary would each see the other ahead. Equals may both claim: the store lets one of them win.
  */
 public final class Candidacy {
+  /** The tag with which a member answers while its copy is unusable. */
+  public static final String SPOILED = "spoiled";
+
   private Candidacy() {}
 
   public static Verdict judge(Situation s) {
@@ -25,10 +28,60 @@ public final class Candidacy {
     for (PeerStatus peer : survey.answers().values()) {
       if (peer.reachable() && peer.primary() || counts(peer) && couldLead(s, peer)) {
         objection(s, peer, own, objections);
+      } else if (isEvidence(s, peer, own)) {
+        objections.add("I may lack acknowledged commits: " + peer.name() + " is ahead of me");
       }
     }
     SyncMembers.missingVotes(s, own).ifPresent(objections::add);
     return Verdict.of(objections);
+  }
+
+  /**
+   * This replica could claim without an election, and nothing shows yet that it lacks nothing. The
+   * leader of a switchover may have died before it handed over. A lock with this node's name may be
+   * newer than its disk.
+   *
+   * @param surveyed a survey has ended, and the own position was taken after it
+   */
+  public static boolean unproven(Situation s, boolean surveyed) {
+    if (s.state().stateless()
+        || s.state().inStandbyCluster()
+        || !s.state().config().unbuiltModes().isEmpty()
+        || s.lease().isPresent()
+        || !s.running(Role.REPLICA)
+        || FailoverRequests.decidedFor(s, s.self())) {
+      return false;
+    }
+    if (s.leader().isPresent()) {
+      return s.otherLeader().isEmpty()
+          && !(surveyed
+              && s.position().isPresent()
+              && SyncMembers.objection(s).isEmpty()
+              && RequiredPosition.objection(s).isEmpty()
+              && s.candidacy().yes());
+    }
+    return FailoverRequests.namesMe(s)
+        && !(SyncMembers.inForce(s)
+            ? SyncMembers.proven(s)
+            : RequiredPosition.hasEndOfPlannedStop(s))
+        && !(surveyed && s.eligibility().yes() && s.candidacy().yes());
+  }
+
+  /** It cannot lead, and shows that this copy or the sync document may be an old one. */
+  private static boolean isEvidence(Situation s, PeerStatus peer, Position own) {
+    return SyncMembers.inForce(s)
+        && tellsItsCopy(peer)
+        && ahead(peer, own)
+        && (SyncMembers.heedsEverybody(s) || theirs(peer, own).epoch() > own.epoch());
+  }
+
+  /** The position of a copy that work has spoiled says nothing about commits. */
+  static boolean tellsItsCopy(PeerStatus peer) {
+    return peer.reachable() && !peer.tags().values().containsKey(SPOILED);
+  }
+
+  static boolean isBehindMe(Situation s, PeerStatus peer) {
+    return peer.position().isPresent() && theirs(peer, own(s)).compareTo(own(s)) < 0;
   }
 
   /** Who is ahead and does not count, one sentence each that says why. */
@@ -51,11 +104,11 @@ public final class Candidacy {
   }
 
   private static Position own(Situation s) {
-    return s.report().flatMap(ResourceReport::position).orElse(new Position(0, 0));
+    return s.position().orElse(new Position(0, 0));
   }
 
   private static boolean couldLead(Situation s, PeerStatus peer) {
-    return OtherCandidates.closeEnough(s, peer)
+    return OtherCandidates.farEnough(s, peer)
         && !SyncMembers.passedOver(s, peer.name())
         && !Eligibility.excludedByFailsafe(s, peer.name());
   }
@@ -73,6 +126,8 @@ public final class Candidacy {
     if (ahead(peer, own)) {
       objections.add("Wal position of " + peer.name() + " is ahead of my wal position");
     } else if (theirs(peer, own).equals(own)
+        && s.leader().isEmpty()
+        && !FailoverRequests.namesMe(s)
         && rank(s, peer) > s.state().settings().tags().priority()) {
       objections.add(
           "%s has equally tolerable WAL position and priority %d, while this node has priority %d"

@@ -52,7 +52,8 @@ public final class Eligibility {
       Situation s, ClusterView view, Position own, List<String> objections) {
     ClusterConfig config = s.state().config();
     long lag = view.status().position() - own.offset();
-    if (lag > config.failover().maximumLag()) {
+    RequiredPosition.objection(s).ifPresent(objections::add);
+    if (lag > config.failover().maximumLag() && !RequiredPosition.replacesLagLimit(s)) {
       objections.add(
           "my wal position exceeds maximum replication lag: "
               + lag

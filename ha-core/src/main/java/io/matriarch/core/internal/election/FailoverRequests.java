@@ -1,6 +1,7 @@
 package io.matriarch.core.internal.election;
 
 import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.Schedules;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.FailoverRequest;
@@ -71,6 +72,15 @@ public final class FailoverRequests {
         .isPresent();
   }
 
+  /** This node took the lead as the request asked, and gave it up without being promoted. */
+  public static boolean failedHere(Situation s) {
+    return namesMe(s)
+        && answered(s)
+        && s.leader().isEmpty()
+        && s.state().lease() instanceof LeaseState.None none
+        && !s.reached(none.noClaimBefore());
+  }
+
   /**
    * Somebody names this member as the next leader, whoever leads now: he decides what may be lost.
    * A switchover names the leader as well, and loses nothing.
@@ -100,7 +110,7 @@ public final class FailoverRequests {
         .isPresent();
   }
 
-  /** The named member answered and may lead. */
+  /** The named member answered and may lead; in a switchover it must lack nothing, too. */
   public static boolean namedOneIsFit(Situation s) {
     if (s.state().stateless()) {
       return namesAnother(s);
@@ -109,6 +119,10 @@ public final class FailoverRequests {
         && candidate(s)
             .map(name -> s.survey().answers().get(name))
             .filter(peer -> SwitchoverPreflight.objection(s, peer, false).isEmpty())
+            .filter(
+                peer ->
+                    decidedFor(s, peer.name())
+                        || !mayLack(s, peer) && !Candidacy.isBehindMe(s, peer))
             .isPresent();
   }
 

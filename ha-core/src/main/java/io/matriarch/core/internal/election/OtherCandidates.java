@@ -5,18 +5,60 @@ import io.matriarch.core.internal.state.Returning;
 import io.matriarch.core.internal.state.TaskSlot;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Position;
+import io.matriarch.core.model.Role;
 import io.matriarch.core.peer.PeerStatus;
+import io.matriarch.core.resource.ResourceReport;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /** Could somebody else lead, so that giving leadership up makes sense? */
 public final class OtherCandidates {
+  private static final Duration RECONNECT = Duration.ofSeconds(7);
+
   private OtherCandidates() {}
 
   /** Somebody who answered may lead and is not too far behind what was last published. */
   public static boolean anyCouldLead(Situation s) {
     return s.survey().answers().values().stream()
         .filter(peer -> mayLead(s, peer))
-        .anyMatch(peer -> closeEnough(s, peer));
+        .anyMatch(peer -> farEnough(s, peer));
+  }
+
+  /** Its position does not keep it from being elected. */
+  static boolean farEnough(Situation s, PeerStatus peer) {
+    return RequiredPosition.replacesLagLimit(s)
+        ? peer.position().isPresent() && !RequiredPosition.lacks(s, peer.position())
+        : closeEnough(s, peer);
+  }
+
+  /**
+   * A stop sends the last commits only to replicas that stream, and those reconnect within seconds
+   * of a primary's start.
+   */
+  public static boolean awaitsStream(Situation s) {
+    return s.state().memory().shutdownRequested()
+        && s.lease().isPresent()
+        && s.running(Role.PRIMARY)
+        && s.report()
+            .flatMap(ResourceReport::confirmations)
+            .filter(
+                seen -> {
+                  List<String> candidates =
+                      s.view().stream()
+                          .flatMap(view -> view.members().values().stream())
+                          .filter(
+                              member ->
+                                  member.role() == Role.REPLICA
+                                      && !member.name().equals(s.self())
+                                      && !member.tags().nofailover())
+                          .map(member -> member.name().value())
+                          .toList();
+                  return !candidates.isEmpty()
+                      && candidates.stream().noneMatch(seen.confirmed()::containsKey);
+                })
+            .isPresent()
+        && s.state().sync().openedAt().filter(at -> !s.reached(at.plus(RECONNECT))).isPresent();
   }
 
   /** It is not too far behind what was last published to lead. */

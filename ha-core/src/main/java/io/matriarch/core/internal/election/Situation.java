@@ -16,6 +16,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Permit;
+import io.matriarch.core.model.Position;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
@@ -104,6 +105,16 @@ public final class Situation {
     return state.resource().report();
   }
 
+  /** How far the own copy was at the last look. */
+  public Optional<Position> position() {
+    return report().flatMap(ResourceReport::position);
+  }
+
+  /** The view has named no leader for this long. */
+  public boolean leaderlessFor(Duration time) {
+    return state.memory().leaderlessSince().filter(since -> reached(since.plus(time))).isPresent();
+  }
+
   /** The view, while the store can be read. */
   public Optional<ClusterView> view() {
     return view;
@@ -126,10 +137,11 @@ public final class Situation {
     return view().flatMap(view -> state.store().documents().moveAt());
   }
 
-  /** Who may take over in synchronous replication, while that is on and somebody saw to it. */
+  /** Who may take over in synchronous replication, while that is on and the document is current. */
   public Optional<SyncCodec.Sync> sync() {
     return view()
         .filter(view -> state.config().synchronous().mode() != Mode.OFF)
+        .filter(view -> state.sync().continuity().wentBackAt().isEmpty())
         .flatMap(view -> state.store().documents().sync());
   }
 

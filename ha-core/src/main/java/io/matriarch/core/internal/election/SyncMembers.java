@@ -1,37 +1,62 @@
 package io.matriarch.core.internal.election;
 
+import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.internal.state.Continuity;
+import io.matriarch.core.internal.state.Memory;
 import io.matriarch.core.internal.state.NodeState;
-import io.matriarch.core.internal.state.SurveyState;
+import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
-import io.matriarch.core.peer.PeerStatus;
-import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.wire.SyncCodec.Sync;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 
 /**
  * Who may take over in synchronous replication: whoever provably has every commit that was
- * acknowledged. Only listed members can; in quorum mode enough of the others must say that they are
- * not ahead. Patroni lets a member take over that is not listed, by the word of one more; but how
- * far it is proves nothing where two primaries have begun the same timeline.
+ * acknowledged. A listed member proves it by its {@link Votes}. One that is not listed must also
+ * have streamed from the last leader, since how far it is proves nothing where two primaries have
+ * begun the same timeline. Without a document only the last primary has proof.
  */
 public final class SyncMembers {
+  /** How long a member that is not listed leaves the election to those that are. */
+  private static final Duration LISTED_FIRST = Duration.ofSeconds(5);
+
+  private static final String MAY_LACK = "I may lack acknowledged commits: ";
+
   private SyncMembers() {}
+
+  /** The mode is on, and has been or may have been while commits were acknowledged. */
+  public static boolean inForce(Situation s) {
+    return s.view().isPresent()
+        && !s.state().stateless()
+        && s.state().config().synchronous().mode() != Mode.OFF
+        && !continuity(s).asynchronous();
+  }
 
   /** The mode is on, and the member is not among those that have what was acknowledged. */
   public static boolean passedOver(Situation s, NodeName member) {
-    return s.sync().filter(sync -> !sync.lists(member)).isPresent();
+    return inForce(s) && s.sync().filter(sync -> sync.lists(member)).isEmpty();
   }
 
-  /** This node must not take over, unless somebody decides that it does. */
+  /**
+   * This node holds the lease and must not be promoted. Votes count only for the document that they
+   * were given under: a claim may be applied after another member has led.
+   */
   public static boolean excluded(Situation s) {
-    return passedOver(s, s.self()) && !FailoverRequests.decidedFor(s, s.self());
+    boolean elected =
+        s.sync().isPresent() && continuity(s).electedUnder().equals(continuity(s).document());
+    return s.lease().isPresent()
+        && !needsNoVotes(s)
+        && !elected
+        && !FailoverRequests.decidedFor(s, s.self());
+  }
+
+  private static boolean needsNoVotes(Situation s) {
+    return !inForce(s)
+        || s.sync().map(sync -> sync.provesComplete(s.self())).orElseGet(() -> wasLastPrimary(s));
   }
 
   /**
@@ -40,10 +65,8 @@ public final class SyncMembers {
   public static long forcedTimeline(Situation s) {
     boolean forced =
         FailoverRequests.decidedFor(s, s.self())
-            && s.sync().filter(sync -> !sync.provesComplete(s.self())).isPresent();
-    return forced
-        ? s.report().flatMap(ResourceReport::position).map(Position::epoch).orElse(0L)
-        : 0;
+            && (!needsNoVotes(s) || RequiredPosition.lacks(s, s.position()));
+    return forced ? s.position().map(Position::epoch).orElse(0L) : 0;
   }
 
   /** A primary that runs: another node has begun to lead since, and may have been written to. */
@@ -77,55 +100,83 @@ public final class SyncMembers {
         .orElse(MonoTime.MIN);
   }
 
+  /**
+   * Every member that is ahead holds this node back, listed or not: the document may speak of a
+   * copy that this node no longer has. Otherwise an unlisted member is ahead only by commits that
+   * nobody was told of.
+   */
+  public static boolean heedsEverybody(Situation s) {
+    return inForce(s) && (!continuity(s).intact() || passedOver(s, s.self()));
+  }
+
+  /** The answers so far prove that this node has every acknowledged commit. */
+  static boolean proven(Situation s) {
+    return !heedsEverybody(s)
+        && s.position()
+            .filter(own -> !RequiredPosition.lacks(s, Optional.of(own)))
+            .filter(own -> missingVotes(s, own).isEmpty())
+            .isPresent();
+  }
+
   static Optional<String> objection(Situation s) {
-    return s.sync()
-        .filter(sync -> passedOver(s, s.self()))
-        .map(
-            sync ->
-                "I may lack acknowledged commits: waiting for one of the synchronous members "
-                    + String.join(", ", names(sync)));
+    if (!passedOver(s, s.self()) || needsNoVotes(s) || mayStandUnlisted(s)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        s.sync()
+            .map(sync -> waitingForOne(s, sync))
+            .orElse(
+                MAY_LACK
+                    + "the sync document is gone or was restored; waiting for the last primary or"
+                    + " a failover by hand"));
   }
 
   /** Who still has to say how far it is before this node may lead. */
   static Optional<String> missingVotes(Situation s, Position own) {
-    Optional<Sync> sync = s.sync().filter(any -> any.quorum() > 0);
-    if (sync.isEmpty()) {
-      return Optional.empty();
-    }
-    SurveyState survey = s.survey();
-    List<String> silent = new ArrayList<>();
-    long votes = 0;
-    for (String name : names(sync.get())) {
-      boolean votesForMe =
-          survey.answers().values().stream()
-              .filter(peer -> peer.name().value().equalsIgnoreCase(name))
-              .anyMatch(peer -> vouches(peer, own));
-      votes += votesForMe ? 1 : 0;
-      if (!votesForMe && !name.equalsIgnoreCase(s.self().value())) {
-        silent.add(name);
-      }
-    }
-    boolean ownSet = sync.get().leader().equalsIgnoreCase(s.self().value());
-    return votes >= sync.get().quorum() || ownSet
-        ? Optional.empty()
-        : Optional.of(
-            "I may lack acknowledged commits: waiting for %d of the synchronous members %s"
-                .formatted(sync.get().quorum() - votes, String.join(", ", silent)));
+    return s.sync()
+        .flatMap(
+            sync ->
+                Optional.of(Votes.count(sync, s.self(), own, s.survey().answers().values()))
+                    .filter(votes -> votes.missing() > 0)
+                    .map(
+                        votes ->
+                            sync.lists(s.self())
+                                ? MAY_LACK
+                                    + "waiting for %d of the synchronous members %s"
+                                        .formatted(
+                                            votes.missing(), String.join(", ", votes.awaited()))
+                                : waitingForOne(s, sync)));
   }
 
-  /** What it has this node has as well. */
-  private static boolean vouches(PeerStatus peer, Position own) {
-    return Candidacy.counts(peer)
-        && peer.position()
-            .filter(position -> position.offset() > 0)
-            .filter(position -> Candidacy.comparable(position, own).compareTo(own) <= 0)
+  private static String waitingForOne(Situation s, Sync sync) {
+    List<String> listed = Votes.count(sync, s.self(), new Position(0, 0), List.of()).awaited();
+    return MAY_LACK + "waiting for one of the synchronous members " + String.join(", ", listed);
+  }
+
+  private static boolean mayStandUnlisted(Situation s) {
+    Memory memory = s.state().memory();
+    boolean followedLastLeader =
+        memory
+            .lastViewWithLeader()
+            .flatMap(ClusterView::leader)
+            .filter(last -> continuity(s).followed().equals(Optional.of(last.term())))
+            .flatMap(
+                last ->
+                    s.sync().filter(sync -> sync.leader().equalsIgnoreCase(last.holder().value())))
             .isPresent();
+    return followedLastLeader
+        && !s.state().settings().tags().nosync()
+        && s.leaderlessFor(LISTED_FIRST);
   }
 
-  private static Set<String> names(Sync sync) {
-    TreeSet<String> names = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
-    names.addAll(sync.standbys());
-    names.add(sync.leader());
-    return names;
+  private static boolean wasLastPrimary(Situation s) {
+    long written = continuity(s).writtenTimeline();
+    return written > 0
+        && written >= s.clusterTimeline()
+        && s.position().filter(own -> own.epoch() == written).isPresent();
+  }
+
+  private static Continuity continuity(Situation s) {
+    return s.state().sync().continuity();
   }
 }

@@ -1,5 +1,8 @@
 package io.matriarch.core.internal.machine;
 
+import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.internal.plan.TaskSpec;
+import io.matriarch.core.internal.state.Returning;
 import io.matriarch.core.internal.state.TaskSlot;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MonoTime;
@@ -30,9 +33,26 @@ final class BeaconPlan {
                         .map(
                             position ->
                                 new LeaderBeacon(
-                                    position.offset(), report.slots(), memberSlots(draft, report))))
+                                        position.offset(),
+                                        report.slots(),
+                                        memberSlots(draft, report))
+                                    .withRequired(confirmed(draft, position, before))))
             .orElse(before);
     return beacon.withFailsafe(topology(draft));
+  }
+
+  /** Until standbys have confirmed something to this primary, what they confirmed before holds. */
+  private static Optional<Position> confirmed(Draft draft, Position own, LeaderBeacon before) {
+    if (draft.config.synchronous().mode() == Mode.OFF) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        draft.sync.acknowledged() > 0
+            ? new Position(own.epoch(), draft.sync.acknowledged())
+            : before
+                .required()
+                .filter(earlier -> earlier.compareTo(own) <= 0)
+                .orElse(new Position(0, 0)));
   }
 
   /** Patroni makes a physical slot for each of these names, so no permanent slot is among them. */
@@ -79,7 +99,25 @@ final class BeaconPlan {
             .flatMap(ResourceReport::position);
     return stopping
         .or(() -> stopped)
-        .map(position -> before.withPosition(position.offset()))
+        .map(
+            end ->
+                before
+                    .withPosition(end.offset())
+                    .withRequired(isPlanned(draft) ? Optional.of(end) : before.required()))
         .orElse(before);
+  }
+
+  /** A synchronous candidate needs only what was acknowledged, and proves that by itself. */
+  private static boolean isPlanned(Draft draft) {
+    boolean handingOver =
+        draft.memory.returning().filter(Returning::handingOver).isPresent()
+            || draft
+                .tasks
+                .running()
+                .filter(task -> task.spec() instanceof TaskSpec.Stop stop && stop.handingOver())
+                .isPresent();
+    return draft.election.isEmpty()
+        && draft.config.synchronous().mode() == Mode.OFF
+        && (handingOver || draft.memory.shutdownRequested());
   }
 }

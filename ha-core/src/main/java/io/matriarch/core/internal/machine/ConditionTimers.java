@@ -1,9 +1,12 @@
 package io.matriarch.core.internal.machine;
 
 import io.matriarch.core.internal.election.FailoverRequests;
+import io.matriarch.core.internal.election.RequiredPosition;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
+import io.matriarch.core.internal.election.Witness;
 import io.matriarch.core.internal.policy.ResourceFacts;
+import io.matriarch.core.internal.state.Continuity;
 import io.matriarch.core.internal.state.Creation;
 import io.matriarch.core.internal.state.Memory;
 import io.matriarch.core.internal.state.Returning;
@@ -27,6 +30,10 @@ final class ConditionTimers {
   private ConditionTimers() {}
 
   static void update(Draft draft) {
+    Continuity continuity = Witness.next(draft.situation());
+    if (!continuity.equals(draft.sync.continuity())) {
+      draft.sync = draft.sync.withContinuity(continuity);
+    }
     Situation situation = draft.situation();
     Memory memory = draft.memory;
     boolean down =
@@ -68,7 +75,11 @@ final class ConditionTimers {
         && situation.report().filter(ConditionTimers::tells).isPresent()) {
       draft.watchdog = draft.watchdog.settled();
     }
-    if (seesSourceReturn(memory, situation)) {
+    boolean looksBehind =
+        leaderless
+            && memory.leaderlessSince().isEmpty()
+            && RequiredPosition.lacks(situation, situation.position());
+    if (looksBehind || seesSourceReturn(memory, situation)) {
       draft.resource = draft.resource.dirty(draft.now);
     }
     if (situation.state().inStandbyCluster()

@@ -15,6 +15,7 @@ import io.matriarch.core.internal.maintenance.WritePlanner;
 import io.matriarch.core.internal.state.InFlight;
 import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.internal.state.ResourceState;
+import io.matriarch.core.internal.state.Returning;
 import io.matriarch.core.internal.state.StoreState;
 import io.matriarch.core.internal.state.StoreState.Purpose;
 import io.matriarch.core.internal.sync.SyncPlanner;
@@ -85,7 +86,7 @@ final class Maintenance {
     boolean seen = SyncPlanner.seesOwnSteps(s.state());
     Optional<SyncStep> step = seen || s.running(Role.REPLICA) ? planner.apply(s) : Optional.empty();
     if (step.isPresent() && step.get() instanceof SyncStep.Put put) {
-      if (SyncMembers.replaced(s)) {
+      if (SyncMembers.replaced(s) || s.sync().isEmpty() && s.running(Role.REPLICA)) {
         // After this write the document no longer shows what the node may lack.
         draft.sync = draft.sync.withForcedTimeline(SyncMembers.forcedTimeline(s));
       }
@@ -111,8 +112,11 @@ final class Maintenance {
   private static Optional<Write> news(Draft draft) {
     Optional<MemberRecord> announced = draft.memory.announced();
     Situation s = draft.situation();
+    // A write that lands after a hand-over would void the votes of the next leader.
     boolean leads =
         s.lease().isPresent()
+            && draft.memory.returning().filter(Returning::handingOver).isEmpty()
+            && !draft.memory.shutdownRequested()
             && announced
                 .map(MemberRecord::role)
                 .filter(role -> role != Role.REPLICA && role != Role.PROMOTED)

@@ -3,6 +3,7 @@ package io.matriarch.core.internal.machine;
 import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.internal.effect.ResourceEffect;
 import io.matriarch.core.internal.effect.StoreEffect;
+import io.matriarch.core.internal.election.OtherCandidates;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.LeaseTimes;
@@ -114,7 +115,9 @@ final class ObservationScheduler {
   }
 
   private static boolean lacksStandbys(Draft draft) {
-    return draft.capabilities.synchronous() && SyncPlanner.lacksSome(draft.situation());
+    return draft.capabilities.synchronous()
+        && (SyncPlanner.lacksSome(draft.situation())
+            || OtherCandidates.awaitsStream(draft.situation()));
   }
 
   private static Duration smallestGap(Draft draft) {

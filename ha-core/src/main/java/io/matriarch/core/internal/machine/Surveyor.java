@@ -1,6 +1,8 @@
 package io.matriarch.core.internal.machine;
 
 import io.matriarch.core.internal.effect.PeerEffect;
+import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.event.PeerEvent;
 import io.matriarch.core.internal.policy.FailsafeFacts;
 import io.matriarch.core.internal.state.SurveyState;
@@ -123,7 +125,8 @@ final class Surveyor {
 
   /**
    * Also those whose records have expired: they may be alive and ahead. Who must not lead is asked
-   * only if it was primary: it may have been told so while it led, and lead still.
+   * if it was primary: it may have been told so while it led, and lead still. It is also asked
+   * where its position is a vote or evidence.
    */
   private static SortedMap<NodeName, MemberRecord> worthAsking(Draft draft) {
     SortedMap<NodeName, MemberRecord> members = new TreeMap<>();
@@ -134,7 +137,18 @@ final class Surveyor {
     members.remove(draft.settings.name());
     members
         .values()
-        .removeIf(m -> m.apiUrl().isEmpty() || m.tags().nofailover() && m.role() != Role.PRIMARY);
+        .removeIf(
+            m ->
+                m.apiUrl().isEmpty()
+                    || m.tags().nofailover()
+                        && m.role() != Role.PRIMARY
+                        && !positionCounts(draft.situation(), m.name()));
     return members;
+  }
+
+  private static boolean positionCounts(Situation s, NodeName member) {
+    return s.lease().isEmpty()
+        && (SyncMembers.heedsEverybody(s)
+            || s.sync().filter(sync -> sync.lists(member)).isPresent());
   }
 }

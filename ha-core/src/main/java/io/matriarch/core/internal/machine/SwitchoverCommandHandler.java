@@ -6,6 +6,7 @@ import io.matriarch.core.api.CommandResult.Outcome;
 import io.matriarch.core.internal.effect.PeerEffect;
 import io.matriarch.core.internal.effect.StoreEffect;
 import io.matriarch.core.internal.election.SwitchoverPreflight;
+import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.event.StoreEvent;
 import io.matriarch.core.internal.state.Pending.Moving;
 import io.matriarch.core.internal.state.Pending.Moving.Stage;
@@ -89,11 +90,12 @@ final class SwitchoverCommandHandler {
     Optional<NodeName> leader = draft.situation().leader().map(LeaderRecord::holder);
     boolean mayLose =
         !moving.switchover()
+            && SyncMembers.inForce(draft.situation())
             && draft
                 .situation()
                 .sync()
-                .filter(sync -> moving.move().candidate().filter(sync::provesComplete).isEmpty())
-                .isPresent();
+                .flatMap(sync -> moving.move().candidate().filter(sync::provesComplete))
+                .isEmpty();
     Moving judged = moving.judged(leader, mayLose);
     Optional<CommandResult> refusal = SwitchoverRefusals.in(view.get(), judged);
     if (refusal.isPresent()) {
@@ -174,7 +176,7 @@ final class SwitchoverCommandHandler {
     }
   }
 
-  /** Who leads now? While the request stands and nobody else leads, it is still under way. */
+  /** Who leads now? While the request stands, it is still under way. */
   private static void await(Draft draft, long replyId, Moving moving) {
     Optional<ClusterView> view = draft.store.reachable() ? draft.store.view() : Optional.empty();
     boolean fresh = view.isPresent() && draft.store.dirtySince().isEmpty();
@@ -184,7 +186,8 @@ final class SwitchoverCommandHandler {
     Optional<NodeName> leader = draft.situation().leader().map(LeaderRecord::holder);
     boolean another = leader.isPresent() && !leader.equals(moving.oldLeader());
     boolean requested = SwitchoverRefusals.stands(view.get());
-    if (another) {
+    // The new leader clears the request once it is promoted, and that can still fail.
+    if (another && (!requested || draft.election.isPresent())) {
       String loss =
           moving.mayLose() && leader.equals(moving.move().candidate())
               ? "; acknowledged commits may be lost"

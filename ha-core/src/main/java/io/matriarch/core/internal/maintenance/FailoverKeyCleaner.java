@@ -11,13 +11,15 @@ import java.util.Optional;
 
 /**
  * A leading primary clears a request that was carried out, that makes no sense, or that nobody can
- * carry out; only that one, never a newer one.
+ * carry out; only that one, never a newer one. A candidate clears the request that it has failed to
+ * carry out.
  */
 public final class FailoverKeyCleaner implements WritePlanner {
 
   @Override
   public Optional<Write> plan(Situation s) {
-    if (s.lease().isEmpty() || !s.runsAsLeader() || !FailoverRequests.settled(s)) {
+    boolean settled = s.lease().isPresent() && s.runsAsLeader() && FailoverRequests.settled(s);
+    if (!settled && !FailoverRequests.failedHere(s)) {
       return Optional.empty();
     }
     return s.view()

@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.maintenance;
 
+import io.matriarch.core.internal.election.Candidacy;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.LeaseState;
@@ -63,7 +64,8 @@ public final class MemberRecordFactory {
    * Its tags as an answer to others tells them: a replica that work has spoiled never leads, so
    * nobody must wait for it or hand over to it, however far it is. Not so in the store, where a
    * record may outlive that: then nobody would ask a copy that is whole again. Nor while it runs
-   * writable: that is in everybody's way, whatever it is worth.
+   * writable: that is in everybody's way, whatever it is worth. A member whose promotion was
+   * refused a moment ago is not waited for either.
    */
   public static Tags tags(NodeState state) {
     Tags configured = published(state);
@@ -74,11 +76,15 @@ public final class MemberRecordFactory {
             .filter(ResourceReport::spoiled)
             .filter(report -> report.role() != Role.PRIMARY)
             .isPresent();
-    if (!mustNotLead) {
+    boolean refused = state.now().isBefore(state.memory().refusedUntil());
+    if (!mustNotLead && !refused) {
       return configured;
     }
     Map<String, Object> values = new LinkedHashMap<>(configured.values());
     values.put("nofailover", true);
+    if (mustNotLead) {
+      values.put(Candidacy.SPOILED, true);
+    }
     return new Tags(values);
   }
 

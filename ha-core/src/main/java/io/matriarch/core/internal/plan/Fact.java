@@ -179,6 +179,15 @@ public enum Fact {
   CANDIDATE_FIT,
   /** There has been no leader for a whole ttl: whoever was named does not take the lead. */
   CANDIDATE_HESITATES,
+  /**
+   * A switchover or the leader lock names this replica, and nothing shows yet that it has what the
+   * leader had.
+   */
+  CLAIM_UNPROVEN,
+  /**
+   * This primary is to stop, and the replicas that could take its last commits do not stream yet.
+   */
+  STREAM_AWAITED,
   /** Another member that answered could take over. */
   FAILOVER_FEASIBLE,
   /** And it has everything the stopping resource had. */
@@ -201,7 +210,7 @@ public enum Fact {
   SYNC_PENDING,
   /** It is to stop, and the leader's commits wait for it still. */
   SYNC_LEAVING,
-  /** By the store others have acknowledged commits that this node may lack. */
+  /** It holds the lease, and by the store it may lack commits that others have acknowledged. */
   SYNC_EXCLUDED,
   /** By the store another node was the last that began to lead in this mode. */
   SYNC_REPLACED,

@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.policy;
 
+import io.matriarch.core.internal.election.Candidacy;
 import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.OtherCandidates;
 import io.matriarch.core.internal.election.Situation;
@@ -26,6 +27,8 @@ public final class ElectionFacts implements FactFinder {
         .with(
             Fact.CANDIDATE_FIT,
             FailoverRequests.namesAnother(s) && FailoverRequests.namedOneIsFit(s))
+        .with(Fact.CLAIM_UNPROVEN, Candidacy.unproven(s, fresh))
+        .with(Fact.STREAM_AWAITED, OtherCandidates.awaitsStream(s))
         .with(Fact.CANDIDATE_HESITATES, leaderlessForLong(s))
         .with(Fact.FAILOVER_FEASIBLE, done && OtherCandidates.anyCouldLead(s))
         .with(Fact.SUCCESSOR_HAS_ALL, (done || survey.running()) && OtherCandidates.anyHasAll(s))
@@ -33,10 +36,6 @@ public final class ElectionFacts implements FactFinder {
   }
 
   static boolean leaderlessForLong(Situation s) {
-    return s.state()
-        .memory()
-        .leaderlessSince()
-        .filter(since -> s.reached(since.plus(s.ttl())))
-        .isPresent();
+    return s.leaderlessFor(s.ttl());
   }
 }

@@ -1,6 +1,9 @@
 package io.matriarch.core.internal.policy;
 
 import static io.matriarch.core.internal.plan.Fact.*;
+import static io.matriarch.core.internal.plan.Fact.CLAIM_UNPROVEN;
+import static io.matriarch.core.internal.plan.Fact.SHUTDOWN_REQUESTED;
+import static io.matriarch.core.internal.plan.Fact.STREAM_AWAITED;
 import static io.matriarch.core.internal.policy.Clause.whenever;
 
 import io.matriarch.core.internal.plan.FactSet;
@@ -139,6 +142,9 @@ public final class FactConstraints {
           whenever(MOVE_FEASIBLE).neither(MOVE_IN_VAIN),
           whenever(MOVE_IN_VAIN).then(MOVE_DUE),
           whenever(CANDIDATE_FIT).then(REQUEST_FOR_ANOTHER),
+          whenever(CLAIM_UNPROVEN).oneOf(REQUEST_NAMES_ME, LEADER_IS_ME),
+          whenever(CLAIM_UNPROVEN).neither(STATELESS, LEASE_HELD),
+          whenever(STREAM_AWAITED).then(SHUTDOWN_REQUESTED, LEASE_HELD, ALIVE),
           whenever(CANDIDATE_FIT).oneOf(SURVEY_DONE, STATELESS),
           whenever(SUCCESSOR_HAS_ALL).oneOf(SURVEY_DONE, SURVEY_RUNNING),
           // There must be an end to be reached.
@@ -169,8 +175,8 @@ public final class FactConstraints {
           whenever(SYNC_LEAVING).neither(STATELESS),
           whenever(SYNC_REPLACED).then(VIEW_KNOWN),
           whenever(SYNC_REPLACED).neither(STATELESS),
-          whenever(SYNC_EXCLUDED).then(SYNC_REPLACED),
-          whenever(SYNC_EXCLUDED).neither(ELIGIBLE, REQUEST_NAMES_ME));
+          whenever(SYNC_EXCLUDED).then(LEASE_HELD, VIEW_KNOWN),
+          whenever(SYNC_EXCLUDED).neither(STATELESS));
 
   /** StandbyFacts, and the two ways to a primary that are closed in a standby cluster. */
   private static final List<List<Clause>> STANDBY =

@@ -20,7 +20,7 @@ public final class SyncFacts implements FactFinder {
     return FactSet.found()
         .with(Fact.SYNC_PENDING, promotable && !SyncPlanner.mayOpen(s))
         .with(Fact.SYNC_LEAVING, !s.reached(SyncMembers.leavesAt(s.state())))
-        .with(Fact.SYNC_EXCLUDED, !s.state().stateless() && SyncMembers.excluded(s))
+        .with(Fact.SYNC_EXCLUDED, SyncMembers.excluded(s))
         .with(Fact.SYNC_REPLACED, !s.state().stateless() && SyncMembers.replaced(s))
         .toSet();
   }

@@ -1,25 +1,23 @@
 package io.matriarch.core.internal.state;
 
 import io.matriarch.core.model.MonoTime;
-import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.resource.Confirmations;
 import io.matriarch.core.resource.ResourceReport;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
-import java.util.Collections;
+import java.util.Comparator;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.SortedSet;
-import java.util.TreeMap;
 
 /**
  * What a node remembers of those who confirm its commits.
  *
- * @param marks where the primary was when it was first seen to wait for a replica, by that one's
- *     name: what was acknowledged without it lies before
+ * @param mark where the primary was when its present setting was first seen in force
+ * @param acknowledged the highest offset that this primary saw confirmed as a commit has to be
  * @param openedAt since when the resource is seen as a primary
+ * @param promoted it was seen as a running replica just before
+ * @param continuity what this process has witnessed of its copy and of the document
  * @param leavingSince this replica is to stop, and is waited for until others know
  * @param told what the others were last given a hint to look at
  * @param forcedTimeline the timeline that this node ended by a manual failover that may have lost
@@ -30,8 +28,11 @@ import java.util.TreeMap;
  */
 @RecordBuilder
 public record SyncState(
-    SortedMap<String, Long> marks,
+    Optional<Mark> mark,
+    long acknowledged,
     Optional<MonoTime> openedAt,
+    boolean promoted,
+    Continuity continuity,
     Optional<MonoTime> leavingSince,
     String told,
     long forcedTimeline,
@@ -41,9 +42,12 @@ public record SyncState(
     implements SyncStateBuilder.With {
   private static final Duration AGAIN = Duration.ofSeconds(1);
 
+  /** What was acknowledged under any earlier setting lies before this offset. */
+  public record Mark(SyncStandbys setting, long offset) {}
+
   public static SyncState initial() {
     return SyncStateBuilder.builder()
-        .marks(Collections.emptySortedMap())
+        .continuity(Continuity.NONE)
         .told("")
         .orderedAt(MonoTime.MIN)
         .orderAt(MonoTime.MIN)
@@ -52,28 +56,44 @@ public record SyncState(
 
   /** Takes a look at the resource in. */
   public SyncState seen(ResourceReport report, MonoTime now) {
-    boolean primary = report.running().alive() && report.role() == Role.PRIMARY;
-    if (!primary) {
-      return marks.isEmpty() && openedAt.isEmpty()
+    boolean alive = report.running().alive();
+    if (!alive || report.role() != Role.PRIMARY) {
+      return openedAt.isEmpty() && promoted == alive
           ? this
-          : with().marks(Collections.emptySortedMap()).openedAt(Optional.empty()).build();
+          : with()
+              .mark(Optional.empty())
+              .acknowledged(0)
+              .openedAt(Optional.empty())
+              .promoted(alive)
+              .build();
     }
-    SortedSet<String> awaited =
-        report.confirmations().flatMap(Confirmations::standbys).orElse(SyncStandbys.NONE).names();
-    if (awaited.equals(marks.keySet()) && openedAt.isPresent()) {
-      return this;
-    }
-    SortedMap<String, Long> next = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-    next.putAll(marks);
-    next.keySet().retainAll(awaited);
-    report
-        .position()
-        .map(Position::offset)
-        .ifPresent(position -> awaited.forEach(name -> next.putIfAbsent(name, position)));
-    return with()
-        .marks(Collections.unmodifiableSortedMap(next))
-        .openedAt(openedAt.or(() -> Optional.of(now)))
-        .build();
+    Optional<SyncStandbys> setting = report.confirmations().flatMap(Confirmations::standbys);
+    Optional<Mark> next =
+        setting.flatMap(
+            inForce ->
+                mark.filter(old -> old.setting().equals(inForce))
+                    .or(() -> report.position().map(at -> new Mark(inForce, at.offset()))));
+    long confirmed =
+        setting.map(inForce -> confirmed(inForce, report.confirmations().get())).orElse(0L);
+    return next.equals(mark) && confirmed <= acknowledged && openedAt.isPresent()
+        ? this
+        : with()
+            .mark(next)
+            .acknowledged(Math.max(acknowledged, confirmed))
+            .openedAt(openedAt.or(() -> Optional.of(now)))
+            .build();
+  }
+
+  /** The offset that as many standbys have as the setting asks for; 0 if they are too few. */
+  private static long confirmed(SyncStandbys setting, Confirmations seen) {
+    return setting.count() == 0
+        ? 0
+        : setting.names().stream()
+            .map(name -> seen.confirmed().getOrDefault(name, 0L))
+            .sorted(Comparator.reverseOrder())
+            .skip(setting.count() - 1L)
+            .findFirst()
+            .orElse(0L);
   }
 
   /** Whether this replica is to stop and still waited for. */
@@ -87,15 +107,15 @@ public record SyncState(
   /** An order ended; whom the resource waits for its next report says. */
   public SyncState ordered(boolean done, MonoTime now) {
     return with()
+        .mark(Optional.empty())
         .ordering(Optional.empty())
         .orderedAt(now)
         .orderAt(done ? now : now.plus(AGAIN))
         .build();
   }
 
-  /** This replica has everything that was acknowledged before it was waited for. */
-  public boolean confirmed(String name, Confirmations seen) {
-    Long mark = marks.get(name);
-    return mark != null && seen.confirmed().getOrDefault(name, -1L) >= mark;
+  /** This replica has everything that was acknowledged before the present setting took effect. */
+  public boolean reachedMark(String name, Confirmations seen) {
+    return mark.filter(at -> seen.confirmed().getOrDefault(name, -1L) >= at.offset()).isPresent();
   }
 }

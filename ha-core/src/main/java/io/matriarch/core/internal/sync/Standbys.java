@@ -63,7 +63,8 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen) {
       String name = member.name().value();
       boolean streams = seen.confirmed().containsKey(name);
       boolean expected =
-          opening ? isThere(s, member) : inGrace(s) && awaited.contains(name) && isThere(s, member);
+          isThere(s, member)
+              && (opening || inGrace(s) && awaited.contains(name) && mayFollow(s, member));
       boolean mayConfirm =
           !member.name().equals(s.self())
               && !member.tags().nosync()
@@ -80,9 +81,13 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen) {
     }
     candidates.sort(bestFirst());
     long mayLead = candidates.stream().filter(c -> !c.member().tags().nofailover()).count();
+    // No more of the others than needed: they could confirm a commit that no candidate has.
     List<String> active =
         candidates.stream()
-            .filter(c -> !c.member().tags().nofailover() || mayLead < wanted.standbys())
+            .sorted(
+                Comparator.comparing(
+                    c -> mayLead >= wanted.standbys() && c.member().tags().nofailover()))
+            .limit(Math.max(mayLead, wanted.standbys()))
             .map(Candidate::name)
             .toList();
     return new Standbys(
@@ -93,6 +98,12 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen) {
   /** A promotion was a moment ago. */
   static boolean inGrace(Situation s) {
     return s.state().sync().openedAt().filter(since -> !s.reached(since.plus(GRACE))).isPresent();
+  }
+
+  /** A member that is on the new timeline before it streams has it from another promotion. */
+  private static boolean mayFollow(Situation s, MemberRecord member) {
+    long own = s.position().map(Position::epoch).orElse(0L);
+    return !s.state().sync().promoted() || member.timeline().orElse(0) < own;
   }
 
   /** It runs as a replica, and did not leave the last question unanswered. */

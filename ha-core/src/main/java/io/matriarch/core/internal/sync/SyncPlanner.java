@@ -3,9 +3,12 @@ package io.matriarch.core.internal.sync;
 import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.resource.Confirmations;
@@ -19,7 +22,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
-import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * Names the next step that synchronous replication needs on this node. Each one is safe by itself:
@@ -37,37 +40,57 @@ public final class SyncPlanner {
     if (seen.isEmpty() || s.view().isEmpty()) {
       return Optional.empty();
     }
-    Optional<SyncStandbys> inForce = seen.get().standbys();
-    SynchronousReplication wanted = s.state().config().synchronous();
-    if (wanted.mode() == Mode.OFF) {
+    if (s.state().config().synchronous().mode() == Mode.OFF) {
       return s.lease().isPresent() && s.state().store().documents().sync().isPresent()
           ? Optional.of(put(s, Optional.empty()))
-          : inForce.map(any -> new SyncStep.Order(Optional.empty()));
+          : seen.get().standbys().map(any -> new SyncStep.Order(Optional.empty()));
     }
     if (s.lease().isPresent()) {
-      return leading(s, seen.get(), wanted);
+      return leading(s, seen.get());
     }
-    return s.running(Role.REPLICA) ? following(s, seen.get(), wanted) : Optional.empty();
+    return s.running(Role.REPLICA) ? following(s, seen.get()) : Optional.empty();
   }
 
   /**
    * What a former primary waited for, or a copy brought along, is not to hold after a promotion.
-   * While nobody leads a replica prepares for its own, so that it does not take time then.
+   * While nobody leads a replica prepares for its own, so that it does not take time then. In
+   * strict mode it always waits for somebody, since a server is slow to switch waiting on.
    */
-  private static Optional<SyncStep> following(
-      Situation s, Confirmations seen, SynchronousReplication wanted) {
-    SyncStandbys order = SyncStandbys.NONE;
-    if (wanted.mode() == Mode.ON && s.leader().isEmpty() && s.eligibility().yes()) {
-      SortedSet<String> chosen = Standbys.of(s, seen).chosen();
-      order = new SyncStandbys(false, atLeast(wanted, chosen.size()), chosen);
-    }
-    boolean same = seen.standbys().equals(Optional.of(order));
-    return same ? Optional.empty() : Optional.of(new SyncStep.Order(Optional.of(order)));
+  private static Optional<SyncStep> following(Situation s, Confirmations seen) {
+    SyncStandbys idle =
+        s.state().config().synchronous().strict()
+            ? new SyncStandbys(false, 1, SyncStandbys.NONE.names())
+            : SyncStandbys.NONE;
+    return order(
+        seen,
+        s.sync()
+            .filter(listed -> s.leader().isEmpty() && s.eligibility().yes())
+            .map(listed -> set(s, listed, seen).opening())
+            .orElse(idle));
   }
 
-  /** In strict mode a commit waits for somebody, whoever is there. */
-  private static int atLeast(SynchronousReplication wanted, int count) {
-    return wanted.strict() ? Math.max(1, count) : count;
+  private static Optional<SyncStep> leading(Situation s, Confirmations seen) {
+    boolean primary = s.running(Role.PRIMARY);
+    if (!primary && SyncMembers.excluded(s)) {
+      return Optional.empty();
+    }
+    if (s.sync().isEmpty()) {
+      return Optional.of(put(s, Optional.of(new Sync(s.self().value(), List.of(), 0))));
+    }
+    SyncSet set = set(s, s.sync().get(), seen);
+    SyncSet.Write write = (primary ? set.next() : set.beforePromotion()).orElse(null);
+    if (write instanceof SyncSet.Document document) {
+      return Optional.of(put(s, Optional.of(document.sync())));
+    }
+    // Also without a change: a resource that goes by a setting of its own is told not to.
+    return order(
+        seen, write instanceof SyncSet.Setting setting ? setting.standbys() : awaited(seen));
+  }
+
+  private static Optional<SyncStep> order(Confirmations seen, SyncStandbys standbys) {
+    return seen.standbys().isPresent() && awaited(seen).equals(standbys)
+        ? Optional.empty()
+        : Optional.of(new SyncStep.Order(Optional.of(standbys)));
   }
 
   /**
@@ -82,15 +105,10 @@ public final class SyncPlanner {
       // What it says would be wrong from now on, and somebody may switch the mode on again.
       return s.state().store().documents().sync().isEmpty();
     }
-    Optional<Confirmations> seen = confirmations(s);
-    Optional<Sync> own = s.sync().filter(sync -> sync.leader().equalsIgnoreCase(s.self().value()));
-    return seen.isPresent()
-        && own.isPresent()
+    return confirmations(s).isPresent()
+        && s.sync().filter(sync -> sync.leader().equalsIgnoreCase(s.self().value())).isPresent()
         && seesOwnSteps(s.state())
-        && (next(s).isEmpty()
-            || awaited(seen.get()).count() > 0
-                && byQuorum(own.get(), seen.get(), s)
-                && quorum(s, seen.get()).safe());
+        && next(s).isEmpty();
   }
 
   /** {@return whether the effect of the last step was seen, in the store and at the resource} */
@@ -109,7 +127,7 @@ public final class SyncPlanner {
                 seen ->
                     awaited(seen).names().stream()
                         .filter(name -> seen.confirmed().containsKey(name) || Standbys.inGrace(s))
-                        .anyMatch(name -> !s.state().sync().confirmed(name, seen)))
+                        .anyMatch(name -> !s.state().sync().reachedMark(name, seen)))
             .isPresent();
   }
 
@@ -124,7 +142,10 @@ public final class SyncPlanner {
         && s.running(Role.PRIMARY)
         && s.view().filter(view -> view.members().size() > wanted.standbys()).isPresent()
         && confirmations(s)
-            .filter(seen -> confirmed(s, seen).size() < wanted.standbys())
+            .map(
+                seen ->
+                    those(awaited(seen).names(), name -> s.state().sync().reachedMark(name, seen)))
+            .filter(confirmed -> confirmed.size() < wanted.standbys())
             .isPresent();
   }
 
@@ -137,126 +158,49 @@ public final class SyncPlanner {
   }
 
   private static SyncStandbys awaited(Confirmations seen) {
-    return seen.standbys().orElse(SyncStandbys.NONE);
+    return seen.standbys().filter(standbys -> standbys.count() > 0).orElse(SyncStandbys.NONE);
   }
 
-  private static Optional<SyncStep> leading(
-      Situation s, Confirmations seen, SynchronousReplication wanted) {
-    Optional<Sync> listed = s.sync();
-    if (listed.isEmpty()) {
-      return Optional.of(put(s, document(s.self().value(), 0, List.of())));
-    }
-    boolean quorum = byQuorum(listed.get(), seen, s);
-    Optional<SyncWrite> write =
-        quorum
-            ? QuorumPlanner.plan(quorum(s, seen)).stream().findFirst()
-            : PriorityPlanner.next(priority(s, listed.get(), seen));
-    return write.flatMap(next -> step(s, next)).or(() -> settled(seen, wanted));
-  }
-
-  /**
-   * Also when the mode was a quorum until now: first everybody who votes has to have everything.
-   */
-  private static boolean byQuorum(Sync listed, Confirmations seen, Situation s) {
-    SyncStandbys inForce = awaited(seen);
-    return s.state().config().synchronous().mode() == Mode.QUORUM
-        || listed.quorum() > 0
-        || inForce.count() < inForce.names().size();
-  }
-
-  /**
-   * Nobody else is to be named; the form may be that of the other mode, or nobody is waited for.
-   */
-  private static Optional<SyncStep> settled(Confirmations seen, SynchronousReplication wanted) {
-    SyncStandbys inForce = awaited(seen);
-    boolean quorum = wanted.mode() == Mode.QUORUM;
-    int count = atLeast(wanted, inForce.count());
-    boolean blocked = inForce.count() > inForce.names().size() && !wanted.strict();
-    SyncStandbys right =
-        blocked ? SyncStandbys.NONE : new SyncStandbys(quorum, count, inForce.names());
-    boolean same = right.equals(inForce) || right.count() == 0 && inForce.count() == 0;
-    return same && seen.standbys().isPresent()
-        ? Optional.empty()
-        : Optional.of(new SyncStep.Order(Optional.of(right)));
-  }
-
-  private static Optional<SyncStep> step(Situation s, SyncWrite write) {
-    SynchronousReplication wanted = s.state().config().synchronous();
-    if (write instanceof SyncWrite.Document document) {
-      return Optional.of(put(s, document(document.leader(), document.quorum(), document.voters())));
-    }
-    if (write instanceof SyncWrite.Standbys standbys) {
-      int count = atLeast(wanted, standbys.count());
-      return Optional.of(
-          new SyncStep.Order(
-              Optional.of(
-                  new SyncStandbys(wanted.mode() == Mode.QUORUM, count, standbys.names()))));
-    }
-    return Optional.empty();
-  }
-
-  private static SyncStep put(Situation s, Optional<String> text) {
+  private static SyncStep put(Situation s, Optional<Sync> sync) {
     Expected expected =
         s.view()
             .flatMap(ClusterView::sync)
             .map(Versioned::version)
             .<Expected>map(Expected.Version::new)
             .orElse(Expected.ABSENT);
-    return new SyncStep.Put(text, expected);
+    return new SyncStep.Put(sync.map(SyncCodec::encode), expected);
   }
 
-  private static Optional<String> document(
-      String leader, long quorum, Collection<String> standbys) {
-    return Optional.of(SyncCodec.encode(new Sync(leader, List.copyOf(standbys), quorum)));
-  }
-
-  private static PriorityState priority(Situation s, Sync listed, Confirmations seen) {
-    SortedSet<String> awaited = awaited(seen).names();
+  private static SyncSet set(Situation s, Sync listed, Confirmations seen) {
+    SynchronousReplication config = s.state().config().synchronous();
     Standbys standbys = Standbys.of(s, seen);
-    SortedSet<String> confirmed = confirmed(s, seen);
-    if (listed.leader().equalsIgnoreCase(s.self().value())) {
-      // Who is listed has everything, though this process may not have seen how that came about.
-      for (String name : listed.standbys()) {
-        if (awaited.contains(name)) {
-          confirmed.add(name);
-        }
-      }
-    }
-    return new PriorityState(
+    boolean quorum = config.mode() == Mode.QUORUM;
+    SortedSet<String> streaming = those(seen.confirmed().keySet(), any -> true);
+    SortedSet<String> behind =
+        those(streaming, name -> seen.confirmed().get(name) < s.state().sync().acknowledged());
+    return new SyncSet(
         s.self().value(),
-        listed.leader(),
-        SyncStandbys.names(listed.standbys()),
-        awaited,
-        confirmed,
-        standbys.active(),
-        standbys.chosen(),
-        s.state().config().synchronous().strict());
+        listed,
+        awaited(seen),
+        new SyncStandbys(
+            quorum, standbys.chosen().size(), quorum ? standbys.active() : standbys.chosen()),
+        those(
+            streaming, name -> !behind.contains(name) && s.state().sync().reachedMark(name, seen)),
+        behind,
+        those(standbys.active(), streaming::contains),
+        SyncStandbys.names(
+            s.view().orElseThrow().members().values().stream()
+                .filter(SyncPlanner::leaves)
+                .map(member -> member.name().value())
+                .toList()),
+        config.strict());
   }
 
-  private static QuorumState quorum(Situation s, Confirmations seen) {
-    SyncStandbys inForce = awaited(seen);
-    Sync listed = s.sync().orElseThrow();
-    SortedSet<String> active = Standbys.of(s, seen).active();
-    boolean all = s.state().config().synchronous().mode() == Mode.ON;
-    return new QuorumState(
-        s.self().value(),
-        listed.leader(),
-        Math.toIntExact(Math.min(listed.quorum(), Integer.MAX_VALUE)),
-        SyncStandbys.names(listed.standbys()),
-        inForce.count(),
-        inForce.names(),
-        confirmed(s, seen).size(),
-        active,
-        all ? Math.max(1, active.size()) : s.state().config().synchronous().standbys());
+  private static boolean leaves(MemberRecord member) {
+    return member.tags().nosync() || member.state() == RunState.CREATING_REPLICA;
   }
 
-  private static SortedSet<String> confirmed(Situation s, Confirmations seen) {
-    SortedSet<String> confirmed = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
-    for (String name : awaited(seen).names()) {
-      if (s.state().sync().confirmed(name, seen)) {
-        confirmed.add(name);
-      }
-    }
-    return confirmed;
+  private static SortedSet<String> those(Collection<String> names, Predicate<String> wanted) {
+    return SyncStandbys.names(names.stream().filter(wanted).toList());
   }
 }

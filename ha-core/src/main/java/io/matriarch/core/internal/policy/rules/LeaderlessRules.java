@@ -89,7 +89,7 @@ final class LeaderlessRules {
                           "demoting self because my timeline is behind the cluster's")),
           row("600.37", "This node was named as the next leader")
               .when(Fact.REQUEST_NAMES_ME, Fact.RUNNING)
-              .unless(Fact.MODE_NOT_BUILT, Fact.REALIGN_FAILED)
+              .unless(Fact.MODE_NOT_BUILT, Fact.REALIGN_FAILED, Fact.CLAIM_UNPROVEN)
               .then(s -> Plan.hold(CLAIM, "acquiring the leader lock as the requested candidate")),
           row("600.40", "Another member was named, and is fit")
               .when(Fact.REQUEST_FOR_ANOTHER, Fact.CANDIDATE_FIT)

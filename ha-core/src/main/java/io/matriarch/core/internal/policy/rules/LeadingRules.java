@@ -168,6 +168,21 @@ final class LeadingRules {
               .when(Fact.KEY_IS_OURS)
               .unless(Fact.CLAIM_BACKOFF, Fact.RELEASE_OPEN, Fact.FAILSAFE_STANDSTILL)
               .then(s -> Plan.hold(CLAIM, "taking up the leader lock again")),
+          row("700.67", "The lock may be newer than this replica's disk: is anybody ahead?")
+              .when(Fact.KEY_ADOPTABLE, Fact.CLAIM_UNPROVEN)
+              .unless(Fact.SURVEY_DONE, Fact.SURVEY_RUNNING)
+              .then(
+                  s ->
+                      Plan.of(
+                          NONE,
+                          Intent.SURVEY,
+                          "before adopting the leader lock: asking the other members")),
+          row("700.68", "This replica may lack what its earlier process had")
+              .when(Fact.KEY_ADOPTABLE, Fact.CLAIM_UNPROVEN)
+              .then(
+                  s ->
+                      Plan.hold(
+                          NONE, "not adopting the leader lock until no member is ahead of me")),
           row("700.70", "The lock was left by an earlier process of this node")
               .when(Fact.KEY_ADOPTABLE)
               .unless(Fact.CLAIM_BACKOFF, Fact.RELEASE_OPEN, Fact.FAILSAFE_STANDSTILL)

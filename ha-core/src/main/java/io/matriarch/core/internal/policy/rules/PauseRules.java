@@ -48,10 +48,15 @@ final class PauseRules {
                           "PAUSE: no action. I am (" + s.self() + "), the leader with the lock")),
           row("900.12", "Who confirms commits is to be settled first")
               .when(Fact.LEASE_HELD, Fact.REQUEST_NAMES_ME, Fact.RUNNING, Fact.SYNC_PENDING)
+              .unless(Fact.SYNC_EXCLUDED)
               .then(s -> Plan.hold(KEEP, "PAUSE: " + LeadingRules.SETTLING)),
           row("900.15", "Promote the member that was named")
               .when(Fact.LEASE_HELD, Fact.REQUEST_NAMES_ME, Fact.RUNNING, Fact.PERMIT_VALID)
-              .unless(Fact.MODE_NOT_BUILT, Fact.PROMOTE_FAILED, Fact.PROMOTION_REFUSED)
+              .unless(
+                  Fact.MODE_NOT_BUILT,
+                  Fact.SYNC_EXCLUDED,
+                  Fact.PROMOTE_FAILED,
+                  Fact.PROMOTION_REFUSED)
               .then(
                   s ->
                       Plan.of(
@@ -77,6 +82,10 @@ final class PauseRules {
                   Fact.CLAIM_BACKOFF,
                   Fact.FAILSAFE_STANDSTILL)
               .then(s -> Plan.hold(CLAIM, "PAUSE: acquiring the leader lock as running primary")),
+          row("900.33", "A switchover names this node: does it lack anything?")
+              .when(Fact.CLAIM_UNPROVEN, Fact.RUNNING)
+              .unless(Fact.SURVEY_DONE, Fact.SURVEY_RUNNING, Fact.LEADER_KNOWN)
+              .then(s -> Plan.of(NONE, Intent.SURVEY, "PAUSE: asking the other members")),
           row("900.35", "This node was named as the next leader")
               .when(Fact.REQUEST_NAMES_ME, Fact.RUNNING, Fact.VIEW_KNOWN)
               .unless(
@@ -84,6 +93,7 @@ final class PauseRules {
                   Fact.MODE_NOT_BUILT,
                   Fact.DATA_FOREIGN,
                   Fact.REALIGN_FAILED,
+                  Fact.CLAIM_UNPROVEN,
                   Fact.PROMOTION_REFUSED,
                   Fact.CLAIM_BACKOFF,
                   Fact.FAILSAFE_STANDSTILL)

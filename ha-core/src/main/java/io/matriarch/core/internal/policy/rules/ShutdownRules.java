@@ -68,6 +68,9 @@ final class ShutdownRules {
           row("150.68", "A replica that commits wait for leaves the set first")
               .when(Fact.ALIVE, Fact.SYNC_LEAVING)
               .then(s -> Plan.hold(KEEP, "shutting down: " + LEAVING)),
+          row("150.69", "No replica streams yet that could get the last commits")
+              .when(Fact.STREAM_AWAITED)
+              .then(s -> Plan.hold(KEEP, "shutting down: waiting for a replica to stream")),
           row("150.70", "Stop the resource")
               .when(Fact.ALIVE)
               .then(

@@ -1,0 +1,66 @@
+package io.matriarch.core.internal.election;
+
+import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.LeaderBeacon;
+import io.matriarch.core.model.Position;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * What the last leader has published that a candidate must have: in synchronous replication the
+ * confirmed commits, otherwise the end of a planned stop.
+ */
+public final class RequiredPosition {
+  private RequiredPosition() {}
+
+  /** The position is known, and before the required one. A later timeline has left that behind. */
+  public static boolean lacks(Situation s, Optional<Position> position) {
+    return required(s)
+        .flatMap(
+            required ->
+                position.filter(
+                    own -> own.epoch() <= required.epoch() && own.offset() < required.offset()))
+        .isPresent();
+  }
+
+  /** Confirmed commits are what counts, however much more the leader had written. */
+  static boolean replacesLagLimit(Situation s) {
+    return s.sync().isPresent() && required(s).isPresent();
+  }
+
+  /** The leader has stopped as planned in asynchronous replication, and this node has its end. */
+  static boolean hasEndOfPlannedStop(Situation s) {
+    return required(s)
+        .filter(end -> end.offset() == s.view().orElseThrow().status().position())
+        .flatMap(end -> s.position().filter(own -> own.epoch() == end.epoch()))
+        .filter(own -> !lacks(s, Optional.of(own)))
+        .isPresent();
+  }
+
+  static Optional<String> objection(Situation s) {
+    if (!lacks(s, s.position())) {
+      return Optional.empty();
+    }
+    String gap = "I am at " + s.position().orElseThrow();
+    if (s.state().config().synchronous().mode() != Mode.OFF) {
+      return Optional.of(
+          "I lack acknowledged commits: %s, standbys had confirmed %s"
+              .formatted(gap, required(s).orElseThrow()));
+    }
+    Duration wait = s.state().config().failover().primaryStartTimeout();
+    return s.leaderlessFor(wait)
+        ? Optional.empty()
+        : Optional.of(
+            ("I lack the last commits of a planned stop: %s, the leader stopped at %s; waiting for"
+                    + " its return for primary_start_timeout (%d s)")
+                .formatted(gap, required(s).orElseThrow(), wait.toSeconds()));
+  }
+
+  private static Optional<Position> required(Situation s) {
+    return s.view()
+        .filter(any -> !s.state().inStandbyCluster())
+        .map(ClusterView::status)
+        .flatMap(LeaderBeacon::required);
+  }
+}

@@ -1,0 +1,110 @@
+package io.matriarch.core.internal.election;
+
+import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.internal.plan.TaskSpec;
+import io.matriarch.core.internal.state.Continuity;
+import io.matriarch.core.internal.state.LeaseState;
+import io.matriarch.core.internal.state.TaskSlot;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.LeaderRecord;
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.Position;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.model.Term;
+import io.matriarch.core.model.Versioned;
+import io.matriarch.core.resource.ResourceReport;
+import java.util.Optional;
+
+/** Carries a node's {@link Continuity} from one step to the next. */
+public final class Witness {
+  private Witness() {}
+
+  /** The continuity after what this step has brought. */
+  public static Continuity next(Situation s) {
+    Continuity before = s.state().sync().continuity();
+    Optional<ClusterView> last = s.state().store().view();
+    Optional<Versioned> document = last.flatMap(ClusterView::sync);
+    boolean copyInSight = copyInSight(s);
+    boolean storeInSight =
+        last.filter(view -> s.now().isBefore(view.sentAt().plus(s.ttl()))).isPresent();
+    Optional<Term> streamsFrom = streamsFrom(s);
+    boolean unlisted =
+        s.view().isPresent()
+            && s.state().store().documents().sync().filter(sync -> sync.lists(s.self())).isEmpty();
+    boolean caughtUp = streamsFrom.isPresent() && !RequiredPosition.lacks(s, s.position());
+    return new Continuity(
+        copyInSight && storeInSight && (before.intact() || unlisted || caughtUp),
+        streamsFrom.or(before::followed).filter(any -> copyInSight),
+        writtenTimeline(s, before.writtenTimeline()),
+        s.view().isPresent()
+            && (s.state().config().synchronous().mode() == Mode.OFF || before.asynchronous())
+            && s.state().store().documents().sync().isEmpty(),
+        document,
+        wentBackAt(s, document, streamsFrom.isPresent()),
+        s.state().lease() instanceof LeaseState.None
+            ? document.filter(
+                any ->
+                    s.otherLeader().isEmpty()
+                        && s.leader().filter(LeaderRecord::heldByThisSession).isEmpty()
+                        && !FailoverRequests.decidedFor(s, s.self()))
+            : before.electedUnder());
+  }
+
+  /** Files can be exchanged only while nothing runs on them. */
+  private static boolean copyInSight(Situation s) {
+    return s.report().filter(report -> report.running().alive()).isPresent()
+        && s.state()
+            .tasks()
+            .running()
+            .map(TaskSlot.Running::spec)
+            .filter(task -> !(task instanceof TaskSpec.Follow || task instanceof TaskSpec.Promote))
+            .isEmpty();
+  }
+
+  /** The leadership whose timeline this replica receives now. */
+  private static Optional<Term> streamsFrom(Situation s) {
+    boolean streams =
+        s.report()
+            .filter(ResourceReport::streaming)
+            .flatMap(ResourceReport::sourceAddress)
+            .filter(address -> s.upstream().filter(u -> u.address().equals(address)).isPresent())
+            .isPresent();
+    return s.otherLeader()
+        .filter(leader -> streams && s.position().isPresent())
+        .filter(
+            leader ->
+                s.leaderMember().orElseThrow().timeline().orElse(0) == s.position().get().epoch())
+        .map(LeaderRecord::term);
+  }
+
+  private static long writtenTimeline(Situation s, long before) {
+    if (s.source().isPresent()) {
+      return 0;
+    }
+    return s.report()
+        .filter(report -> report.role() == Role.PRIMARY)
+        .flatMap(ResourceReport::position)
+        .map(Position::epoch)
+        .orElse(before);
+  }
+
+  /** A leader that outlives a restored lock has checked the document against its server. */
+  private static Optional<MonoTime> wentBackAt(
+      Situation s, Optional<Versioned> document, boolean streams) {
+    Continuity before = s.state().sync().continuity();
+    return document.equals(before.document())
+        ? before
+            .wentBackAt()
+            .filter(at -> !streams || s.now().isBefore(at.plus(s.ttl().multipliedBy(2))))
+        : Optional.of(s.now()).filter(any -> isOlder(document, before.document()));
+  }
+
+  /** Most stores count their versions. Of the others nothing can be told. */
+  private static boolean isOlder(Optional<Versioned> now, Optional<Versioned> before) {
+    return number(now).flatMap(n -> number(before).filter(earlier -> n < earlier)).isPresent();
+  }
+
+  private static Optional<Long> number(Optional<Versioned> document) {
+    return document.map(Versioned::version).filter(v -> v.matches("\\d{1,18}")).map(Long::valueOf);
+  }
+}

@@ -1,0 +1,33 @@
+package io.matriarch.core.internal.state;
+
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.Term;
+import io.matriarch.core.model.Versioned;
+import java.util.Optional;
+
+/**
+ * What a process has witnessed without a gap. A disk or a store that was restored from a snapshot
+ * looks as sound as any other, so only this tells whether the {@code sync} document can be
+ * believed.
+ *
+ * @param intact the copy has not been out of sight since it was listed, or since it caught up
+ * @param followed the leadership that the running copy has streamed from
+ * @param writtenTimeline the copy was a primary's on this timeline and has followed nobody since;
+ *     else 0
+ * @param asynchronous the mode was off, and no document has been written since
+ * @param document the document as it was last seen
+ * @param wentBackAt when that one turned out older than the one seen before it
+ * @param electedUnder the document that stood when this node's claim went out after an election
+ */
+public record Continuity(
+    boolean intact,
+    Optional<Term> followed,
+    long writtenTimeline,
+    boolean asynchronous,
+    Optional<Versioned> document,
+    Optional<MonoTime> wentBackAt,
+    Optional<Versioned> electedUnder) {
+  static final Continuity NONE =
+      new Continuity(
+          false, Optional.empty(), 0, false, Optional.empty(), Optional.empty(), Optional.empty());
+}
