@@ -67,6 +67,7 @@ public class HaMachine {
     draft.forgetDeadlines();
     Deadlines.expire(draft, leases);
     ConditionTimers.update(draft);
+    Isolation.update(draft);
     CommandHandlers.progress(draft);
     ObservationScheduler.schedule(draft);
     Maintenance.configureStopped(draft);

@@ -110,6 +110,10 @@ public class LeaseManager {
             held.renewAt(),
             Optional.of(draft.inFlight(id, call)),
             remembered(held.published(), beacon));
+    if (draft.memory.unrenewedSince().isEmpty()) {
+      draft.memory = draft.memory.withUnrenewedSince(Optional.of(draft.now));
+      draft.wakeAt(Isolation.lookDue(draft));
+    }
     draft.emit(new LeaseEffect.Renew(id, held.token(), beacon, call));
   }
 
@@ -183,6 +187,7 @@ public class LeaseManager {
           && held.token().term().equals(before.token().term())) {
         draft.lease =
             longer(before, held(draft, before.claim(), held, event.sentAt(), before.published()));
+        draft.memory = draft.memory.withUnrenewedSince(Optional.empty());
         draft.failsafe = FailsafeState.NONE;
       } else {
         String reason =
@@ -222,6 +227,7 @@ public class LeaseManager {
         draft
             .memory
             .withHasLed(true)
+            .withUnrenewedSince(Optional.empty())
             .withAdoptedUntil(draft.now)
             .sawLeader(held.token().term(), draft.now)
             .withAnsweredRequest(answered(draft, claiming));

@@ -111,7 +111,8 @@ final class ObservationScheduler {
             draft.capabilities.synchronous() && SyncPlanner.awaits(draft.situation())
                 ? UNTIL_CONFIRMED
                 : restless(resource) || lacksStandbys(draft) ? AFTER_FAILURE : loopWait(draft));
-    return MonoTime.later(gap, MonoTime.earlier(due, surveyed(draft)));
+    MonoTime sooner = MonoTime.earlier(surveyed(draft), Isolation.lookDue(draft));
+    return MonoTime.later(gap, MonoTime.earlier(due, sooner));
   }
 
   private static boolean lacksStandbys(Draft draft) {

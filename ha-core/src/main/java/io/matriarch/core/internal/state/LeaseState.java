@@ -53,6 +53,11 @@ public sealed interface LeaseState {
     public Held renewingAt(MonoTime at) {
       return new Held(claim, token, times, at, renewal, published);
     }
+
+    /** As {@link LeaseTimes#endingAt}. */
+    public Held endingAt(MonoTime now) {
+      return new Held(claim, token, times.endingAt(now), renewAt, renewal, published);
+    }
   }
 
   /** Given up; the answer is awaited only to know when others may claim. */

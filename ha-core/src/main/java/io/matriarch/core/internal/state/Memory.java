@@ -45,6 +45,8 @@ import java.util.SortedSet;
  * @param returning the resource was stopped by request and is to come back as a replica
  * @param leaderlessSince the view has named no leader since
  * @param storeFailingSince the store could not be read since
+ * @param unrenewedSince the first renewal that has not succeeded was sent then
+ * @param replicaContact what this node, as a primary, hears from its replicas
  * @param refusedUntil the promotion was forbidden here: another node is to lead until then
  * @param lastElection the last leadership that began, as far as this node saw it
  * @param ledTerm the last term under which this node's resource was made primary
@@ -77,6 +79,8 @@ public record Memory(
     Optional<Returning> returning,
     Optional<MonoTime> leaderlessSince,
     Optional<MonoTime> storeFailingSince,
+    Optional<MonoTime> unrenewedSince,
+    ReplicaContact replicaContact,
     MonoTime refusedUntil,
     Optional<SeenElection> lastElection,
     Optional<Term> ledTerm,
@@ -99,6 +103,7 @@ public record Memory(
         .fencedAt(MonoTime.MIN)
         .announcedAt(MonoTime.MIN)
         .retainedFor(Collections.emptySortedSet())
+        .replicaContact(ReplicaContact.NONE)
         .refusedUntil(MonoTime.MIN)
         .build();
   }

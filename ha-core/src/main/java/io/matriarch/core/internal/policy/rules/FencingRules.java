@@ -5,11 +5,13 @@ import static io.matriarch.core.internal.plan.LeaseGoal.LET_LAPSE;
 import static io.matriarch.core.internal.plan.LeaseGoal.NONE;
 import static io.matriarch.core.internal.policy.Rule.row;
 
+import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.Intent;
 import io.matriarch.core.internal.plan.Plan;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.policy.Rule;
+import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.resource.StopMode;
 import java.util.List;
 
@@ -43,7 +45,8 @@ final class FencingRules {
                       Plan.of(
                           LET_LAPSE,
                           new Intent.Run(new TaskSpec.Stop(StopMode.FAST)),
-                          "demoting self because DCS is not accessible and I was a leader")),
+                          "demoting self because DCS is not accessible and I was a leader"
+                              + silence(s))),
           row("100.40", "Becoming primary without a valid permit")
               .when(Fact.TASK_MAKES_PRIMARY)
               .unless(Fact.PERMIT_VALID, Fact.TASK_IS_BOOTSTRAP, Fact.TASK_CANCELLED)
@@ -74,6 +77,12 @@ final class FencingRules {
               .when(Fact.PROMOTION_INHERITED, Fact.ALIVE)
               .unless(Fact.PRIMARY, Fact.PAUSED)
               .then(s -> fence("ending what an earlier process may have begun")));
+
+  private static String silence(Situation s) {
+    MonoTime since = s.state().memory().replicaContact().silentSince().orElse(s.now());
+    boolean lasting = s.now().hasReached(since.plus(s.state().config().timing().retryTimeout()));
+    return lasting ? "; no replica confirms" : "";
+  }
 
   private static Plan fence(String reason) {
     return Plan.of(NONE, new Intent.Fence(reason), reason);
