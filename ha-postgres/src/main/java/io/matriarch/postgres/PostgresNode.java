@@ -21,7 +21,8 @@ import java.util.concurrent.TimeoutException;
  * replication. Thread safe; nothing blocks but {@link #awaitRole} and {@link #close}.
  *
  * <p>The server is a process of its own: it goes on if this program is killed, and the next node
- * beside the same data directory takes it over as it is.
+ * beside the same data directory takes it over as it is. Only a {@linkplain
+ * PostgresNodeBuilder#watchdog leash} stops such a primary before another member leads.
  */
 public final class PostgresNode implements AutoCloseable {
   private static final long LONGEST_NAP_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -24,6 +24,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Builds a {@link PostgresNode}. Needed are a store, a data directory, the roles' passwords, and
@@ -32,6 +34,7 @@ import java.util.function.Consumer;
  * is changed by commands. Not thread safe; to be used once.
  */
 public final class PostgresNodeBuilder {
+  private static final Logger LOG = LoggerFactory.getLogger(PostgresNodeBuilder.class);
   private static final Duration LOOK = Duration.ofSeconds(5);
 
   private final String scope;
@@ -96,7 +99,8 @@ public final class PostgresNodeBuilder {
 
   /**
    * Who ends the server if this program dies or freezes while it is the primary, e.g. {@code
-   * Leash.beside(dataDirectory)}. Without, such a primary stays writable beside the next one.
+   * Leash.beside(dataDirectory)}. Without, such a primary stays writable beside the next one, and
+   * {@link #build} logs a warning.
    *
    * @param value used by this node alone, which closes it
    * @param required this node does not lead while it cannot be used; {@code Leash.compiled} is
@@ -340,6 +344,12 @@ public final class PostgresNodeBuilder {
     threads.ifPresent(node::threads);
     watchdog.ifPresent(w -> node.watchdog(w, watchdogRequired));
     HaNode ha = node.build();
+    if (watchdog.isEmpty()) {
+      LOG.warn(
+          "PostgresNode {} has no leash: if this program dies or freezes, its primary stays"
+              + " writable beside the next one; add watchdog(Leash.beside(dataDirectory), false)",
+          name);
+    }
     changes.first(
         () -> {
           cache.keep(ha.status());

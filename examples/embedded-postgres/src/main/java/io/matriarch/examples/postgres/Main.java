@@ -7,6 +7,8 @@ import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.api.Stores;
 import io.matriarch.core.store.StoreConnection;
 import io.matriarch.postgres.PostgresNode;
+import io.matriarch.postgres.leash.Leash;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -26,10 +28,12 @@ public final class Main {
     System.out.println(node.ha().ended().toCompletableFuture().get().message());
   }
 
-  static PostgresNode member(StoreConnection store, String name, Path data, int port, String api) {
+  static PostgresNode member(StoreConnection store, String name, Path data, int port, String api)
+      throws IOException, InterruptedException {
     return PostgresNode.builder("orders", name)
         .store(store)
         .dataDirectory(data)
+        .watchdog(Leash.beside(data), false)
         .listen("127.0.0.1", port)
         .superuser("postgres", System.getProperty("superuser.password", "super-secret"))
         .replication("replicator", System.getProperty("replication.password", "repl-secret"))

@@ -71,6 +71,9 @@ class MainTest {
 
     program.destroyForcibly().waitFor();
     assertThat(ProcessHandle.of(server)).isPresent();
+    assertThat(ProcessHandle.allProcesses().flatMap(each -> each.info().commandLine().stream()))
+        .as("the leash guards the server meanwhile")
+        .anyMatch(line -> line.contains("leash") && line.contains(folder.toString()));
 
     start();
     await("the second leads").atMost(SOON).until(this::leads);

@@ -40,7 +40,7 @@ final class Members implements AutoCloseable {
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 
-  PostgresNode start(String name) throws IOException {
+  PostgresNode start(String name) throws IOException, InterruptedException {
     Path home = Files.createDirectory(folder.resolve(name));
     int port = freePort();
     String api = "127.0.0.1:" + freePort();
