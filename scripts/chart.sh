@@ -64,6 +64,7 @@ chart_takes_good_values() {
     chart_does template 0 '"shared_buffers":"384MB"' --set resources.limits.memory=1.5Gi &&
     chart_does template 0 'kind: Certificate' --set tls.enabled=true,tls.issuerRef.name=ca &&
     chart_does template 0 'kind: ServiceMonitor' --set serviceMonitor.enabled=true,persistence.enabled=false &&
+    chart_does template 0 'annotations: {"helm.sh/resource-policy":"keep"}' --set store.useEndpoints=true &&
     chart_does template 0 endpoints/restricted --set store.useEndpoints=true --api-versions security.openshift.io/v1
 }
 

@@ -47,6 +47,9 @@ rules:
     resources: [{{ $kind }}]
     verbs: [patch]
     resourceNames: ["{{ $name }}{{ ternary "" "-leader" $endpoints }}", {{ $name }}-config, {{ $name }}-sync, {{ $name }}-failover]
+  {{- if $endpoints }}
+  - {apiGroups: [""], resources: [services], verbs: [get], resourceNames: [{{ quote $name }}]}
+  {{- end }}
   {{- if and $endpoints ($.Capabilities.APIVersions.Has "security.openshift.io/v1") }}
   - {apiGroups: [""], resources: [endpoints/restricted], verbs: [create]}
   {{- end }}

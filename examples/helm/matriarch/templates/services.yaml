@@ -20,7 +20,9 @@ kind: Service
 metadata:
   name: "{{ $name }}{{ ternary "" "-replicas" $primary }}"
   labels: {{ include "matriarch.labels" $ }}
-  annotations: {{ toJson .annotations }}
+  {{- /* Kubernetes deletes Endpoints with their service, and the primary's are part of the store. */}}
+  {{- $keep := ternary (dict "helm.sh/resource-policy" "keep") (dict) (and $primary $store.useEndpoints) }}
+  annotations: {{ merge $keep (.annotations | default dict) | toJson }}
 spec:
   type: {{ .type }}
   ports: [{name: postgresql, port: {{ .port }}, targetPort: 5432, appProtocol: tcp}]

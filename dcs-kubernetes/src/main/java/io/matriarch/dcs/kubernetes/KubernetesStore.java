@@ -38,15 +38,12 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One cluster on Kubernetes. Config, initialize and history are annotations of one object; failover
  * and sync have an object each, with an annotation for each field.
  */
 final class KubernetesStore extends RequestStore {
-  private static final Logger LOG = LoggerFactory.getLogger(KubernetesStore.class);
   private static final Map<String, List<String>> FIELDS =
       Map.of(
           "failover",
@@ -70,7 +67,7 @@ final class KubernetesStore extends RequestStore {
   private final ClusterObjects objects;
   private final Pods pods;
   private final KubernetesLease lease;
-  private volatile boolean needsService;
+  private final EndpointsKeeper keeper;
   private volatile Map<String, ApiObject> watched = Map.of();
   private volatile Map<String, ApiObject> lastRead = Map.of();
   private volatile MonoTime readAt = MonoTime.MIN;
@@ -81,7 +78,7 @@ final class KubernetesStore extends RequestStore {
     objects = new ClusterObjects(api, section, cluster.scope());
     pods = new Pods(api, objects, section, node);
     lease = new KubernetesLease(objects, pods::subsets, api.ticker);
-    needsService = objects.kind == Kind.ENDPOINTS;
+    keeper = new EndpointsKeeper(api, objects);
   }
 
   @Override
@@ -122,7 +119,9 @@ final class KubernetesStore extends RequestStore {
     readAt = sentAt;
     boolean leading =
         lease.record(leader(found)).filter(LeaderRecord::heldByThisSession).isPresent();
-    return view(sentAt, found, pods.read(leading, call));
+    ClusterView view = view(sentAt, found, pods.read(leading, call));
+    keeper.seen(found, call);
+    return view;
   }
 
   private ClusterView view(
@@ -190,28 +189,8 @@ final class KubernetesStore extends RequestStore {
   public WriteResult announce(MemberRecord self, Call call) throws StoreException {
     checkOpen();
     pods.announce(self, call);
-    if (needsService) {
-      createService(call);
-    }
+    keeper.announced(call);
     return WriteResult.APPLIED;
-  }
-
-  /** Kubernetes removes Endpoints that belong to no service. */
-  private void createService(Call call) throws StoreException {
-    try {
-      api.send(
-          "POST",
-          api.path("services"),
-          Map.of(
-              "metadata",
-              Map.of("name", objectOf("config"), "labels", objects.labels),
-              "spec",
-              Map.of("clusterIP", "None")),
-          call);
-    } catch (StoreRejectedException e) {
-      LOG.info("the service {} is left to the operator: {}", objectOf("config"), e.getMessage());
-    }
-    needsService = false;
   }
 
   private String objectOf(String document) {
@@ -251,6 +230,9 @@ final class KubernetesStore extends RequestStore {
     }
     Map<String, Object> annotations = new HashMap<>();
     annotations.put(MARK + name, text.map(any -> UUID.randomUUID().toString()).orElse(null));
+    if (objects.kind == Kind.ENDPOINTS) {
+      annotations.put(EndpointsKeeper.SPARED, EndpointsKeeper.NOBODY);
+    }
     if (FIELDS.containsKey(name)) {
       Map<String, Object> fields = text.flatMap(Json::object).orElse(Map.of());
       FIELDS

@@ -30,7 +30,7 @@ import java.util.Set;
 final class KubernetesFixture extends LinkedFixture {
   private static KubernetesServer shared;
 
-  final KubernetesServer server = server();
+  final KubernetesServer server;
   private final String kind;
   private final Set<String> created = new HashSet<>();
 
@@ -42,6 +42,11 @@ final class KubernetesFixture extends LinkedFixture {
   }
 
   KubernetesFixture(String kind) throws Exception {
+    this(kind, server());
+  }
+
+  KubernetesFixture(String kind, KubernetesServer server) {
+    this.server = server;
     this.kind = kind;
   }
 
