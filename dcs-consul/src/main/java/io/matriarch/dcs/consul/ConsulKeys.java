@@ -7,12 +7,14 @@ import io.matriarch.core.store.StoreUnavailableException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -22,11 +24,19 @@ import java.util.regex.Pattern;
 final class ConsulKeys {
   private static final Pattern SHORTEST_TTL = Pattern.compile("Invalid Session TTL.*\\[(\\w+)=");
 
+  /** Consul shortens a longer one without saying so. */
+  private static final Duration LONGEST_LOCK_DELAY = Duration.ofSeconds(60);
+
   /** A key; its session is empty if it has none. */
   record Entry(String key, String text, long createIndex, long modifyIndex, String session) {}
 
-  /** A session, which Consul ends between once and twice its ttl after the last renewal. */
-  record Session(String id, Duration ttl) {}
+  /**
+   * A session. Consul ends it twice its TTL after the last renewal, and at once if a check fails,
+   * its node leaves the catalog or somebody destroys it.
+   *
+   * @param lockDelay how long nobody can lock the keys that it held when it ended
+   */
+  record Session(String id, Duration lockDelay) {}
 
   private final ConsulClient client;
   private final String sessionName;
@@ -128,19 +138,41 @@ final class ConsulKeys {
   }
 
   /** A session that is over within the call's ttl, or the shortest that the servers grant. */
-  Session createSession(Call call) throws StoreException {
+  Session createMemberSession(Call call) throws StoreException {
+    return createSession(call.ttl().dividedBy(2), granted -> Duration.ZERO, call);
+  }
+
+  /**
+   * A session whose life and lock delay share the call's ttl. The delay is no shorter than the TTL
+   * that the servers grant, so a ttl below their minimum does not mean more renewals.
+   */
+  Session createLeaderSession(Call call) throws StoreException {
+    Duration delay = Collections.min(List.of(call.ttl().dividedBy(2), LONGEST_LOCK_DELAY));
+    return createSession(
+        call.ttl().minus(delay).dividedBy(2),
+        granted ->
+            granted.compareTo(delay) <= 0
+                ? delay
+                : Collections.min(List.of(granted, LONGEST_LOCK_DELAY)),
+        call);
+  }
+
+  private Session createSession(Duration ttl, UnaryOperator<Duration> lockDelay, Call call)
+      throws StoreException {
     try {
-      return createSession(call.ttl().dividedBy(2), call);
+      return requestSession(ttl, lockDelay.apply(ttl), call);
     } catch (StoreException e) {
       Matcher shortest = SHORTEST_TTL.matcher(e.getMessage());
       if (!shortest.find()) {
         throw e;
       }
-      return createSession(Duration.parse("PT" + shortest.group(1)), call);
+      Duration granted = Duration.parse("PT" + shortest.group(1));
+      return requestSession(granted, lockDelay.apply(granted), call);
     }
   }
 
-  private Session createSession(Duration ttl, Call call) throws StoreException {
+  private Session requestSession(Duration ttl, Duration lockDelay, Call call)
+      throws StoreException {
     ConsulClient.Answer answer =
         client.put(
             "/v1/session/create",
@@ -152,11 +184,12 @@ final class ConsulKeys {
                 "Behavior",
                 "delete",
                 "LockDelay",
-                "0s",
+                lockDelay.toMillis() + "ms",
                 "Checks",
                 checks),
             call);
-    return new Session(String.valueOf(Json.object(answer.body()).orElseThrow().get("ID")), ttl);
+    return new Session(
+        String.valueOf(Json.object(answer.body()).orElseThrow().get("ID")), lockDelay);
   }
 
   /** False if the session is over. */

@@ -22,14 +22,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The leader key, bound to a session of its own. Its create index is the term. The guarantee is the
- * session's ttl, the lower bound that Consul documents. Calls come one at a time, from any thread.
+ * session's lock delay and not its TTL, because a session can end at any moment. A release deletes
+ * the key while the session lives, so no delay follows it. Calls come one at a time, from any
+ * thread.
  */
 final class ConsulLease {
   /** The cluster's keys as a renewal found them. */
   record Proof(MonoTime sentAt, Map<String, Entry> entries) {}
+
+  private static final Logger LOG = LoggerFactory.getLogger(ConsulLease.class);
 
   private final ConsulKeys consul;
   private final KeyLayout keys;
@@ -39,6 +45,7 @@ final class ConsulLease {
   private volatile Optional<String> abandoned = Optional.empty();
   private volatile Map<String, String> published = Map.of();
   private volatile Optional<Proof> proof = Optional.empty();
+  private volatile boolean delayed;
 
   ConsulLease(ConsulKeys consul, KeyLayout keys, Ticker ticker) {
     this.consul = consul;
@@ -70,13 +77,14 @@ final class ConsulLease {
   LeaseResult acquire(LeaseClaim claim, Call call) throws StoreException {
     Optional<Entry> found = consul.get(keys.leader(), call);
     if (found.filter(key -> !isOurs(key) && !mayReplace(key, claim)).isPresent()) {
+      delayed = false;
       return refused(found);
     }
     MonoTime sentAt = ticker.now();
     Session own = session.orElse(null);
     if (own == null || !consul.renew(own, call)) {
       found = found.filter(key -> !isOurs(key));
-      own = consul.createSession(call);
+      own = consul.createLeaderSession(call);
       session = Optional.of(own);
     }
     List<Map<String, Object>> steps = new ArrayList<>();
@@ -94,13 +102,19 @@ final class ConsulLease {
     if (key.isEmpty()) {
       key = consul.get(keys.leader(), call); // An earlier claim of ours may have come late.
     }
+    if (key.isEmpty() && !delayed) {
+      LOG.info(
+          "Consul refuses the free key {} until the lock delay of its last session is over",
+          keys.leader());
+    }
+    delayed = key.isEmpty();
     if (key.filter(this::isOurs).isEmpty()) {
       return refused(key);
     }
     LeaseToken token = new LeaseToken(new Term(key.get().createIndex()), own.id());
     held = Optional.of(token);
     published = Map.of();
-    return new LeaseResult.Held(token, sentAt, own.ttl());
+    return new LeaseResult.Held(token, sentAt, own.lockDelay());
   }
 
   private boolean mayReplace(Entry key, LeaseClaim claim) {
@@ -136,7 +150,7 @@ final class ConsulLease {
     Map<String, Entry> entries = new TreeMap<>();
     found.get().forEach(entry -> entries.put(entry.key(), entry));
     proof = Optional.of(new Proof(sentAt, entries));
-    return new LeaseResult.Held(token, sentAt, own.get().ttl());
+    return new LeaseResult.Held(token, sentAt, own.get().lockDelay());
   }
 
   WriteResult release(LeaseToken token, LeaderBeacon last, Call call) throws StoreException {
@@ -159,6 +173,12 @@ final class ConsulLease {
   void close(Call call) throws StoreException {
     Optional<Session> own = session;
     if (own.isPresent()) {
+      // The key goes first: the end of a session that holds it would start the lock delay.
+      consul.apply(
+          List.of(
+              ConsulKeys.isHeldBy(keys.leader(), own.get()),
+              ConsulKeys.operation("delete", keys.leader())),
+          call);
       consul.destroy(own.get(), call);
     }
   }

@@ -166,7 +166,7 @@ final class ConsulStore extends RequestStore {
     checkOpen();
     Session session = memberSession.filter(any -> memberTtl.equals(call.ttl())).orElse(null);
     if (session == null || !consul.renew(session, call)) {
-      session = consul.createSession(call);
+      session = consul.createMemberSession(call);
       memberSession = Optional.of(session);
       memberTtl = call.ttl();
     }

@@ -117,20 +117,22 @@ interface FencingRules {
   }
 
   @Test
-  @DisplayName("F07 After its lease ended early the holder is told so, and others can claim.")
+  @DisplayName(
+      "F07 After its lease ended early the holder is told so, and others can claim within a ttl.")
   default void anEarlyEndIsTold(Trial trial) throws Exception {
     if (!trial.hasSessions()) {
       return;
     }
     ClusterStore a = trial.client("a");
-    LeaseResult.Held held = trial.acquireLasting(a, "a");
+    Successor b = new Successor(trial, "b");
+    LeaseResult.Held held = trial.acquire(a, "a");
 
     trial.fixture().expire(trial.keys().leader());
     trial.await("the key is gone", () -> trial.leader().isEmpty());
 
     assertThat(trial.eventually(() -> a.renew(held.token(), BEACON, trial.lasting())))
         .isInstanceOf(LeaseResult.Lost.class);
-    assertThat(trial.acquire(trial.client("b"), "b").token().term())
-        .isGreaterThan(held.token().term());
+    trial.within(trial.ttl(), "the key has a new holder", () -> b.tries().isPresent());
+    assertThat(trial.acquire(b.store(), "b").token().term()).isGreaterThan(held.token().term());
   }
 }

@@ -1,0 +1,133 @@
+package io.matriarch.dcs.consul;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.matriarch.core.api.Stores;
+import io.matriarch.core.api.SystemTicker;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.Call;
+import io.matriarch.core.model.ClusterId;
+import io.matriarch.core.model.LeaderBeacon;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Ticker;
+import io.matriarch.core.store.ClusterStore;
+import io.matriarch.core.store.LeaseClaim;
+import io.matriarch.core.store.LeaseResult;
+import io.matriarch.core.store.StoreException;
+import io.matriarch.core.store.StoreSettings;
+import io.matriarch.testkit.server.ConsulServer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A leader's session that ends before its TTL frees the lock no sooner than the lease ends. */
+class EarlySessionEndTest {
+  private static final Ticker TICKER = new SystemTicker();
+  private static final Duration SOON = Duration.ofSeconds(30);
+  private static final Duration LONG = Duration.ofSeconds(100);
+
+  @TempDir private static Path directory;
+  private static ConsulServer server;
+
+  private final String scope = "test-" + System.nanoTime();
+
+  @BeforeAll
+  static void start() throws Exception {
+    assumeTrue(ConsulServer.program().isPresent(), "no consul found; ./verify fetches it");
+    server = new ConsulServer(directory);
+    server.start();
+  }
+
+  @AfterAll
+  static void stop() {
+    if (server != null) {
+      server.close();
+    }
+  }
+
+  /** The node goes last: its check serfHealth, which a session with checks needs, goes with it. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"agent/check/fail/CHECK", "session/destroy/SESSION", "catalog/deregister"})
+  void nobodyLeadsBeforeTheLeaseIsOver(String request) throws Exception {
+    server.send(
+        "PUT",
+        "/v1/agent/check/register",
+        Json.compact(Map.of("Name", scope, "TTL", "1h", "Status", "passing")));
+    await().atMost(SOON).until(() -> get("health/state/passing").contains(scope));
+    try (ClusterStore a = open("a", List.of(scope));
+        ClusterStore b = open("b", List.of())) {
+      Duration ttl = Duration.ofSeconds(4);
+      String node = directory.getFileName().toString();
+      LeaseResult.Held held = (LeaseResult.Held) claim(a, "a", ttl);
+
+      server.send(
+          "PUT",
+          "/v1/" + request.replace("CHECK", scope).replace("SESSION", held.token().handle()),
+          Json.compact(Map.of("Node", node)));
+      // The agent would take up to a minute to put its node into the catalog again.
+      server.send(
+          "PUT",
+          "/v1/catalog/register",
+          Json.compact(Map.of("Node", node, "Address", "127.0.0.1")));
+
+      await().atMost(SOON).until(() -> claim(b, "b", ttl) instanceof LeaseResult.Held);
+      assertThat(TICKER.now()).isGreaterThanOrEqualTo(held.countedFrom().plus(held.guarantee()));
+    }
+  }
+
+  @Test
+  void aLockThatIsGivenUpIsFreeAtOnce() throws Exception {
+    try (ClusterStore a = open("a", List.of());
+        ClusterStore c = open("c", List.of())) {
+      a.release(((LeaseResult.Held) claim(a, "a", LONG)).token(), LeaderBeacon.EMPTY, call(LONG));
+      try (ClusterStore b = open("b", List.of())) {
+        assertThat(claim(b, "b", LONG)).as("after a release").isInstanceOf(LeaseResult.Held.class);
+      }
+      assertThat(claim(c, "c", LONG)).as("after a close").isInstanceOf(LeaseResult.Held.class);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"40, 10000ms, 20", "200, 70000ms, 60"})
+  void twiceTheSessionAndItsDelayMakeTheTtl(int ttl, String session, int delay) throws Exception {
+    try (ClusterStore a = open("a", List.of())) {
+      LeaseResult.Held held = (LeaseResult.Held) claim(a, "a", Duration.ofSeconds(ttl));
+
+      assertThat(held.guarantee()).hasSeconds(delay);
+      assertThat(get("session/info/" + held.token().handle()))
+          .contains("\"TTL\":\"" + session, "\"LockDelay\":" + held.guarantee().toNanos());
+    }
+  }
+
+  private ClusterStore open(String name, List<String> checks) {
+    Map<String, Object> section = Map.of("host", "127.0.0.1:" + server.port(), "checks", checks);
+    return Stores.provider("consul")
+        .open(
+            new StoreSettings(new ClusterId("service", scope), NodeName.of(name), section, TICKER));
+  }
+
+  private static LeaseResult claim(ClusterStore store, String name, Duration ttl)
+      throws StoreException {
+    return store.acquire(new LeaseClaim(NodeName.of(name), Optional.empty(), false), call(ttl));
+  }
+
+  private static String get(String path) throws Exception {
+    return server.send("GET", "/v1/" + path, "").orElseThrow();
+  }
+
+  private static Call call(Duration ttl) {
+    return new Call(TICKER.now().plus(SOON), ttl);
+  }
+}
