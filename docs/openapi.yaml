@@ -384,6 +384,7 @@ components:
         sync_standby: {type: boolean}
         quorum_standby: {type: boolean}
         logical_slots: {type: array, items: {type: string}, description: The logical slots that a consumer could use if this member were the primary.}
+        logical_slots_ahead: {type: array, items: {type: string}, description: On a primary; the logical slots whose consumer has read WAL that a failover lost.}
         synchronous:
           type: object
           description: In synchronous mode; counted since the agent started.

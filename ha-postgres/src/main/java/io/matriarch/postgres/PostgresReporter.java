@@ -196,6 +196,8 @@ final class PostgresReporter {
     Confirmations confirmations = confirmations(status);
     Map<String, Object> attributes = attributes(status);
     attributes.putAll(unconfirmed.seen(status, confirmations));
+    List<ResourceReport.HistoryEntry> forks = primary ? history.upTo(epoch) : List.of();
+    attributes.putAll(replicationSlots.consumers().seen(status, forks, deadline));
     return new ResourceReport(
         DataState.PRESENT,
         unconfirmed.hindrance(),
@@ -221,7 +223,7 @@ final class PostgresReporter {
         rewindPossible(status.hintsLogged()),
         instance.workMark().forbidsUse(),
         slots(status, lsn),
-        primary ? history.upTo(epoch) : List.of(),
+        forks,
         pending,
         OptionalInt.of(status.version()),
         Optional.of(status.startedAt()),

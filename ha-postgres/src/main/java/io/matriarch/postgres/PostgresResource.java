@@ -95,7 +95,7 @@ public final class PostgresResource
             instance, interrupted, checkpoints, timeline, exitWatch, slots, senderWatch);
     comparison = new Comparison(instance, timeline);
     stop = new StopTask(instance, checkpoints);
-    promote = new PromoteTask(instance, checkpoints);
+    promote = new PromoteTask(instance, checkpoints, slots.consumers());
     start = new StartTask(instance, interrupted, promote);
     live = new LiveConfiguration(instance);
   }

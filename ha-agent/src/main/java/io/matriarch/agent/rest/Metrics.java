@@ -17,6 +17,7 @@ import java.math.BigDecimal;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -59,6 +60,7 @@ final class Metrics {
         .attribute(StatusJson.SYNCHRONOUS)
         .flatMap(Json::asObject)
         .ifPresent(metrics::synchronous);
+    metrics.attribute(StatusJson.SLOTS_AHEAD).flatMap(Json::asArray).ifPresent(metrics::slotsAhead);
     return metrics.text.toString();
   }
 
@@ -172,6 +174,13 @@ final class Metrics {
         "sync_hiding_unconfirmed",
         "1 while applications are kept out until standbys have confirmed all commits.",
         figures.getOrDefault("hiding_unconfirmed", false).equals(true));
+  }
+
+  private void slotsAhead(List<Object> slots) {
+    text.gauge(
+        "logical_slots_ahead",
+        "Logical slots whose consumer has read WAL that a failover lost.",
+        String.valueOf(slots.size()));
   }
 
   private static String version() {

@@ -26,6 +26,7 @@ final class StatusJson {
   static final String SERVER_VERSION = "server_version";
   static final String REPLAYED_TIMESTAMP = "replayed_timestamp";
   static final String REPLAY_PAUSED = "replay_paused";
+  static final String SLOTS_AHEAD = "logical_slots_ahead";
   static final String SYNCHRONOUS = "synchronous";
   static final String REPLICATION = "replication";
   private static final String LATEST_END = "latest_end_lsn";
@@ -88,6 +89,7 @@ final class StatusJson {
     report.replicationState().ifPresent(state -> json.put("replication_state", state));
     value(report, SYNCHRONOUS).ifPresent(figures -> json.put(SYNCHRONOUS, figures));
     value(report, "logical_slots").ifPresent(names -> json.put("logical_slots", names));
+    value(report, SLOTS_AHEAD).ifPresent(names -> json.put(SLOTS_AHEAD, names));
     value(report, REPLICATION).ifPresent(peers -> json.put(REPLICATION, peers));
   }
 

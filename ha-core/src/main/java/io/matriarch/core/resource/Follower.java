@@ -10,9 +10,21 @@ import java.util.OptionalLong;
  * @param position how far it is known to have come: what lies before may be let go on a node that
  *     does not serve it; empty if unknown
  * @param cascading another replica serves it: the leader does not
+ * @param foreign it runs another implementation, such as Patroni
  */
-public record Follower(NodeName name, OptionalLong position, boolean cascading)
+public record Follower(NodeName name, OptionalLong position, boolean cascading, boolean foreign)
     implements Comparable<Follower> {
+
+  /**
+   * A node that runs this implementation.
+   *
+   * @param name the node
+   * @param position how far it is known to have come; empty if unknown
+   * @param cascading another replica serves it
+   */
+  public Follower(NodeName name, OptionalLong position, boolean cascading) {
+    this(name, position, cascading, false);
+  }
 
   /**
    * A node that the leader serves.

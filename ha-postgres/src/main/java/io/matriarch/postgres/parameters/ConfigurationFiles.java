@@ -203,6 +203,7 @@ public final class ConfigurationFiles {
       Optional<String> standbyNames)
       throws ResourceException, InterruptedException {
     Map<String, String> parameters = usable(settings, role, standbyNames);
+    StandbySlots.addTo(parameters, standbyNames, settings, role, major);
     ServerConf conf =
         new ServerConf(local.get(), settings, parameters, source, services.getAsBoolean());
     if (source.isPresent()) {

@@ -13,7 +13,8 @@ import java.util.TreeMap;
  * A logical replication slot as a server shows it.
  *
  * @param valid it is complete, and the server still has the WAL and the rows that it needs
- * @param failover PostgreSQL 17 or newer synchronizes it by itself
+ * @param failover PostgreSQL 17 or newer can synchronize it, and holds it back for standbys
+ * @param synced PostgreSQL has synchronized it to this server
  * @param catalogXmin the oldest transaction whose catalog rows it needs; wraps around
  */
 record LogicalSlot(
@@ -22,6 +23,7 @@ record LogicalSlot(
     boolean active,
     boolean valid,
     boolean failover,
+    boolean synced,
     Lsn restartLsn,
     Lsn confirmedLsn,
     int catalogXmin) {
@@ -33,7 +35,7 @@ record LogicalSlot(
                AND (to_jsonb(s) ->> 'conflicting')::bool IS NOT TRUE
            , (to_jsonb(s) ->> 'failover')::bool
            , COALESCE(restart_lsn, '0/0')::text, COALESCE(confirmed_flush_lsn, '0/0')::text
-           , catalog_xmin::text::bigint
+           , catalog_xmin::text::bigint, (to_jsonb(s) ->> 'synced')::bool
         FROM pg_replication_slots s WHERE slot_type = 'logical' AND NOT temporary
       """;
 
@@ -50,6 +52,7 @@ record LogicalSlot(
                 row.getBoolean(4),
                 row.getBoolean(5),
                 row.getBoolean(6),
+                row.getBoolean(10),
                 Lsn.parse(row.getString(7)),
                 Lsn.parse(row.getString(8)),
                 (int) row.getLong(9)));

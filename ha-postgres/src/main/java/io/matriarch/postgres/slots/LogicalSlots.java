@@ -1,5 +1,6 @@
 package io.matriarch.postgres.slots;
 
+import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.resource.ResourceException;
@@ -58,6 +59,7 @@ public final class LogicalSlots implements AutoCloseable {
   private final Map<String, MonoTime> copiedAt = new ConcurrentHashMap<>();
   private volatile Map<String, Copy> toInstall = Map.of();
   private volatile Connection busy;
+  private volatile boolean besidePatroni;
   private volatile boolean closed;
   private Thread worker;
 
@@ -75,9 +77,13 @@ public final class LogicalSlots implements AutoCloseable {
   /**
    * Starts a round on a thread of its own unless one is under way: creating a slot waits for open
    * transactions, and advancing one reads WAL.
+   *
+   * @param besidePatroni a member runs Patroni, which takes no copy of a failover slot
    */
-  synchronized void keep(Set<String> wanted, Set<String> droppable, Set<String> published)
+  synchronized void keep(
+      Set<String> wanted, Set<String> droppable, Set<String> published, boolean besidePatroni)
       throws IOException {
+    this.besidePatroni = besidePatroni;
     if (closed || worker != null && worker.isAlive()) {
       return;
     }
@@ -166,8 +172,21 @@ public final class LogicalSlots implements AutoCloseable {
   }
 
   private boolean serverSyncs() throws SQLException {
-    return instance.settings().serverSyncsSlots()
-        && ask("SELECT 1 WHERE current_setting('server_version_num')::int >= 170000").isPresent();
+    return instance.settings().serverSyncsSlots() && hasFailoverSlots();
+  }
+
+  /** Whether a failover slot would send only what the synchronous standbys have. */
+  private boolean serverHoldsBack() throws SQLException {
+    return instance.settings().synchronous().mode() != Mode.OFF && hasFailoverSlots();
+  }
+
+  private boolean hasFailoverSlots() throws SQLException {
+    return ask("SELECT 1 WHERE current_setting('server_version_num')::int >= 170000").isPresent();
+  }
+
+  /** A copy of a slot that was once synchronized could be neither advanced nor dropped. */
+  private boolean isLeftToServer(LogicalSlot slot) {
+    return slot.failover() && (slot.synced() || instance.settings().serverSyncsSlots());
   }
 
   /**
@@ -199,10 +218,11 @@ public final class LogicalSlots implements AutoCloseable {
           name,
           "is missing on the primary, so its consumer misses changes; create it with pg_create_logical_replication_slot and synchronize the consumer anew");
     } else if (slot.isEmpty()) {
+      boolean failover = serverSyncs() || !besidePatroni && serverHoldsBack();
       inDatabase(
           kind,
           "SELECT pg_create_logical_replication_slot(?, ?"
-              + (serverSyncs() ? ", failover => true)" : ")"),
+              + (failover ? ", failover => true)" : ")"),
           name,
           kind.plugin());
       LOG.info("logical slot {}: created", name);
@@ -211,6 +231,13 @@ public final class LogicalSlots implements AutoCloseable {
       warn(name, "was not ready for a failover yet; decoding may fail for lack of catalog rows");
     } else if (!slot.get().kind().equals(kind)) {
       warn(name, "exists with another database or plugin than configured; it is kept as it is");
+    } else if (besidePatroni && slot.get().failover() && !serverSyncs()) {
+      warn(name, "is a failover slot, which Patroni does not copy; set sync_replication_slots");
+    } else if (!slot.get().failover() && serverHoldsBack()) {
+      warn(
+          name,
+          "is no failover slot, so its consumer can get commits that no standby has; set failover = true on the slot or its subscription"
+              + (besidePatroni ? ", and sync_replication_slots for Patroni" : ""));
     }
   }
 
@@ -235,7 +262,7 @@ public final class LogicalSlots implements AutoCloseable {
       LogicalSlot theirs = LogicalSlot.of(remote).get(name);
       if (theirs == null || !theirs.valid()) {
         warn(name, "has no usable original on " + source.get().address());
-      } else if (theirs.failover()) {
+      } else if (isLeftToServer(theirs)) {
         if (own.isPresent()) {
           drop(own.get());
         }
@@ -246,7 +273,9 @@ public final class LogicalSlots implements AutoCloseable {
         }
       } else if (own.isEmpty()) {
         fetch(name, remote, source.get(), ready);
-      } else if (!own.get().valid() || !own.get().kind().equals(theirs.kind())) {
+      } else if (!own.get().valid()
+          || !own.get().kind().equals(theirs.kind())
+          || (own.get().failover() != theirs.failover() && mayCopy(name))) {
         drop(own.get());
       } else {
         fetched.remove(name);
@@ -261,8 +290,7 @@ public final class LogicalSlots implements AutoCloseable {
       String name, Connection remote, ReplicationSource source, Map<String, Copy> ready)
       throws SQLException {
     safeFromXmin.remove(name);
-    if (copiedAt.containsKey(name)
-        && instance.ticker().now().isBefore(copiedAt.get(name).plus(BETWEEN_COPIES))) {
+    if (!mayCopy(name)) {
       return;
     }
     Copy copy = fetched.remove(name);
@@ -297,6 +325,11 @@ public final class LogicalSlots implements AutoCloseable {
       unproven.add(name);
       ready.put(name, copy);
     }
+  }
+
+  private boolean mayCopy(String name) {
+    return !copiedAt.containsKey(name)
+        || instance.ticker().now().hasReached(copiedAt.get(name).plus(BETWEEN_COPIES));
   }
 
   private void advance(LogicalSlot own, LogicalSlot theirs) throws SQLException {
@@ -339,7 +372,7 @@ public final class LogicalSlots implements AutoCloseable {
 
   private void drop(LogicalSlot slot) throws SQLException {
     if (!slot.active()
-        && !slot.failover()
+        && !isLeftToServer(slot)
         && !instance.settings().slots().ignores(slot.name(), slot.kind())) {
       ask("SELECT pg_drop_replication_slot(?)", slot.name());
       info(slot.name(), "dropped");

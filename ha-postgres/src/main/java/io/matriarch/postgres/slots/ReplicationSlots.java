@@ -52,17 +52,24 @@ public final class ReplicationSlots {
   private final Instance instance;
   private final ManagedSlotNames members;
   private final LogicalSlots logical;
+  private final LogicalConsumers consumers;
   private volatile String noRoom = "";
 
   public ReplicationSlots(Instance instance) {
     this.instance = instance;
     this.members = new ManagedSlotNames(instance.data(), instance.ticker());
     this.logical = new LogicalSlots(instance);
+    this.consumers = new LogicalConsumers(instance);
   }
 
   /** The part that keeps the logical slots. */
   public LogicalSlots logical() {
     return logical;
+  }
+
+  /** The part that watches the consumers of logical slots across a promotion. */
+  public LogicalConsumers consumers() {
+    return consumers;
   }
 
   /** Slot names that are, or once were, a member's or permanent. Any thread. */
@@ -73,6 +80,7 @@ public final class ReplicationSlots {
   /** Does nothing if the cluster uses no slots. Repeating it is free. */
   public void keepFor(Set<Follower> followers, Map<String, Long> leaderSlots, Call call)
       throws ResourceException {
+    consumers.leaderPublished(leaderSlots);
     if (!instance.settings().useSlots()) {
       return;
     }
@@ -104,7 +112,11 @@ public final class ReplicationSlots {
       members.want(decoding);
       Set<String> droppable = members.unwantedFor(settings.slots().ttl());
       droppable.removeAll(decoding);
-      logical.keep(decoding, Set.copyOf(droppable), leaderSlots.keySet());
+      logical.keep(
+          decoding,
+          Set.copyOf(droppable),
+          leaderSlots.keySet(),
+          followers.stream().anyMatch(Follower::foreign));
       droppable.removeIf(settings.slots()::ignores);
       List<String> failures =
           instance

@@ -15,9 +15,13 @@ public final class SlotNames {
    * get the same name and then share the slot.
    */
   public static String of(NodeName member) {
+    return of(member.value());
+  }
+
+  /** Likewise for a name as a parameter of the server has it. */
+  public static String of(String member) {
     StringBuilder name = new StringBuilder();
     member
-        .value()
         .toLowerCase(Locale.ROOT)
         .codePoints()
         .forEach(

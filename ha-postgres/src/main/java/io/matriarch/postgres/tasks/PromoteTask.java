@@ -12,6 +12,8 @@ import io.matriarch.postgres.parameters.ServerRole;
 import io.matriarch.postgres.process.Poll;
 import io.matriarch.postgres.process.RestoreCommands;
 import io.matriarch.postgres.process.Signals.Signal;
+import io.matriarch.postgres.slots.LogicalConsumers;
+import io.matriarch.postgres.slots.WalSkip;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,11 +31,13 @@ public final class PromoteTask {
 
   private final Instance instance;
   private final Checkpoints checkpoints;
+  private final LogicalConsumers consumers;
   private final RestoreCommands restoreCommands;
 
-  public PromoteTask(Instance instance, Checkpoints checkpoints) {
+  public PromoteTask(Instance instance, Checkpoints checkpoints, LogicalConsumers consumers) {
     this.instance = instance;
     this.checkpoints = checkpoints;
+    this.consumers = consumers;
     this.restoreCommands = new RestoreCommands(instance.ticker());
   }
 
@@ -53,7 +57,7 @@ public final class PromoteTask {
       throw new ResourceException("cannot promote: PostgreSQL does not run");
     }
     Path givenUp = instance.data().path().resolve(ConfigurationFiles.ARCHIVE_GIVEN_UP);
-    try {
+    try (WalSkip skip = consumers.beforePromotion()) {
       Files.deleteIfExists(givenUp);
       PromotionRequest request = new PromotionRequest(instance);
       if (instance.data().hasStandbySignal()) {
@@ -62,6 +66,7 @@ public final class PromoteTask {
         request.send();
       }
       awaitWritable(request, givenUp, task);
+      skip.run();
     } catch (IOException e) {
       throw new ResourceException("cannot promote: " + e.getMessage(), e);
     } finally {

@@ -60,7 +60,10 @@ public final class FollowerPlanner {
       if (isFollower(s, member)) {
         followers.add(
             new Follower(
-                member.name(), member.position(), Upstream.cascades(member, s.view().get())));
+                member.name(),
+                member.position(),
+                Upstream.cascades(member, s.view().get()),
+                !member.native_()));
       }
     }
     return followers;
