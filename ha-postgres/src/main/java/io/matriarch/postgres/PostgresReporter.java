@@ -7,7 +7,6 @@ import io.matriarch.core.model.ParameterChange;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
-import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.resource.Confirmations;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.ResourceReport;
@@ -18,7 +17,6 @@ import io.matriarch.postgres.control.DataDirectory.Finding;
 import io.matriarch.postgres.live.CertificateWatch;
 import io.matriarch.postgres.live.PendingRestarts;
 import io.matriarch.postgres.parameters.ConnInfo;
-import io.matriarch.postgres.parameters.StandbyNames;
 import io.matriarch.postgres.process.ExitWatch;
 import io.matriarch.postgres.process.ProcessFiles;
 import io.matriarch.postgres.process.SenderWatch;
@@ -27,7 +25,6 @@ import io.matriarch.postgres.slots.ReplicationSlots;
 import io.matriarch.postgres.slots.SlotNames;
 import io.matriarch.postgres.sql.ServerStatus;
 import io.matriarch.postgres.sql.SqlFailure;
-import io.matriarch.postgres.sql.StatusQuery;
 import io.matriarch.postgres.tasks.Checkpoints;
 import io.matriarch.postgres.tasks.Instance;
 import io.matriarch.postgres.tasks.InterruptedWork;
@@ -67,6 +64,7 @@ final class PostgresReporter {
   private final PendingRestarts pendingRestarts;
   private final CertificateWatch certificates;
   private final UnconfirmedCommits unconfirmed;
+  private final WaitsInForce waits;
   private String lastProblem = "";
 
   PostgresReporter(
@@ -89,6 +87,7 @@ final class PostgresReporter {
     this.streamWatch = new StreamWatch(instance.ticker());
     this.pendingRestarts = new PendingRestarts(instance.admin());
     this.unconfirmed = new UnconfirmedCommits(instance);
+    this.waits = new WaitsInForce(instance);
     this.certificates = new CertificateWatch(instance.admin());
   }
 
@@ -137,10 +136,9 @@ final class PostgresReporter {
       exitWatch.watch(pid.getAsLong());
     }
     try {
-      ServerStatus status =
-          instance.admin().call(call.deadline().minus(CONTROL_RESERVE), StatusQuery::ask);
+      WaitsInForce.Answer answer = waits.ask(call.deadline().minus(CONTROL_RESERVE));
       complain("");
-      return running(status, call);
+      return running(answer.status(), answer.confirmations(), call);
     } catch (SQLException e) {
       return unanswered(e, call);
     }
@@ -174,7 +172,9 @@ final class PostgresReporter {
     lastProblem = problem;
   }
 
-  private ResourceReport running(ServerStatus status, Call call) throws InterruptedException {
+  private ResourceReport running(
+      ServerStatus status, Optional<Confirmations> confirmations, Call call)
+      throws InterruptedException {
     boolean primary = !status.inRecovery();
     long epoch = timeline.of(status, call.remaining(instance.ticker().now()));
     MonoTime deadline = call.deadline().minus(CONTROL_RESERVE);
@@ -193,9 +193,14 @@ final class PostgresReporter {
     SortedMap<String, ParameterChange> pending =
         new TreeMap<>(pendingRestarts.find(status, deadline));
     pending.putAll(tooLow);
-    Confirmations confirmations = confirmations(status);
+    boolean awaits =
+        primary
+            && confirmations
+                .map(seen -> seen.standbys().filter(named -> named.count() > 0).isPresent())
+                .orElse(true);
+    senderWatch.watch(awaits ? instance.postmaster().pid().orElse(0) : 0, status.streamingTo());
     Map<String, Object> attributes = attributes(status);
-    attributes.putAll(unconfirmed.seen(status, confirmations));
+    attributes.putAll(unconfirmed.seen(status, awaits));
     List<ResourceReport.HistoryEntry> forks = primary ? history.upTo(epoch) : List.of();
     attributes.putAll(replicationSlots.consumers().seen(status, forks, deadline));
     return new ResourceReport(
@@ -230,28 +235,7 @@ final class PostgresReporter {
         attributes,
         !tooLow.isEmpty() || status.streaming() && replicationSlots.logical().needsRestart(),
         false,
-        Optional.of(confirmations));
-  }
-
-  private Confirmations confirmations(ServerStatus status) {
-    String names = status.standbyNames();
-    boolean inForce = instance.commitWait().isInForce(names) || status.inRecovery();
-    Optional<SyncStandbys> standbys =
-        ownsStandbyNames(status) ? StandbyNames.parse(inForce ? names : "") : Optional.empty();
-    boolean waits = standbys.filter(s -> s.count() > 0).isPresent() && !status.inRecovery();
-    senderWatch.watch(waits ? instance.postmaster().pid().orElse(0) : 0, status.streamingTo());
-    return new Confirmations(standbys, status.confirmed());
-  }
-
-  /** Those that a Patroni has left are not marked yet. */
-  private boolean ownsStandbyNames(ServerStatus status) {
-    try {
-      return status.standbyNamesOf().equals(instance.files().self())
-          || !status.standbyNames().isEmpty()
-              && instance.files().standbyNames(instance.settings()).isPresent();
-    } catch (ResourceException notReadable) {
-      return false;
-    }
+        confirmations);
   }
 
   private SortedMap<String, ParameterChange> tooLow(ServerStatus status, MonoTime deadline)

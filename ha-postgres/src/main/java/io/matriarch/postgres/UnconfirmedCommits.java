@@ -4,7 +4,6 @@ import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.SyncStandbys;
-import io.matriarch.core.resource.Confirmations;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.postgres.parameters.StandbyNames;
 import io.matriarch.postgres.process.Signals;
@@ -36,7 +35,7 @@ final class UnconfirmedCommits {
   }
 
   /** Takes a look at the running server in, and returns attributes for the report. */
-  Map<String, Object> seen(ServerStatus status, Confirmations confirmations) {
+  Map<String, Object> seen(ServerStatus status, boolean waits) {
     try {
       admitOnceConfirmed(status);
     } catch (ResourceException e) {
@@ -44,7 +43,6 @@ final class UnconfirmedCommits {
     }
     boolean synchronous =
         instance.settings().synchronous().mode() != SynchronousReplication.Mode.OFF;
-    boolean waits = confirmations.standbys().filter(standbys -> standbys.count() > 0).isPresent();
     measure(synchronous && !status.inRecovery() && !waits);
     return synchronous
         ? Map.of(

@@ -12,6 +12,9 @@ import io.matriarch.core.resource.StartRequest;
 import io.matriarch.core.resource.StopMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -22,9 +25,14 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.postgresql.PGConnection;
+import org.postgresql.replication.LogSequenceNumber;
+import org.postgresql.replication.PGReplicationStream;
 
 class SynchronousReplicationTest {
   private static final String NAMES = "SHOW synchronous_standby_names";
+  private static final String CHECKPOINTER =
+      "SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'";
   private static final String ODD = "B-2 it's ö";
 
   @RegisterExtension final PostgresHarness harness = new PostgresHarness();
@@ -42,10 +50,14 @@ class SynchronousReplicationTest {
   }
 
   private static CompletableFuture<Void> write(TestNode node) {
+    return inBackground(node, "CREATE TABLE IF NOT EXISTS t (x int)");
+  }
+
+  private static CompletableFuture<Void> inBackground(TestNode node, String sql) {
     return CompletableFuture.runAsync(
         () -> {
           try {
-            node.sql("CREATE TABLE IF NOT EXISTS t (x int)");
+            node.sql(sql);
           } catch (java.sql.SQLException e) {
             throw new IllegalStateException(e);
           }
@@ -184,20 +196,115 @@ class SynchronousReplicationTest {
   void namesAreInForceOnlyWhenCommitsGoByThem() throws Exception {
     TestNode a = harness.node("a").primary();
     a.look();
-    String checkpointer =
-        a.ask("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'");
+    String checkpointer = a.ask(CHECKPOINTER);
     signal("STOP", checkpointer);
     try {
-      Call brief = new Call(TestTicker.REAL.now().plus(Duration.ofSeconds(2)), Duration.ZERO);
-      assertThatThrownBy(() -> a.resource.waitFor(one("b"), brief))
+      assertThatThrownBy(() -> a.resource.waitFor(one("b"), brief()))
           .hasMessageContaining("checkpoint");
       write(a).get(5, TimeUnit.SECONDS);
       assertThat(confirmations(a).standbys()).contains(SyncStandbys.NONE);
+      a.adopt();
+      assertThat(a.look().confirmations()).as("unknown to the next agent").isEmpty();
     } finally {
       signal("CONT", checkpointer);
     }
-    waitFor(a, one("b"));
+    await().atMost(Duration.ofSeconds(30)).until(() -> a.look().confirmations().isPresent());
     assertThat(confirmations(a).standbys()).isEqualTo(one("b"));
+    assertWaits(a);
+  }
+
+  @Test
+  void aStrictReplicaWaitsFromItsStartOnAndAnotherOneNeedsItsCheckpointer() throws Exception {
+    TestNode a = harness.node("a").primary();
+    TestNode strict = harness.node("strict");
+    strict.cluster = "{\"synchronous_mode\": true, \"synchronous_mode_strict\": true}";
+    assertThat(confirmations(strict.cloneFrom(a)).standbys()).isEqualTo(one());
+    TestNode other = harness.node("other").cloneFrom(a);
+    other.look();
+    List<String> checkpointers = List.of(strict.ask(CHECKPOINTER), other.ask(CHECKPOINTER));
+    signal("STOP", checkpointers.get(0));
+    signal("STOP", checkpointers.get(1));
+    try {
+      assertThatThrownBy(() -> other.resource.waitFor(one("a"), brief()))
+          .hasMessageContaining("checkpoint");
+      assertThat(confirmations(other).standbys()).contains(SyncStandbys.NONE);
+
+      waitFor(strict, one("a"));
+      strict.promote();
+      assertThat(confirmations(strict).standbys()).isEqualTo(one("a"));
+      assertWaits(strict);
+    } finally {
+      signal("CONT", checkpointers.get(0));
+      signal("CONT", checkpointers.get(1));
+    }
+  }
+
+  @Test
+  void aSpreadCheckpointDoesNotHoldNamesUp() throws Exception {
+    TestNode a = harness.node("a").primary();
+    a.sql("CREATE TABLE big AS SELECT generate_series(1, 100000)");
+    boolean old = a.look().version().orElseThrow() < 150000;
+    String backup = old ? "pg_start_backup('', false, false)" : "pg_backup_start('', false)";
+    CompletableFuture<Void> checkpoint = inBackground(a, "SELECT " + backup);
+    String event = CHECKPOINTER.replace("pid", "COALESCE(wait_event, '')");
+    await().atMost(Duration.ofSeconds(30)).until(() -> !a.ask(event).equals("CheckpointerMain"));
+
+    waitFor(a, one("b"));
+
+    assertWaits(a);
+    assertThat(checkpoint).isNotDone();
+  }
+
+  /** A walsender that decodes can be stopped outside of its waits, by a lock on a catalog. */
+  @Test
+  void aBusyWalSenderHoldsNamesUpButNotForEver() throws Exception {
+    TestNode a = harness.node("a");
+    a.cluster = "{\"postgresql\": {\"parameters\": {\"wal_level\": \"logical\"}}}";
+    a.primary().sql("CREATE TABLE t (x int); CREATE PUBLICATION p FOR TABLE t");
+    a.sql("SELECT pg_create_logical_replication_slot('s', 'pgoutput')");
+    waitFor(a, one("b"));
+    String url =
+        "jdbc:postgresql://127.0.0.1:%d/postgres?ApplicationName=b&replication=database"
+            + "&assumeMinServerVersion=13&preferQueryMode=simple";
+    try (Connection consumer =
+            DriverManager.getConnection(url.formatted(a.port), "postgres", "super-secret");
+        Connection locker = a.connect();
+        Statement lock = locker.createStatement()) {
+      PGReplicationStream stream =
+          consumer
+              .unwrap(PGConnection.class)
+              .getReplicationAPI()
+              .replicationStream()
+              .logical()
+              .withSlotName("s")
+              .withSlotOption("proto_version", 1)
+              .withSlotOption("publication_names", "p")
+              .start();
+      stream.setFlushedLSN(LogSequenceNumber.valueOf(a.ask("SELECT pg_current_wal_lsn()")));
+      stream.forceUpdateStatus();
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .until(() -> a.ask("SELECT sync_state FROM pg_stat_replication"), "sync"::equals);
+      lock.execute("BEGIN; LOCK pg_publication");
+      a.sql("SET synchronous_commit = local; INSERT INTO t VALUES (1)");
+      String blocked = "SELECT count(*) FROM pg_locks WHERE NOT granted";
+      await().atMost(Duration.ofSeconds(30)).until(() -> a.ask(blocked), "1"::equals);
+
+      assertThatThrownBy(() -> a.resource.waitFor(one("c"), brief()))
+          .hasMessageContaining("walsenders");
+      await().atMost(Duration.ofSeconds(30)).until(() -> a.look().confirmations().isPresent());
+      assertThat(confirmations(a).standbys()).isEqualTo(one("c"));
+    }
+  }
+
+  private static Call brief() {
+    return new Call(TestTicker.REAL.now().plus(Duration.ofSeconds(2)), Duration.ZERO);
+  }
+
+  private static void assertWaits(TestNode node) {
+    CompletableFuture<Void> write = inBackground(node, "CREATE TABLE waits ()");
+    awaitOneWaiting(node, "*");
+    assertThat(write).isNotDone();
   }
 
   @Test

@@ -7,7 +7,6 @@ import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.postgres.parameters.ConfigurationFiles;
 import io.matriarch.postgres.parameters.EffectiveSettings;
-import io.matriarch.postgres.parameters.ServerRole;
 import io.matriarch.postgres.parameters.StandbyNames;
 import io.matriarch.postgres.process.Poll;
 import io.matriarch.postgres.process.Signals.Signal;
@@ -29,6 +28,7 @@ import org.slf4j.LoggerFactory;
 public final class LiveConfiguration {
   private static final Logger LOG = LoggerFactory.getLogger(LiveConfiguration.class);
   private static final Duration TAKEN_OVER_WITHIN = Duration.ofSeconds(5);
+  private static final Duration LAST_STATEMENT = Duration.ofMillis(500);
 
   private static final String LOADED_AT = "SELECT pg_conf_load_time()::text";
 
@@ -101,19 +101,16 @@ public final class LiveConfiguration {
     MonoTime limit = MonoTime.earlier(call.deadline(), instance.in(TAKEN_OVER_WITHIN));
     try {
       boolean written = instance.files().rewrite(settings, instance.role(), major, false, names);
-      if (instance.admin().call(limit, session -> told(session, names)).isEmpty() || written) {
+      if (written) {
+        instance.commitWait().written(names.orElse(""));
+      }
+      if (written || instance.admin().call(limit, session -> told(session, names)).isEmpty()) {
         reload(call, false);
       }
-      Optional<String> told;
-      if (instance.role() == ServerRole.PRIMARY) {
-        // The last session of all: the others know what it is told.
-        try (Connection session = instance.connections().local("matriarch", TAKEN_OVER_WITHIN)) {
-          told = told(session, names);
-        }
-      } else {
-        // The postmaster has told all sessions before it takes up a promotion.
-        told = instance.admin().call(limit, session -> told(session, names));
-      }
+      boolean inForce =
+          names.isEmpty() || instance.commitWait().await(limit.minus(LAST_STATEMENT), limit);
+      // After the walsenders have the names, so that the replies to this release commits.
+      Optional<String> told = instance.admin().call(limit, session -> told(session, names));
       if (told.isEmpty()) {
         throw new ResourceException(
             "the server did not take over synchronous_standby_names: "
@@ -123,12 +120,11 @@ public final class LiveConfiguration {
         LOG.info("synchronous_standby_names = '{}'", told.get());
         instance.files().keepCopies();
       }
-      if (!Poll.until(() -> isInForce(told.get()), limit, instance.ticker())) {
+      if (!inForce) {
         throw new ResourceException(
-            "synchronous_standby_names are not in force before the end of a checkpoint");
+            "synchronous_standby_names are not in force before a checkpoint has ended and the"
+                + " walsenders have read them");
       }
-    } catch (TaskCancelled e) {
-      throw new ResourceException(e.getMessage(), e);
     } catch (SQLException e) {
       // It takes them over all the same, and connections may be rare because commits wait.
       instance.postmaster().signal(Signal.HUP);
@@ -142,17 +138,11 @@ public final class LiveConfiguration {
         ResultSet row = statement.executeQuery(STANDBY_NAMES)) {
       row.next();
       String names = row.getString(1);
-      isInForce(names);
       return row.getString(2).equals(wanted.isPresent() ? instance.files().self() : "")
               && names.equals(wanted.orElse(names))
           ? Optional.of(names)
           : Optional.empty();
     }
-  }
-
-  /** A replica's checkpointer has until the promotion, which must not wait for it. */
-  private boolean isInForce(String names) {
-    return instance.commitWait().isInForce(names) || instance.role() != ServerRole.PRIMARY;
   }
 
   private static String shown(List<Difference> differences) {

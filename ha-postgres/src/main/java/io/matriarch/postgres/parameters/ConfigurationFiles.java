@@ -4,6 +4,7 @@ import static io.matriarch.postgres.parameters.StandbySettings.APPLY_DELAY;
 
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.model.ReplicationSource;
+import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.postgres.PostgresConfig;
 import io.matriarch.postgres.control.DataDirectory;
@@ -162,7 +163,21 @@ public final class ConfigurationFiles {
         source,
         major,
         false,
-        standbyNames(settings));
+        firstStandbyNames(settings));
+  }
+
+  /**
+   * In strict mode a server waits for somebody from its start on, a replica too: switching that on
+   * later takes the checkpointer, which may be busy just when the replica is promoted.
+   */
+  private Optional<String> firstStandbyNames(EffectiveSettings settings) throws ResourceException {
+    Optional<String> ordered = standbyNames(settings);
+    Mode mode = settings.synchronous().mode();
+    if (mode == Mode.OFF || !settings.synchronous().strict() || !ordered.orElse("").isEmpty()) {
+      return ordered;
+    }
+    return Optional.of(
+        StandbyNames.text(new SyncStandbys(mode == Mode.QUORUM, 1, SyncStandbys.NONE.names())));
   }
 
   /**

@@ -1,43 +1,149 @@
 package io.matriarch.postgres.process;
 
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.Ticker;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.TaskCancelled;
+import io.matriarch.postgres.sql.AdminConnection;
+import io.matriarch.postgres.sql.ServerStatus;
+import io.matriarch.postgres.sql.StatusQuery;
+import java.sql.SQLException;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 
 /**
- * Whether commits wait for replicas as the server's sessions are told. It is the checkpointer that
- * switches waiting on and off, and during a checkpoint that somebody asked for it does not look at
- * its configuration: until the end of it, which may take minutes, the sessions show the new names
- * and commits go on as before. Thread safe.
+ * Proves that commits wait as {@code synchronous_standby_names} says. A session shows a new value
+ * at once, but the checkpointer switches waiting on, and each walsender releases commits by its own
+ * copy. The proof needs nothing that an earlier agent knew. Thread safe.
  */
 public final class CommitWait {
-  private final Supplier<OptionalLong> postmaster;
-  private Optional<Boolean> on = Optional.empty();
+  // With a lower bound, since the clock may have been set back before a reload.
+  private static final String NEVER_RELOADED =
+      "SELECT pg_postmaster_start_time() - pg_conf_load_time() BETWEEN '0' AND '2s'";
 
-  public CommitWait(Supplier<OptionalLong> postmaster) {
+  private final Supplier<OptionalLong> postmaster;
+  private final AdminConnection admin;
+  private final Ticker ticker;
+  private volatile Optional<Setting> proven = Optional.empty();
+  private Setting shown = new Setting("", "");
+  private Waiting waiting = Waiting.UNKNOWN;
+  private Optional<String> loadedBeforeSignal = Optional.empty();
+  private Optional<ReloadWatch> reload = Optional.empty();
+
+  public CommitWait(Supplier<OptionalLong> postmaster, AdminConnection admin, Ticker ticker) {
     this.postmaster = postmaster;
+    this.admin = admin;
+    this.ticker = ticker;
+  }
+
+  /** The names of one run of the server. */
+  public record Setting(String startedAt, String names) {
+    public static Setting of(ServerStatus status) {
+      return new Setting(status.startedAt(), status.standbyNames());
+    }
+  }
+
+  /** What was last known of the checkpointer's switch. */
+  private enum Waiting {
+    UNKNOWN,
+    OFF,
+    ON
+  }
+
+  /** Returns at once. A commit that was acknowledged under another setting is flushed by now. */
+  public Optional<Setting> proven() {
+    return proven;
+  }
+
+  /** True if the names were empty, and the checkpointer was not seen to take others since. */
+  public synchronized boolean isOff() {
+    return waiting == Waiting.OFF;
+  }
+
+  /** Takes in what a session shows. */
+  public synchronized void seen(ServerStatus status) {
+    Setting now = Setting.of(status);
+    if (!now.startedAt().equals(shown.startedAt())) {
+      waiting = Waiting.UNKNOWN;
+    }
+    if (!now.equals(shown)) {
+      shown = now;
+      written(now.names());
+    }
+  }
+
+  /** The configuration file has these names now: the server may take them at any time. */
+  public synchronized void written(String names) {
+    proven = Optional.empty();
+    loadedBeforeSignal = Optional.empty();
+    reload = Optional.empty();
+    if (names.isEmpty()) {
+      waiting = Waiting.OFF;
+    }
   }
 
   /**
-   * To be asked whenever a session was; what is found first counts as in force.
+   * Blocks until the names that sessions show are proven; a later call goes on with the proof. Has
+   * the server reload its configuration once for each new value.
    *
-   * @param standbyNames {@code synchronous_standby_names} as the session has them
+   * @param patience when to stop trying
+   * @param deadline for the statements
+   * @return false if they are not proven yet
    */
-  public synchronized boolean isInForce(String standbyNames) {
-    Optional<Boolean> wanted = Optional.of(!standbyNames.isEmpty());
-    if (on.isEmpty() || !on.equals(wanted) && !isCheckpointerBusy()) {
-      on = wanted;
+  public boolean await(MonoTime patience, MonoTime deadline)
+      throws ResourceException, InterruptedException {
+    try {
+      return Poll.until(() -> advance(deadline), patience, ticker);
+    } catch (TaskCancelled e) {
+      throw new ResourceException(e.getMessage(), e);
     }
-    return on.equals(wanted);
   }
 
-  /** A signal wakes it, so that one that sleeps has read the configuration since. */
-  private boolean isCheckpointerBusy() {
-    return postmaster.get().stream()
-        .boxed()
-        .flatMap(server -> ServerProcesses.children(server).stream())
-        .filter(child -> ServerTitle.of(child).startsWith("checkpointer"))
-        .flatMap(child -> ServerProcesses.state(child).stream())
-        .anyMatch(state -> state != 'S');
+  private synchronized boolean advance(MonoTime deadline) throws ResourceException {
+    try {
+      ServerStatus status = admin.call(deadline, StatusQuery::ask);
+      seen(status);
+      if (shown.names().isEmpty()) {
+        return true;
+      }
+      if (proven.isEmpty() && isTakenUp(status, deadline)) {
+        waiting = Waiting.ON;
+        proven = Optional.of(shown);
+      }
+      return proven.isPresent();
+    } catch (SQLException e) {
+      throw new ResourceException("cannot see for whom commits wait: " + e.getMessage(), e);
+    }
+  }
+
+  private boolean isTakenUp(ServerStatus status, MonoTime deadline) throws SQLException {
+    if (reload.isPresent()) {
+      if (waiting != Waiting.ON && reload.get().reachedCheckpointer(status.version(), deadline)) {
+        waiting = Waiting.ON;
+      }
+      return waiting == Waiting.ON && reload.get().reachedWalSenders(deadline);
+    }
+    if (loadedBeforeSignal.isEmpty()) {
+      if (ask(NEVER_RELOADED, deadline)) {
+        return true;
+      }
+      // An idle session reads the file late, so it may show names for which no signal was sent.
+      if (ask("SELECT pg_reload_conf()", deadline)) {
+        loadedBeforeSignal = Optional.of(status.loadedAt());
+      }
+    } else if (!loadedBeforeSignal.get().equals(status.loadedAt()) && hasSignalledAll()) {
+      reload = Optional.of(new ReloadWatch(admin, ticker));
+    }
+    return false;
+  }
+
+  /** The postmaster passes a signal on to all of its children before it sleeps again. */
+  private boolean hasSignalledAll() {
+    return postmaster.get().stream().anyMatch(pid -> ServerProcesses.state(pid).orElse('S') == 'S');
+  }
+
+  private boolean ask(String sql, MonoTime deadline) throws SQLException {
+    return admin.query(deadline, sql, row -> row.getBoolean(1)).contains(true);
   }
 }

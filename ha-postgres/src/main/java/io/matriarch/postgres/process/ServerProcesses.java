@@ -128,6 +128,22 @@ final class ServerProcesses {
     }
   }
 
+  /**
+   * A text that stays the same for as long as the process sleeps without a break; empty if it does
+   * not sleep. Where the kernel does not tell, every process counts as asleep.
+   */
+  static Optional<String> sleep(long pid) {
+    try {
+      String status =
+          Files.readAllLines(PROC.resolve(pid + "/status")).stream()
+              .filter(line -> line.startsWith("State:") || line.contains("ctxt_switches:"))
+              .collect(Collectors.joining());
+      return Optional.of(status).filter(text -> text.startsWith("State:\tS"));
+    } catch (IOException goneOrNoProc) {
+      return Optional.of("");
+    }
+  }
+
   /** The processes that it has started and that have not ended. */
   static List<Long> children(long pid) {
     try {

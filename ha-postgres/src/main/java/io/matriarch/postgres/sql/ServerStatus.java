@@ -83,20 +83,30 @@ public record ServerStatus(
   }
 
   /**
-   * Up to where those that stream have what is confirmed to a commit, by the name they give. Of two
-   * with one name, such as a connection that is lost and its successor, the one behind counts.
+   * Up to where those that stream have flushed, or with {@code remote_apply} replayed, by the name
+   * they give. What is only written does not count: any session may ask for more than {@code
+   * remote_write}. Of two with one name, such as a connection that is lost and its successor, the
+   * one behind counts, also while it catches up.
    */
   public SortedMap<String, Long> confirmed() {
-    SortedMap<String, Long> confirmed = new TreeMap<>();
+    SortedMap<String, Long> confirmed = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     upToDate()
         .filter(sender -> sender.containsKey(CONFIRMED))
-        .forEach(
-            sender ->
-                confirmed.merge(
-                    StandbyNames.member((String) sender.get("application_name")),
-                    ((Number) sender.get(CONFIRMED)).longValue(),
-                    Math::min));
+        .forEach(sender -> confirmed.merge(member(sender), confirmed(sender), Math::min));
+    for (Map<String, Object> sender : senders) {
+      if ("catchup".equals(sender.get("state"))) {
+        confirmed.computeIfPresent(member(sender), (name, at) -> Math.min(at, confirmed(sender)));
+      }
+    }
     return confirmed;
+  }
+
+  private static long confirmed(Map<String, Object> sender) {
+    return ((Number) sender.getOrDefault(CONFIRMED, 0L)).longValue();
+  }
+
+  private static String member(Map<String, Object> sender) {
+    return StandbyNames.member((String) sender.get("application_name"));
   }
 
   /** Their processes. */

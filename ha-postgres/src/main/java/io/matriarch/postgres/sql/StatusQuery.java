@@ -61,7 +61,6 @@ public final class StatusQuery {
                      , pg_wal_lsn_diff(
                          CASE (SELECT reset_val FROM pg_settings WHERE name = 'synchronous_commit')
                            WHEN 'remote_apply' THEN replay_lsn
-                           WHEN 'remote_write' THEN write_lsn
                            ELSE flush_lsn END, '0/0')::bigint AS confirmed
                   FROM pg_stat_replication) r)::text AS senders
            , current_setting('synchronous_standby_names') AS standby_names

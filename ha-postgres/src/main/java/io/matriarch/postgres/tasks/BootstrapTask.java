@@ -1,9 +1,7 @@
 package io.matriarch.postgres.tasks;
 
-import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.model.Permit;
 import io.matriarch.core.model.Role;
-import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.ResourceReport.DataState;
 import io.matriarch.core.resource.StopMode;
@@ -15,7 +13,6 @@ import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.control.WorkMark.Work;
 import io.matriarch.postgres.parameters.EffectiveSettings;
 import io.matriarch.postgres.parameters.ServerRole;
-import io.matriarch.postgres.parameters.StandbyNames;
 import io.matriarch.postgres.process.CommandResult;
 import io.matriarch.postgres.process.Signals.Signal;
 import java.io.IOException;
@@ -84,7 +81,6 @@ public final class BootstrapTask {
       EffectiveSettings settings = instance.configure(clusterConfig);
       appendHba(settings);
       instance.files().write(settings, ServerRole.PRIMARY, Optional.empty(), major);
-      waitFromTheStart(settings, major);
       if (custom.isPresent()) {
         custom.get().prepareRecovery();
       }
@@ -115,19 +111,6 @@ public final class BootstrapTask {
       throw e;
     } finally {
       instance.state().filling(false);
-    }
-  }
-
-  /** In strict mode not even a new cluster acknowledges a commit without a replica. */
-  private void waitFromTheStart(EffectiveSettings settings, int major)
-      throws ResourceException, InterruptedException {
-    Mode mode = settings.synchronous().mode();
-    if (mode != Mode.OFF && settings.synchronous().strict()) {
-      SyncStandbys noneYet = new SyncStandbys(mode == Mode.QUORUM, 1, SyncStandbys.NONE.names());
-      instance
-          .files()
-          .rewrite(
-              settings, ServerRole.PRIMARY, major, false, Optional.of(StandbyNames.text(noneYet)));
     }
   }
 

@@ -67,6 +67,7 @@ public record Instance(
     Postmaster postmaster =
         new Postmaster(config, () -> PassFile.environment(local.get()), runner, user, ticker, hint);
     Connections connections = new Connections(local, postmaster::address);
+    AdminConnection admin = new AdminConnection(connections, ticker);
     Scripts scripts = new Scripts(user, ticker);
     PassFile passFile = new PassFile(local, data);
     InstanceState state = new InstanceState(local);
@@ -83,7 +84,7 @@ public record Instance(
         new ControlFileReader(config.dataDir(), programs, runner),
         postmaster,
         connections,
-        new AdminConnection(connections, ticker),
+        admin,
         new ConfigurationFiles(
             local,
             data,
@@ -92,7 +93,7 @@ public record Instance(
             postmaster::knowsItsEnvironment),
         passFile,
         state,
-        new CommitWait(postmaster::pid),
+        new CommitWait(postmaster::pid, admin, ticker),
         scripts,
         new Callbacks(hooks, config.scope(), scripts),
         new TaskScripts(hooks, scripts, ticker),

@@ -1,0 +1,57 @@
+package io.matriarch.postgres.sql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.matriarch.core.model.Lsn;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+class ServerStatusTest {
+  @Test
+  void aReplicaThatCatchesUpConfirmsNothingAndOutweighsItsLostConnection() {
+    ServerStatus status =
+        withSenders(
+            List.of(
+                sender("b", "catchup", 100),
+                sender("b", "streaming", 900),
+                sender("c", "catchup", 800),
+                sender("d", "streaming", 700)));
+
+    assertThat(status.confirmed()).isEqualTo(Map.of("b", 100L, "d", 700L));
+  }
+
+  private static Map<String, Object> sender(String name, String state, long confirmed) {
+    return Map.of("application_name", name, "state", state, "confirmed", confirmed);
+  }
+
+  private static ServerStatus withSenders(List<Map<String, Object>> senders) {
+    Lsn none = new Lsn(0);
+    return new ServerStatus(
+        false,
+        150000,
+        "",
+        "",
+        "1",
+        1,
+        none,
+        none,
+        none,
+        0,
+        1,
+        Optional.empty(),
+        false,
+        "",
+        none,
+        "",
+        "",
+        true,
+        new TreeMap<>(),
+        List.of(),
+        senders,
+        "",
+        "");
+  }
+}
