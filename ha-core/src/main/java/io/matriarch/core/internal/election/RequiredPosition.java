@@ -1,6 +1,5 @@
 package io.matriarch.core.internal.election;
 
-import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.Position;
@@ -43,7 +42,7 @@ public final class RequiredPosition {
       return Optional.empty();
     }
     String gap = "I am at " + s.position().orElseThrow();
-    if (s.state().config().synchronous().mode() != Mode.OFF) {
+    if (SyncMembers.inForce(s)) {
       return Optional.of(
           "I lack acknowledged commits: %s, standbys had confirmed %s"
               .formatted(gap, required(s).orElseThrow()));

@@ -73,7 +73,9 @@ public final class Witness {
         .filter(leader -> streams && s.position().isPresent())
         .filter(
             leader ->
-                s.leaderMember().orElseThrow().timeline().orElse(0) == s.position().get().epoch())
+                s.leaderMember()
+                    .filter(member -> member.timeline().orElse(0) == s.position().get().epoch())
+                    .isPresent())
         .map(LeaderRecord::term);
   }
 

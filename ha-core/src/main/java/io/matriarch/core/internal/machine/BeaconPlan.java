@@ -117,7 +117,7 @@ final class BeaconPlan {
                 .filter(task -> task.spec() instanceof TaskSpec.Stop stop && stop.handingOver())
                 .isPresent();
     return draft.election.isEmpty()
-        && draft.config.synchronous().mode() == Mode.OFF
+        && (draft.config.synchronous().mode() == Mode.OFF || draft.sync.continuity().asynchronous())
         && (handingOver || draft.memory.shutdownRequested());
   }
 }

@@ -9,6 +9,7 @@ import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.SortedSet;
 
 /**
  * What a node remembers of those who confirm its commits.
@@ -112,6 +113,22 @@ public record SyncState(
         .orderedAt(now)
         .orderAt(done ? now : now.plus(AGAIN))
         .build();
+  }
+
+  /** The streaming replicas that have reached the mark, and all that was seen acknowledged. */
+  public SortedSet<String> complete(Confirmations seen) {
+    return SyncStandbys.names(
+        seen.confirmed().keySet().stream()
+            .filter(name -> reachedMark(name, seen) && seen.confirmed().get(name) >= acknowledged)
+            .toList());
+  }
+
+  /** The streaming replicas that lack something that was seen acknowledged. */
+  public SortedSet<String> behind(Confirmations seen) {
+    return SyncStandbys.names(
+        seen.confirmed().keySet().stream()
+            .filter(name -> seen.confirmed().get(name) < acknowledged)
+            .toList());
   }
 
   /** This replica has everything that was acknowledged before the present setting took effect. */

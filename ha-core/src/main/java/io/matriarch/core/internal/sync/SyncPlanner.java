@@ -175,19 +175,16 @@ public final class SyncPlanner {
     SynchronousReplication config = s.state().config().synchronous();
     Standbys standbys = Standbys.of(s, seen);
     boolean quorum = config.mode() == Mode.QUORUM;
-    SortedSet<String> streaming = those(seen.confirmed().keySet(), any -> true);
-    SortedSet<String> behind =
-        those(streaming, name -> seen.confirmed().get(name) < s.state().sync().acknowledged());
+
     return new SyncSet(
         s.self().value(),
         listed,
         awaited(seen),
         new SyncStandbys(
             quorum, standbys.chosen().size(), quorum ? standbys.active() : standbys.chosen()),
-        those(
-            streaming, name -> !behind.contains(name) && s.state().sync().reachedMark(name, seen)),
-        behind,
-        those(standbys.active(), streaming::contains),
+        s.state().sync().complete(seen),
+        s.state().sync().behind(seen),
+        those(standbys.active(), seen.confirmed()::containsKey),
         SyncStandbys.names(
             s.view().orElseThrow().members().values().stream()
                 .filter(SyncPlanner::leaves)

@@ -118,7 +118,8 @@ record SyncSet(
 
   /** False if somebody changed the setting or the document, or if listed copies have lost WAL. */
   private boolean holds() {
-    return lackingUnder(inForce, voters()) <= listed.quorum()
+    return listed.quorum() < Math.max(1, voters().size())
+        && lackingUnder(inForce, voters()) <= listed.quorum()
         && common(voters(), behind).size() <= listed.quorum();
   }
 
