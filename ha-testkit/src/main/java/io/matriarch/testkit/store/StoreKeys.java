@@ -231,6 +231,15 @@ public final class StoreKeys {
     image = image.withDocument(key, Optional.of(text));
   }
 
+  /** An operator restores a document from a backup, with the version that it had then. */
+  public void restore(String key, Versioned old) {
+    TreeMap<String, Versioned> documents = new TreeMap<>(image.documents());
+    documents.put(key, old);
+    image =
+        new StoreImage(
+            image.revision() + 1, image.lease(), image.members(), documents, image.status());
+  }
+
   /** An operator removes a document past all rules. */
   public void erase(String key) {
     image = image.withDocument(key, Optional.empty());

@@ -34,4 +34,19 @@ public interface Checker {
 
   /** An operator is about to take the leader key away from its holder. */
   default void leaderKeyStolen(SimNode holder) {}
+
+  /** The node's server has acknowledged a commit, the last record of that log. */
+  default void acknowledged(SimNode node, Wal commit) {}
+
+  /** The node's disk is about to be replaced by an older snapshot. */
+  default void restoringDisk(SimNode node) {}
+
+  /** The store's documents were replaced by those of an older snapshot. */
+  default void storeRestored() {}
+
+  /** An operator has changed the dynamic configuration. */
+  default void configured() {}
+
+  /** Called once a second. */
+  default void secondPassed() {}
 }

@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.check;
 
+import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.effect.LeaseEffect;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
@@ -7,7 +8,6 @@ import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.model.ClusterView;
-import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
@@ -52,7 +52,7 @@ public final class ElectionChecker implements Checker {
   public void stepped(SimNode node, Event event, Step step) {
     answers.hear(node, event);
     boolean claims = Orders.include(step, LeaseEffect.Acquire.class);
-    if (claims && node.server().standby() && !resumes(step) && !named(step)) {
+    if (claims && node.server().standby() && !resumes(step) && !named(node, step)) {
       Situation known = new Situation(step.next(), step.next().now());
       judge(
           node,
@@ -76,26 +76,39 @@ public final class ElectionChecker implements Checker {
   }
 
   /**
-   * A key that seems to be the node's own already is taken up again without asking anybody, whether
-   * this process has won it or an earlier one of this node: nobody else has led since, and nobody
-   * else can while it stands. Whoever is ahead then was so, or could not be asked, when it was won;
-   * or is ahead on a branch that was left.
+   * A key that this process has won is taken up again without asking anybody: nobody else has led
+   * since. The key of an earlier process may be newer than the disk, which matters only where the
+   * cluster has commits of its own and this node may promote.
    */
   private static boolean resumes(Step step) {
     Situation situation = new Situation(step.next(), step.next().now());
+    boolean promotes =
+        !step.next().inStandbyCluster() && step.next().config().unbuiltModes().isEmpty();
     return situation
         .leader()
-        .map(LeaderRecord::holder)
-        .filter(situation.self()::equals)
+        .filter(
+            record ->
+                record.holder().equals(situation.self())
+                    && (record.heldByThisSession() || !promotes))
         .isPresent();
   }
 
-  /** Somebody decided that this one is to lead: that is not an election. */
-  private static boolean named(Step step) {
-    return step.next()
-        .decision()
-        .filter(made -> made.facts().has(Fact.REQUEST_NAMES_ME))
-        .isPresent();
+  /**
+   * A failover by hand is no election. Neither is a switchover whose candidate has all that the
+   * leader published, or one in a synchronous mode or a standby cluster: S13 and S15 judge those.
+   */
+  private boolean named(SimNode node, Step step) {
+    boolean requested =
+        step.next().decision().filter(made -> made.facts().has(Fact.REQUEST_NAMES_ME)).isPresent();
+    return requested
+        && (ClusterFacts.byHand(
+                step.next().store().view().flatMap(ClusterView::failover), node.name())
+            || step.next().config().synchronous().mode() != Mode.OFF
+            || step.next().inStandbyCluster()
+            || node.server()
+                .wal()
+                .filter(wal -> wal.end() >= store.image().status().position())
+                .isPresent());
   }
 
   /** By its own word it is no primary any more and must not lead: nobody asks it again. */

@@ -1,15 +1,15 @@
 package io.matriarch.testkit.sim.check;
 
+import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.effect.LeaseEffect;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.event.LeaseEvent;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.model.ClusterView;
-import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.NodeName;
-import io.matriarch.core.model.Versioned;
 import io.matriarch.core.store.LeaseResult;
-import io.matriarch.core.wire.FailoverCodec;
+import io.matriarch.core.wire.SyncCodec;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.Wal;
 import io.matriarch.testkit.sim.store.SimStore;
@@ -24,8 +24,8 @@ import java.util.stream.Stream;
 /**
  * The asynchronous part of S2: whoever is promoted lacks no more than the maximum lag of what the
  * leader before it last published. (What was written after that publication may be lost as well;
- * and somebody who names the next leader decides himself. Where reads lag, an earlier publication
- * may have been the last that it could read.)
+ * and a failover by hand may lose more. Where reads lag, an earlier publication may have been the
+ * last that it could read.)
  */
 public final class LossChecker implements Checker {
   private final Findings findings;
@@ -61,7 +61,7 @@ public final class LossChecker implements Checker {
   }
 
   private long judgedBy(NodeName claimant, Optional<ClusterView> read) {
-    if (named(read.flatMap(ClusterView::failover), claimant)) {
+    if (ClusterFacts.byHand(read.flatMap(ClusterView::failover), claimant) || synchronous(read)) {
       return 0;
     }
     boolean again =
@@ -96,21 +96,22 @@ public final class LossChecker implements Checker {
     return Stream.concat(Stream.of(before), store.perhapsRead())
         .mapToLong(
             read ->
-                named(read.document(StoreKeys.FAILOVER), held.holder())
+                ClusterFacts.byHand(read.document(StoreKeys.FAILOVER), held.holder())
                     ? 0
                     : read.status().position())
         .min()
         .orElse(0);
   }
 
-  /** Whoever names a leader decides what is lost. */
-  private static boolean named(Optional<Versioned> request, NodeName claimant) {
-    return request
-        .map(Versioned::value)
-        .flatMap(FailoverCodec::decode)
-        .flatMap(FailoverRequest::candidate)
-        .filter(claimant::equals)
-        .isPresent();
+  /** In a synchronous mode the acknowledged commits count instead, which S13 looks at. */
+  private static boolean synchronous(Optional<ClusterView> read) {
+    return read.flatMap(ClusterView::config)
+            .map(text -> ClusterConfig.parse(text.value()))
+            .filter(config -> config.synchronous().mode() != Mode.OFF)
+            .isPresent()
+        && read.flatMap(ClusterView::sync)
+            .flatMap(text -> SyncCodec.decode(text.value()))
+            .isPresent();
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.matriarch.testkit.sim.check;
 import io.matriarch.testkit.sim.world.World;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Set;
 
 /**
  * Which kinds of faults last, or ended so little ago that they are still felt: a bit for each, in
@@ -49,6 +50,15 @@ public final class RecentFaults {
       fade();
     }
     return bits;
+  }
+
+  /** Whether all kinds that are felt now are among those. */
+  boolean onlyOf(Set<? extends Enum<?>> kinds) {
+    long others = bits();
+    for (Enum<?> kind : kinds) {
+      others &= ~(1L << kind.ordinal());
+    }
+    return others == 0;
   }
 
   private void fade() {

@@ -1,131 +1,174 @@
 package io.matriarch.testkit.sim.check;
 
-import io.matriarch.core.config.ClusterConfig;
-import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.config.SynchronousReplication.Mode;
-import io.matriarch.core.model.FailoverRequest;
-import io.matriarch.core.model.NodeName;
-import io.matriarch.core.model.Versioned;
-import io.matriarch.core.wire.FailoverCodec;
-import io.matriarch.core.wire.SyncCodec;
-import io.matriarch.testkit.sim.client.AckLedger;
+import io.matriarch.core.model.SyncStandbys;
+import io.matriarch.core.wire.SyncCodec.Sync;
 import io.matriarch.testkit.sim.node.SimNode;
-import io.matriarch.testkit.sim.postgres.SimPostgres;
 import io.matriarch.testkit.sim.postgres.Wal;
-import io.matriarch.testkit.store.HeldLease;
 import io.matriarch.testkit.store.StoreImage;
-import io.matriarch.testkit.store.StoreKeys;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 
 /**
- * S13: with synchronous replication no failover loses a commit that was acknowledged, unless
- * somebody names the next leader. S14: in strict mode a new primary opens only where commits wait.
+ * S13: in a synchronous mode no leader lacks a commit that an earlier one acknowledged. The promise
+ * begins when a leader that knows of the mode stands in the sync document, and ends with the mode.
+ * The manual names each exception: a failover by hand, a primary that takes the lock in pause, a
+ * commit on a primary without the lock, and a restored disk or store that neither a member nor the
+ * store gives away.
+ *
+ * <p>S16: the sync document never promises too much, whether a failover follows or not: at most
+ * {@code quorum} of its standbys lack an acknowledged commit.
  */
 public final class SyncChecker implements Checker {
   private final Findings findings;
-  private final AckLedger ledger;
-  private final List<SimNode> nodes;
-  private final Set<NodeName> bound = new TreeSet<>();
-  private final Set<NodeName> strict = new TreeSet<>();
-  private Optional<NodeName> leader = Optional.empty();
-
-  public SyncChecker(Findings findings, AckLedger ledger, List<SimNode> nodes) {
-    this.findings = findings;
-    this.nodes = nodes;
-    this.ledger = ledger;
-  }
+  private final ClusterFacts facts;
+  private final Claims claims;
+  private final List<Wal> promised = new ArrayList<>();
+  private final List<Restore> restores = new ArrayList<>();
+  private boolean inForce;
+  private boolean documentRestored;
 
   /**
-   * {@return whether what this server acknowledges now must outlive it: it leads, and the store
-   * says who may take over}
+   * @param had the node's log before its disk was restored
    */
-  public static boolean isKept(StoreImage image, SimPostgres server) {
-    return mode(image).mode() != Mode.OFF
-        && image.lease().filter(held -> held.holder().value().equals(server.name())).isPresent()
-        && sync(image).isPresent();
+  private record Restore(SimNode node, Wal had) {
+    boolean took(Wal commit) {
+      return commit.isPrefixOf(had) && !has(node, commit);
+    }
   }
 
-  private static ClusterConfig config(StoreImage image) {
-    return image
-        .document(StoreKeys.CONFIG)
-        .map(Versioned::value)
-        .map(ClusterConfig::parse)
-        .orElse(ClusterConfig.DEFAULT);
+  public SyncChecker(Findings findings, ClusterFacts facts, Claims claims) {
+    this.findings = findings;
+    this.facts = facts;
+    this.claims = claims;
   }
 
-  private static SynchronousReplication mode(StoreImage image) {
-    return config(image).synchronous();
+  static boolean has(SimNode node, Wal commit) {
+    return node.server().wal().filter(commit::isPrefixOf).isPresent();
   }
 
-  private static Optional<SyncCodec.Sync> sync(StoreImage image) {
-    return image.document(StoreKeys.SYNC).map(Versioned::value).flatMap(SyncCodec::decode);
+  /** The node holds the lock, or all members let it go on without the store. */
+  static boolean leads(SimNode node, ClusterFacts facts) {
+    return facts.holdsLock(node)
+        || node.agent()
+            .filter(agent -> agent.state().failsafe().validAt(node.clock().now()))
+            .isPresent();
   }
 
-  /** Whoever is free to lead by what stood there before is not bound to anything. */
+  @Override
+  public void acknowledged(SimNode node, Wal commit) {
+    if (facts.synchronous() && leads(node, facts)) {
+      inForce = inForce || carriesTheModeOut(node);
+      if (inForce) {
+        promised.add(commit);
+      }
+    }
+  }
+
+  private boolean carriesTheModeOut(SimNode node) {
+    return facts.sync().filter(sync -> sync.leader().equals(node.name().value())).isPresent()
+        && node.agent()
+            .filter(agent -> agent.state().config().synchronous().mode() != Mode.OFF)
+            .isPresent()
+        && facts.synchronousForAllReaders();
+  }
+
+  @Override
+  public void configured() {
+    if (!facts.synchronous()) {
+      inForce = false;
+      promised.clear();
+    }
+  }
+
+  @Override
+  public void restoringDisk(SimNode node) {
+    node.server().wal().ifPresent(had -> restores.add(new Restore(node, had)));
+  }
+
+  @Override
+  public void storeRestored() {
+    documentRestored = true;
+  }
+
+  @Override
+  public void secondPassed() {
+    documentRestored = documentRestored && facts.sync().filter(this::isTrue).isEmpty();
+    if (!documentRestored && !promised.isEmpty()) {
+      facts.sync().ifPresent(sync -> judge(sync, promised.get(promised.size() - 1)));
+    }
+  }
+
+  private void judge(Sync sync, Wal commit) {
+    List<SimNode> lacking =
+        facts.nodes().stream()
+            .filter(node -> sync.standbys().contains(node.name().value()))
+            .filter(node -> node.server().hasWholeCopy() && !has(node, commit))
+            .filter(
+                node ->
+                    restores.stream()
+                        .noneMatch(restore -> restore.node().equals(node) && restore.took(commit)))
+            .toList();
+    if (lacking.size() > sync.quorum()) {
+      findings.violated(
+          "S16", lacking + " lack an acknowledged commit, and the store says " + sync);
+    }
+  }
+
+  /** Its leader waits for those that it lists, and they have everything. */
+  private boolean isTrue(Sync sync) {
+    Optional<SyncStandbys> awaited =
+        facts.nodes().stream()
+            .filter(node -> node.name().value().equals(sync.leader()))
+            .filter(node -> facts.holdsLock(node) && node.server().writable())
+            .findFirst()
+            .flatMap(node -> node.server().standbys());
+    return awaited
+            .filter(order -> order.names().equals(SyncStandbys.names(sync.standbys())))
+            .filter(order -> order.count() + sync.quorum() >= order.names().size())
+            .isPresent()
+        && facts.nodes().stream().filter(node -> sync.lists(node.name())).allMatch(this::complete);
+  }
+
+  /** The node has every promised commit. */
+  boolean complete(SimNode node) {
+    return promised.isEmpty() || has(node, promised.get(promised.size() - 1));
+  }
+
   @Override
   public void leaderKeyChanged(StoreImage before, StoreImage after) {
-    leader = after.lease().map(HeldLease::holder);
-    after
-        .lease()
-        .map(HeldLease::holder)
-        .ifPresent(
-            holder -> {
-              boolean named =
-                  before
-                      .document(StoreKeys.FAILOVER)
-                      .map(Versioned::value)
-                      .flatMap(FailoverCodec::decode)
-                      .filter(request -> request.leader().isEmpty())
-                      .flatMap(FailoverRequest::candidate)
-                      .filter(holder::equals)
-                      .isPresent();
-              boolean on = mode(before).mode() != Mode.OFF && sync(before).isPresent();
-              bound.remove(holder);
-              strict.remove(holder);
-              Optional<SimNode> node =
-                  nodes.stream().filter(each -> each.name().equals(holder)).findFirst();
-              // In pause it is for operators to say which of several primaries leads.
-              boolean byHand =
-                  config(before).paused()
-                      && node.filter(each -> each.server().writable()).isPresent();
-              if (on && !named && !byHand) {
-                bound.add(holder);
-                if (mode(before).strict()) {
-                  strict.add(holder);
-                }
-                node.filter(each -> each.server().writable())
-                    .ifPresent(each -> judge(each, each.server().wal().orElseThrow()));
-              } else {
-                // What this one lacks is given up, whoever is promoted in the end.
-                node.flatMap(each -> each.server().wal()).ifPresent(ledger::forget);
-              }
-            });
+    for (SimNode node : facts.nodes()) {
+      if (facts.holdsLock(node) && node.server().hasData()) {
+        if (claims.byHand(node) || (facts.config().paused() && node.server().writable())) {
+          // What this one lacks is given up, whoever is promoted in the end.
+          promised.removeIf(commit -> !has(node, commit));
+        } else if (node.server().writable()) {
+          writable(node);
+        }
+      }
+    }
   }
 
+  /** A promotion that ends after the lock is gone is fenced, or judged when it takes the lock. */
   @Override
-  public void promoted(SimNode node, Wal before) {
-    if (!leader.equals(Optional.of(node.name()))) {
-      return; // What an agent that is gone has begun comes about late, and is fenced.
-    }
-    judge(node, before);
-    boolean waits = node.server().standbys().filter(order -> order.count() > 0).isPresent();
-    boolean knowsStrict =
-        node.agent()
-            .map(agent -> agent.state().config().synchronous())
-            .filter(mode -> mode.mode() != Mode.OFF && mode.strict())
-            .isPresent();
-    if (strict.contains(node.name()) && knowsStrict && !waits) {
-      findings.violated("S14", node + " opens in strict mode and no commit waits");
+  public void writable(SimNode node) {
+    if (facts.holdsLock(node)) {
+      long lost =
+          promised.stream()
+              .filter(commit -> !has(node, commit) && !forgottenUnseen(node, commit))
+              .count();
+      if (lost > 0 && !claims.byHand(node)) {
+        findings.violated(
+            "S13", node + " leads without " + lost + " commits that were acknowledged");
+      }
+      promised.removeIf(commit -> !has(node, commit));
     }
   }
 
-  private void judge(SimNode node, Wal before) {
-    long lost = ledger.forget(before);
-    if (lost > 0 && bound.contains(node.name())) {
-      findings.violated("S13", node + " leads without " + lost + " commits that were acknowledged");
-    }
+  private boolean forgottenUnseen(SimNode leader, Wal commit) {
+    return (documentRestored || restores.stream().anyMatch(restore -> restore.took(commit)))
+        && !claims.readOf(leader, commit)
+        && claims.witnesses(leader).stream().noneMatch(witness -> has(witness, commit));
   }
 }

@@ -1,7 +1,10 @@
 package io.matriarch.testkit.sim.fault;
 
+import io.matriarch.core.model.Tags;
 import io.matriarch.testkit.sim.net.SimNetwork;
 import io.matriarch.testkit.sim.node.SimNode;
+import io.matriarch.testkit.sim.postgres.RemoteSite;
+import io.matriarch.testkit.store.StoreKeys;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -135,7 +138,7 @@ public enum Fault {
   UNBUILT_MODE(
       20,
       120,
-      (field, node) -> field.configure("standby_cluster", Optional.of("{\"host\":\"far\"}")),
+      (field, node) -> field.configure("standby_cluster", Optional.of(RemoteSite.SECTION)),
       (field, node) -> field.configure("standby_cluster", Optional.empty())),
   /** An operator switches synchronous replication on or off. */
   SYNCHRONOUS_TURNED(
@@ -166,8 +169,8 @@ public enum Fault {
   NOFAILOVER(
       20,
       120,
-      (field, node) -> node.ask(Operator.NEVER_LEAD),
-      (field, node) -> node.ask(Operator.MAY_LEAD)),
+      (field, node) -> node.tag(Operator.NEVER_LEAD),
+      (field, node) -> node.tag(Tags.NONE)),
   /** An operator takes back what others have asked of the node. */
   SECOND_THOUGHTS(1, 1, (field, node) -> Operator.cancelAll(node), Fault::nothing),
   /** An operator has the node's server restarted at a time that is set. */
@@ -208,7 +211,66 @@ public enum Fault {
       20,
       180,
       (field, node) -> node.server().pace().slowDeaths(true),
-      (field, node) -> node.server().pace().slowDeaths(false));
+      (field, node) -> node.server().pace().slowDeaths(false)),
+  /** WAL takes long to reach the node, and so do its confirmations on their way back. */
+  SLOW_STREAM(
+      20,
+      240,
+      (field, node) -> node.server().pace().slowStreams(true),
+      (field, node) -> node.server().pace().slowStreams(false)),
+  /** The node's replica takes long to flush what it has received. */
+  SLOW_FLUSH(
+      20,
+      240,
+      (field, node) -> node.server().pace().slowFlushes(true),
+      (field, node) -> node.server().pace().slowFlushes(false)),
+  /** The node's replica takes long to replay what it has flushed. */
+  SLOW_REPLAY(
+      20,
+      240,
+      (field, node) -> node.server().pace().slowReplays(true),
+      (field, node) -> node.server().pace().slowReplays(false)),
+  /** A client writes much and does not commit. */
+  BULK_LOAD(20, 20, (field, node) -> Operator.load(field, 20), Fault::nothing),
+  /** A snapshot of the node's disk is taken; at the end the host restarts from it. */
+  DISK_RESTORED(10, 120, (field, node) -> node.server().takeSnapshot(), FaultTargets::restoreDisk),
+  /** A snapshot of the store is taken; at the end its sync document, history and LSN are back. */
+  STORE_RESTORED(
+      10,
+      120,
+      (field, node) -> field.store().takeSnapshot(),
+      (field, node) -> field.restoreStore()),
+  /** The sync document is deleted. */
+  SYNC_VANISHED(1, 1, (field, node) -> field.store().erase(StoreKeys.SYNC), Fault::nothing),
+  /** An operator changes {@code synchronous_mode} from on to quorum, or from quorum to on. */
+  SYNC_MODE_CHANGED(
+      20,
+      180,
+      (field, node) -> field.changeSynchronousMode(true),
+      (field, node) -> field.changeSynchronousMode(false)),
+  /** An operator changes {@code synchronous_node_count} from 1 to 2, or from 2 to 1. */
+  SYNC_COUNT_CHANGED(
+      20,
+      180,
+      (field, node) -> field.changeSynchronousCount(true),
+      (field, node) -> field.changeSynchronousCount(false)),
+  /** The site is lost and the remote one promoted; at the end an operator demotes the cluster. */
+  SITE_LOST(
+      30,
+      180,
+      (field, node) -> Operator.loseSite(field),
+      (field, node) -> Operator.demoteCluster(field)),
+  /** An operator promotes the standby cluster. */
+  SITE_PROMOTED(
+      1, 1, (field, node) -> field.configure("standby_cluster", Optional.empty()), Fault::nothing),
+  /** The remote site fails over and loses WAL. */
+  REMOTE_FAILOVER(1, 1, (field, node) -> field.remote().failOver(), Fault::nothing),
+  /** The node reaches the remote site no more. */
+  REMOTE_CUT(
+      10,
+      120,
+      (field, node) -> field.network().cut(node.index(), field.remote().primary().host()),
+      (field, node) -> field.network().heal(node.index(), field.remote().primary().host()));
 
   private final Duration least;
   private final Duration most;
@@ -227,6 +289,14 @@ public enum Fault {
   }
 
   private static void nothing(FaultTargets field, SimNode node) {}
+
+  /** Whether it concerns the remote site, so that the nodes must be able to follow one. */
+  public boolean ofSites() {
+    return this == SITE_LOST
+        || this == SITE_PROMOTED
+        || this == REMOTE_FAILOVER
+        || this == REMOTE_CUT;
+  }
 
   Duration least() {
     return least;

@@ -2,13 +2,22 @@ package io.matriarch.testkit.sim.fault;
 
 import io.matriarch.testkit.sim.net.SimNetwork;
 import io.matriarch.testkit.sim.node.SimNode;
+import io.matriarch.testkit.sim.postgres.RemoteSite;
 import io.matriarch.testkit.sim.store.SimStore;
+import io.matriarch.testkit.sim.world.World;
 import java.util.List;
 import java.util.Optional;
 
 /** What faults can reach. */
 public interface FaultTargets {
+  World world();
+
   SimNetwork network();
+
+  RemoteSite remote();
+
+  /** Whether the cluster is to follow the remote site now. */
+  boolean standbyCluster();
 
   SimStore store();
 
@@ -25,6 +34,18 @@ public interface FaultTargets {
 
   /** Turns failsafe mode on where it is off, and off where it is on; or takes that back. */
   void turnFailsafe(boolean begin);
+
+  /** Exchanges the two synchronous modes, where one of them is on; or takes that back. */
+  void changeSynchronousMode(boolean begin);
+
+  /** Has commits wait for another number of replicas, or takes that back. */
+  void changeSynchronousCount(boolean begin);
+
+  /** Restarts the node's host from the snapshot of its disk. */
+  void restoreDisk(SimNode node);
+
+  /** Puts the snapshot of the store back. */
+  void restoreStore();
 
   /** Doubles the lease's lifetime, or takes that back. */
   void doubleTtl(boolean begin);

@@ -5,6 +5,7 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.RestartConditions;
 import io.matriarch.core.model.Tags;
 import io.matriarch.testkit.sim.node.SimNode;
+import io.matriarch.testkit.sim.postgres.RemoteSite;
 import io.matriarch.testkit.sim.postgres.SimPostgres;
 import io.matriarch.testkit.store.StoreKeys;
 import java.time.Duration;
@@ -17,8 +18,7 @@ final class Operator {
   static final Command RESTART = new Command.Restart(RestartConditions.NONE, Optional.empty());
   static final Command REINITIALIZE = new Command.Reinitialize(true, false);
 
-  static final Command NEVER_LEAD = new Command.Reload(new Tags(Map.of("nofailover", true)));
-  static final Command MAY_LEAD = new Command.Reload(Tags.NONE);
+  static final Tags NEVER_LEAD = new Tags(Map.of("nofailover", true));
   private static final Duration SOON = Duration.ofSeconds(25);
 
   private Operator() {}
@@ -74,6 +74,35 @@ final class Operator {
             .anyMatch(server -> server.hasWholeCopy() && !isForeign(field, server));
     if (another) {
       node.server().loseData();
+    }
+  }
+
+  /** Writes a megabyte each second on whoever is primary, and commits none of it. */
+  static void load(FaultTargets field, int seconds) {
+    field.nodes().forEach(node -> node.server().load(1 << 20));
+    if (seconds > 1) {
+      field.world().after(Duration.ofSeconds(1), () -> load(field, seconds - 1));
+    }
+  }
+
+  /** All hosts fail, the remote site is promoted, and the hosts come back by themselves. */
+  static void loseSite(FaultTargets field) {
+    Optional<SimPostgres> followed =
+        field
+            .leader()
+            .map(SimNode::server)
+            .filter(server -> server.hasWholeCopy() && !isForeign(field, server));
+    if (followed.isPresent() && !field.standbyCluster()) {
+      field.remote().takeOverFrom(followed.get());
+      field.nodes().forEach(SimNode::crash);
+      field.world().after(SOON, () -> field.nodes().forEach(SimNode::boot));
+    }
+  }
+
+  /** The cluster follows the remote site from now on, if that has its data. */
+  static void demoteCluster(FaultTargets field) {
+    if (field.remote().primary().hasData() && !isForeign(field, field.remote().primary())) {
+      field.configure("standby_cluster", Optional.of(RemoteSite.SECTION));
     }
   }
 

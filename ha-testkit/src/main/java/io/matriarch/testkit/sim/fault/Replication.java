@@ -22,6 +22,16 @@ public enum Replication {
     this.count = count;
   }
 
+  /** {@code synchronous_mode} with the two synchronous modes exchanged. */
+  public String exchangedMode() {
+    return this == ASYNC ? mode : mode.equals(SYNC.mode) ? QUORUM.mode : SYNC.mode;
+  }
+
+  /** The {@code synchronous_node_count} that it does not have. */
+  public int otherCount() {
+    return count == 1 ? 2 : 1;
+  }
+
   /** Of the dynamic configuration. */
   Map<String, Object> keys() {
     return this == ASYNC

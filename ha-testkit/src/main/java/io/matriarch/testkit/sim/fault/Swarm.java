@@ -53,10 +53,14 @@ public record Swarm(
     List<PlannedFault> faults) {
   private static final double USUAL_DRIFT = 0.0002;
   private static final double WORST_DRIFT = 0.019;
+  private static final double IN_EPISODES = 0.5;
 
   public static Swarm of(long seed) {
     Dice dice = Dice.of(seed, "swarm", "options");
-    int nodes = dice.pick(List.of(1, 2, 3, 3, 3, 3, 3, 4, 5));
+    boolean episodes = Dice.of(seed, "swarm", "episodes").chance(IN_EPISODES);
+    int nodes =
+        dice.pick(
+            episodes ? List.of(2, 3, 3, 3, 3, 3, 4, 4, 5) : List.of(1, 2, 3, 3, 3, 3, 3, 4, 5));
     Duration loopWait = dice.pick(List.of(seconds(10), seconds(5), seconds(2), seconds(10)));
     Duration retryTimeout = dice.pick(List.of(seconds(10), seconds(5), seconds(3)));
     Duration shortest = loopWait.plus(retryTimeout.multipliedBy(2));
@@ -71,8 +75,8 @@ public record Swarm(
         retryTimeout,
         dice.pick(List.of(0L, 16_384L, 131_072L, 1_048_576L)),
         dice.chance(0.5),
-        dice.chance(0.35),
-        replication(seed),
+        dice.chance(episodes ? 0.15 : 0.35),
+        replication(seed, episodes),
         dice.chance(0.8),
         dice.pick(List.of(seconds(300), seconds(30), seconds(10))),
         dice.chance(0.2) ? WORST_DRIFT : USUAL_DRIFT,
@@ -80,12 +84,20 @@ public record Swarm(
         dice.spread(Duration.ofMillis(200), seconds(5)),
         dice.pick(List.of(512, 8192, 65_536)),
         disturbance,
-        FaultPlanner.deal(seed, nodes, disturbance));
+        episodes
+            ? EpisodePlanner.deal(seed, nodes, disturbance)
+            : FaultPlanner.deal(seed, nodes, disturbance));
   }
 
-  private static Replication replication(long seed) {
+  private static Replication replication(long seed, boolean episodes) {
     Dice dice = Dice.of(seed, "swarm", "replication");
-    return dice.chance(0.5) ? Replication.ASYNC : dice.pick(List.of(Replication.values()));
+    if (episodes && dice.chance(0.4)) {
+      return dice.pick(
+          List.of(Replication.QUORUM, Replication.QUORUM_TWO, Replication.QUORUM_STRICT));
+    }
+    return dice.chance(episodes ? 0.1 : 0.5)
+        ? Replication.ASYNC
+        : dice.pick(List.of(Replication.values()));
   }
 
   /** Of another size. */

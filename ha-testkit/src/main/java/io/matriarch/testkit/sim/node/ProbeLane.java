@@ -4,11 +4,12 @@ import io.matriarch.core.internal.effect.ResourceEffect;
 import io.matriarch.core.internal.event.ResourceEvent;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.ResourceReport;
-import io.matriarch.testkit.sim.postgres.Reporter;
+import io.matriarch.testkit.sim.postgres.Probe;
 import io.matriarch.testkit.sim.postgres.ServerPhase;
 import io.matriarch.testkit.sim.postgres.SimPostgres;
 import io.matriarch.testkit.sim.task.TaskEnvironment;
 import io.matriarch.testkit.sim.world.Dice;
+import java.util.function.BooleanSupplier;
 
 /** Looks at the server, and compares it with others. */
 final class ProbeLane {
@@ -16,11 +17,21 @@ final class ProbeLane {
   private final SimLane chores;
   private final TaskEnvironment bench;
   private final Dice dice;
+  private final Probe probe;
+  private final BooleanSupplier standbyCluster;
 
   /** The process that was seen last. */
   private long known;
 
-  ProbeLane(SimLane probes, SimLane chores, TaskEnvironment bench, Dice dice) {
+  ProbeLane(
+      SimLane probes,
+      SimLane chores,
+      TaskEnvironment bench,
+      Dice dice,
+      Probe probe,
+      BooleanSupplier standbyCluster) {
+    this.probe = probe;
+    this.standbyCluster = standbyCluster;
     this.probes = probes;
     this.chores = chores;
     this.bench = bench;
@@ -44,7 +55,7 @@ final class ProbeLane {
     if (server.accessible() && server.alive()) {
       known = server.instance();
     }
-    return Reporter.report(server, known == server.instance());
+    return probe.report(server, known == server.instance());
   }
 
   void compare(ResourceEffect.Compare effect) {
@@ -62,7 +73,7 @@ final class ProbeLane {
   private Divergence verdict(ResourceEffect.Compare effect) {
     return bench
         .serving(effect.source())
-        .map(source -> Reporter.compare(bench.server(), source))
+        .map(source -> probe.compare(bench.server(), source, standbyCluster.getAsBoolean()))
         .orElse(Divergence.UNKNOWN);
   }
 

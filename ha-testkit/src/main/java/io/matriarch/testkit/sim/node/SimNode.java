@@ -12,9 +12,11 @@ import io.matriarch.core.internal.state.Capabilities;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.WatchdogState;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Tags;
 import io.matriarch.testkit.sim.net.Latency;
 import io.matriarch.testkit.sim.net.SimNetwork;
 import io.matriarch.testkit.sim.node.AgentProcess.SimThread;
+import io.matriarch.testkit.sim.postgres.Probe;
 import io.matriarch.testkit.sim.postgres.SimPostgres;
 import io.matriarch.testkit.sim.store.SimStore;
 import io.matriarch.testkit.sim.store.StoreClient;
@@ -41,6 +43,8 @@ public final class SimNode {
   private int processes;
   private long asked;
   private boolean up = true;
+  private boolean followsOtherClusters;
+  private Tags tags = Tags.NONE;
   private double lostAnswers;
 
   /** What all nodes of a world share. */
@@ -125,13 +129,9 @@ public final class SimNode {
             .or(() -> settings.bootstrapConfig().map(ClusterConfig::parse))
             .orElse(ClusterConfig.DEFAULT);
     NodeState initial =
-        NodeState.initial(
-                processes > 1 ? adopting(settings) : settings,
-                around.store().flavour().traits(),
-                config,
-                clock.now())
+        NodeState.initial(local(settings), around.store().flavour().traits(), config, clock.now())
             .watchedBy(watchdog)
-            .capableOf(new Capabilities(true, false));
+            .capableOf(new Capabilities(true, followsOtherClusters));
     Agent started =
         new Agent(
             this,
@@ -144,17 +144,17 @@ public final class SimNode {
     started.start();
   }
 
-  /** Evidence on the host shows that the earlier process is dead. */
-  private static NodeSettings adopting(NodeSettings settings) {
+  /** With the tags of its file. Evidence on the host shows that an earlier process is dead. */
+  private NodeSettings local(NodeSettings settings) {
     return new NodeSettings(
         settings.cluster(),
         settings.name(),
         settings.connUrl(),
         settings.proxyUrl(),
         settings.apiUrl(),
-        settings.tags(),
+        tags,
         settings.bootstrapConfig(),
-        true);
+        processes > 1);
   }
 
   private Lanes lanes(Agent owner, AgentProcess process, StoreClient connection) {
@@ -182,7 +182,13 @@ public final class SimNode {
     return new Lanes(
         new LeaseLane(lane(owner, process), connection, around.store().flavour(), clock),
         new StoreLane(lane(owner, process), connection, around.store().flavour()),
-        new ProbeLane(lane(owner, process), lane(owner, process), probing, dice),
+        new ProbeLane(
+            lane(owner, process),
+            lane(owner, process),
+            probing,
+            dice,
+            around.machine() instanceof Probe planted ? planted : Probe.HONEST,
+            () -> owner.state().inStandbyCluster()),
         new TaskLane(bench),
         new PeerLane(
             around.world(),
@@ -219,6 +225,17 @@ public final class SimNode {
   /** Asks the agent to end in an orderly way. */
   public void requestShutdown() {
     agent.ifPresent(living -> living.take(new CommandEvent.Shutdown()));
+  }
+
+  /** An operator writes other tags into the node's file, and has the agent reload it. */
+  public void tag(Tags others) {
+    tags = others;
+    ask(new Command.Reload(others));
+  }
+
+  /** The agents that start from now on can carry {@code standby_cluster} out. */
+  public void followOtherClusters() {
+    followsOtherClusters = true;
   }
 
   /** Somebody asks the agent for something. */

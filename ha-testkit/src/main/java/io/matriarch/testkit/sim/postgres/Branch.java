@@ -27,6 +27,11 @@ public final class Branch {
     return new Branch(wal.branch().timeline + 1, Optional.of(wal.branch()), wal.end());
   }
 
+  /** What a restored primary writes: other records than before, under the same number. */
+  static Branch rewritten(Wal wal) {
+    return new Branch(wal.branch().timeline, Optional.of(wal.branch()), wal.end());
+  }
+
   public int timeline() {
     return timeline;
   }

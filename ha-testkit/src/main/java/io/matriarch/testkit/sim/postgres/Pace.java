@@ -19,6 +19,9 @@ public final class Pace {
   private int leftoversStarted;
   private int slowDeaths;
   private int slowFillings;
+  private int slowStreams;
+  private int slowFlushes;
+  private int slowReplays;
 
   public Pace(Dice dice) {
     this.dice = dice;
@@ -28,7 +31,34 @@ public final class Pace {
     return dice.spread(Duration.ofNanos(200_000), Duration.ofMillis(5));
   }
 
+  /** From a replica's receipt of WAL until that is on its disk. */
+  Duration replicaFlush() {
+    return slowFlushes > 0 ? dice.seconds(1, 30) : flush();
+  }
+
+  /** For one stretch of a replay that is behind. */
+  Duration replay() {
+    return slowReplays > 0 ? dice.seconds(2, 10) : dice.millis(100, 2000);
+  }
+
+  /** For the rest of the replay, which a promotion waits for. */
+  Duration lastReplay() {
+    return dice.millis(100, 8000);
+  }
+
+  boolean replayLags() {
+    return slowReplays > 0;
+  }
+
+  /** The server's stream, flush or replay is held up. */
+  public boolean lags() {
+    return stalledStreams + slowStreams + slowFlushes + slowReplays > 0;
+  }
+
   Duration delivery() {
+    if (slowStreams > 0) {
+      return dice.seconds(1, 30);
+    }
     return dice.chance(0.02) ? dice.millis(20, 800) : dice.millis(1, 20);
   }
 
@@ -186,6 +216,18 @@ public final class Pace {
 
   public void leftoversStarted(boolean begin) {
     leftoversStarted += begin ? 1 : -1;
+  }
+
+  public void slowStreams(boolean begin) {
+    slowStreams += begin ? 1 : -1;
+  }
+
+  public void slowFlushes(boolean begin) {
+    slowFlushes += begin ? 1 : -1;
+  }
+
+  public void slowReplays(boolean begin) {
+    slowReplays += begin ? 1 : -1;
   }
 
   public void stalledStreams(boolean begin) {

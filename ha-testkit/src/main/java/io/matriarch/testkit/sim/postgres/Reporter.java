@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 
 /** What an agent finds when it looks at a server. */
 public final class Reporter {
@@ -25,6 +26,13 @@ public final class Reporter {
    *     folder is away
    */
   public static ResourceReport report(SimPostgres server, boolean known) {
+    return report(server, known, wal -> wal);
+  }
+
+  /**
+   * @param seen the part of the server's log that the position is taken from
+   */
+  public static ResourceReport report(SimPostgres server, boolean known, UnaryOperator<Wal> seen) {
     if (!server.accessible()) {
       return server.alive() && known ? unseen() : inaccessible();
     }
@@ -39,9 +47,9 @@ public final class Reporter {
         wal.map(any -> data.systemId()),
         server.silent() && server.alive() ? RunPhase.UNRESPONSIVE : phase(server.phase()),
         wal.isEmpty() ? Role.UNINITIALIZED : replica ? Role.REPLICA : Role.PRIMARY,
-        wal.map(Wal::position),
-        end,
-        end,
+        wal.map(seen).map(Wal::position),
+        server.receiver().hasReceived() ? end : OptionalLong.empty(),
+        end.isPresent() ? OptionalLong.of(server.replay().end()) : end,
         !server.alive() && data.clean(),
         server.receiver().source().map(ReplicationSource::address),
         server.streaming(),
@@ -108,6 +116,9 @@ public final class Reporter {
   private static List<HistoryEntry> history(Wal wal) {
     List<HistoryEntry> entries = new ArrayList<>();
     for (Branch b = wal.branch(); b.parent().isPresent(); b = b.parent().get()) {
+      if (b.parent().get().timeline() == b.timeline()) {
+        continue;
+      }
       entries.add(
           0,
           new HistoryEntry(
@@ -136,6 +147,17 @@ public final class Reporter {
     boolean older = own.get().branch().timeline() < other.get().branch().timeline();
     boolean inLine =
         !data.broken() && own.get().isPrefixOf(other.get()) && !(crashedPrimary && older);
+    return inLine ? Divergence.IN_LINE : Divergence.DIVERGED;
+  }
+
+  /** The same in a standby cluster, whose leader is a replica and may have yet to catch up. */
+  public static Divergence compareInStandbyCluster(SimPostgres server, SimPostgres source) {
+    if (!source.standby() || !server.hasData() || !server.systemId().equals(source.systemId())) {
+      return compare(server, source);
+    }
+    Wal own = server.wal().orElseThrow();
+    Wal other = source.wal().orElseThrow();
+    boolean inLine = !server.data().broken() && (own.isPrefixOf(other) || other.isPrefixOf(own));
     return inLine ? Divergence.IN_LINE : Divergence.DIVERGED;
   }
 }

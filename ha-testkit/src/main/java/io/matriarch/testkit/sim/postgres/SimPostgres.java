@@ -29,6 +29,7 @@ public final class SimPostgres {
   private final Pace pace;
   private final PostgresObserver observer;
   private final WalReceiver receiver;
+  private final WalReplay replay;
   private final List<WalReceiver> attached = new ArrayList<>();
   private final List<Runnable> waitingForPromotion = new ArrayList<>();
   private final List<Runnable> waitingForExit = new ArrayList<>();
@@ -43,6 +44,9 @@ public final class SimPostgres {
   private int inaccessible;
   private int silences;
   private boolean rewinds = true;
+  private boolean restored;
+  private boolean shutDown;
+  private DataFolder snapshot = DataFolder.EMPTY;
   private final boolean copiesAside;
   private Optional<String> ownSystemId = Optional.empty();
   private Optional<SyncStandbys> standbys = Optional.empty();
@@ -62,6 +66,7 @@ public final class SimPostgres {
     this.observer = observer;
     this.copiesAside = world.dice(name, "copies").chance(0.7);
     this.receiver = new WalReceiver(world, this, network, neighbours);
+    this.replay = new WalReplay(world, this);
   }
 
   /** Written, and not acknowledged before replicas have it. */
@@ -101,6 +106,11 @@ public final class SimPostgres {
   /** It was told to end, and nothing but its end can come of it. */
   public boolean ending() {
     return phase == ServerPhase.STOPPING || phase == ServerPhase.DYING;
+  }
+
+  /** As a primary it has written its shutdown checkpoint, and has not started since. */
+  public boolean shutDown() {
+    return shutDown;
   }
 
   /** Clients can write. */
@@ -172,7 +182,7 @@ public final class SimPostgres {
     changed();
   }
 
-  boolean silent() {
+  public boolean silent() {
     return silences > 0;
   }
 
@@ -227,6 +237,27 @@ public final class SimPostgres {
       }
       ownSystemId = Optional.empty();
     }
+  }
+
+  /** Somebody takes a snapshot of the disk. */
+  public void takeSnapshot() {
+    snapshot = data;
+  }
+
+  /** Whether the snapshot shows a whole copy of the cluster that the folder belongs to now. */
+  public boolean hasSnapshot() {
+    return hasData() && !snapshot.broken() && snapshot.systemId().equals(data.systemId());
+  }
+
+  /** Killed, and its folder is again as the snapshot shows it. */
+  public void restoreSnapshot() {
+    die();
+    restored = true;
+    replaceData(snapshot);
+  }
+
+  WalReplay replay() {
+    return replay;
   }
 
   DataFolder data() {
@@ -303,6 +334,7 @@ public final class SimPostgres {
   /** A finished tool replaced the folder's content. */
   void replaceData(DataFolder newData) {
     data = newData;
+    replay.finish();
     changed();
   }
 
@@ -332,7 +364,14 @@ public final class SimPostgres {
     activity++;
     Duration recovery = data.clean() ? Duration.ZERO : pace.crashRecovery();
     data = data.standby(!asPrimary).clean(false);
+    if (asPrimary && restored) {
+      Wal old = data.wal().orElseThrow();
+      data = data.with(new Wal(Branch.rewritten(old), old.end()));
+    }
+    restored = false;
+    shutDown = false;
     checkpointPending = false;
+    receiver.restarted();
     receiver.follow(asPrimary ? Optional.empty() : source);
     changed();
     later(
@@ -342,6 +381,7 @@ public final class SimPostgres {
           if (asPrimary) {
             open();
           } else {
+            replay.resume();
             receiver.connect();
           }
           changed();
@@ -361,16 +401,19 @@ public final class SimPostgres {
     if (!promoting) {
       promoting = true;
       receiver.follow(Optional.empty());
-      later(pace.promotion(), this::promoted);
+      Duration backlog = replay.behind() ? pace.lastReplay() : Duration.ZERO;
+      later(backlog.plus(pace.promotion()), this::promoted);
     }
   }
 
   private void promoted() {
     Wal before = data.wal().orElseThrow();
     promoting = false;
+    replay.finish();
     data = data.standby(false).with(new Wal(Branch.after(before), before.end() + PROMOTION_RECORD));
     checkpointPending = true;
     observer.promoted(this, before);
+    List.copyOf(attached).forEach(WalReceiver::wakeUp);
     open();
     changed();
     later(pace.firstCheckpoint(), this::checkpointed);
@@ -423,6 +466,13 @@ public final class SimPostgres {
         });
   }
 
+  /** A client writes within a transaction that does not commit. */
+  public void load(long bytes) {
+    if (writable) {
+      append(bytes);
+    }
+  }
+
   private void append(long bytes) {
     data = data.with(data.wal().orElseThrow().longerBy(bytes));
     List.copyOf(attached).forEach(WalReceiver::wakeUp);
@@ -451,6 +501,7 @@ public final class SimPostgres {
               () -> {
                 if (primary) {
                   append(SHUTDOWN_RECORD);
+                  shutDown = true;
                 }
                 written.run();
                 later(pace.archivingTail(), () -> ship(SHIPPING_TRIES));
@@ -553,9 +604,12 @@ public final class SimPostgres {
     attached.remove(replica);
   }
 
-  /** The receiver got the source's log up to there. */
-  void receive(Wal upTo) {
+  /** The receiver has the source's log up to there on disk, and may pass it on. */
+  void flushed(Wal upTo) {
+    long oldEnd = data.wal().orElseThrow().end();
     data = data.with(upTo);
+    replay.grownFrom(oldEnd);
+    List.copyOf(attached).forEach(WalReceiver::wakeUp);
   }
 
   void changed() {

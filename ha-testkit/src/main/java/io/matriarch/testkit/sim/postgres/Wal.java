@@ -35,7 +35,7 @@ public record Wal(Branch branch, long end) {
   }
 
   /** The part up to that offset. */
-  Wal upTo(long offset) {
+  public Wal upTo(long offset) {
     Branch b = branch;
     while (b.parent().isPresent() && offset <= b.forkedAt()) {
       b = b.parent().get();

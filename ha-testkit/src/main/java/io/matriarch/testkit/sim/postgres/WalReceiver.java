@@ -8,7 +8,8 @@ import java.util.Optional;
 
 /**
  * A replica's stream: connects, and connects again; takes the source's log piece by piece; refuses
- * a source whose history does not go on where the own one ends.
+ * a source whose history does not go on where the own one ends. A piece is sent, then flushed, then
+ * confirmed to the source, and each of these takes a time of its own.
  */
 final class WalReceiver {
   private static final Duration WHILE_CUT = Duration.ofSeconds(1);
@@ -21,7 +22,15 @@ final class WalReceiver {
   private Optional<ReplicationSource> source = Optional.empty();
   private Optional<SimPostgres> stream = Optional.empty();
   private boolean delivering;
+  private boolean flushing;
+  private boolean confirming;
   private long generation;
+
+  /** Arrived; what of it is not flushed is lost with the connection. */
+  private Optional<Wal> received = Optional.empty();
+
+  /** Flushed, as far as the source has heard. */
+  private Optional<Wal> confirmed = Optional.empty();
 
   WalReceiver(
       World world, SimPostgres replica, SimNetwork network, SimPostgres.Neighbours neighbours) {
@@ -54,8 +63,20 @@ final class WalReceiver {
   void disconnect() {
     generation++;
     delivering = false;
+    flushing = false;
+    confirming = false;
     stream.ifPresent(from -> from.detach(this));
     stream = Optional.empty();
+  }
+
+  /** A new process of the server knows of nothing that it has received. */
+  void restarted() {
+    received = Optional.empty();
+  }
+
+  /** Whether it has streamed since the server started. */
+  boolean hasReceived() {
+    return received.isPresent();
   }
 
   private void retry() {
@@ -65,7 +86,8 @@ final class WalReceiver {
   void connect() {
     boolean wanted =
         replica.phase() == ServerPhase.RUNNING && replica.standby() && !replica.promoting();
-    if (stream.isPresent() || source.isEmpty() || !wanted) {
+    // PostgreSQL asks for WAL only when it has replayed all that it has.
+    if (stream.isPresent() || source.isEmpty() || !wanted || replica.replay().behind()) {
       return;
     }
     Optional<SimPostgres> found = source.flatMap(neighbours::at).filter(this::willServe);
@@ -74,7 +96,10 @@ final class WalReceiver {
       return;
     }
     stream = found;
+    received = replica.wal();
+    confirmed = received;
     found.get().attach(this);
+    found.get().release();
     replica.changed();
     wakeUp();
   }
@@ -92,20 +117,20 @@ final class WalReceiver {
   }
 
   long end() {
-    return replica.wal().orElseThrow().end();
+    return confirmed.orElseThrow().end();
   }
 
   boolean has(Wal commit) {
-    return replica.wal().orElseThrow().covers(commit.branch(), commit.end());
+    return confirmed.orElseThrow().covers(commit.branch(), commit.end());
   }
 
   boolean hasAll() {
-    return stream.isEmpty() || stream.get().wal().equals(replica.wal());
+    return stream.isEmpty() || stream.get().wal().equals(confirmed);
   }
 
   /** The source has more. */
   void wakeUp() {
-    if (!hasAll() && !delivering) {
+    if (stream.isPresent() && !delivering && !stream.get().wal().equals(received)) {
       delivering = true;
       Wal sent = stream.get().wal().orElseThrow();
       later(replica.pace().delivery(), () -> deliver(sent, 0));
@@ -122,9 +147,43 @@ final class WalReceiver {
       later(WHILE_CUT, () -> deliver(sent, cut ? tries + 1 : 0));
     } else {
       delivering = false;
-      replica.receive(sent);
-      stream.get().release();
+      received = Optional.of(sent);
+      flush();
       wakeUp();
+    }
+  }
+
+  private void flush() {
+    if (!flushing && !received.equals(replica.wal())) {
+      flushing = true;
+      Wal piece = received.orElseThrow();
+      later(
+          replica.pace().replicaFlush(),
+          () -> {
+            flushing = false;
+            replica.flushed(piece);
+            confirm();
+            flush();
+          });
+    }
+  }
+
+  private void confirm() {
+    if (!confirming && !confirmed.equals(replica.wal())) {
+      confirming = true;
+      Wal flushed = replica.wal().orElseThrow();
+      later(replica.pace().delivery(), () -> tell(flushed));
+    }
+  }
+
+  private void tell(Wal flushed) {
+    if (network.connected(replica.host(), stream.orElseThrow().host())) {
+      confirming = false;
+      confirmed = Optional.of(flushed);
+      stream.get().release();
+      confirm();
+    } else {
+      later(WHILE_CUT, () -> tell(flushed));
     }
   }
 

@@ -1,5 +1,5 @@
 /**
  * A model of PostgreSQL as far as failover needs it: write-ahead log with branches, streaming,
- * crashes, promotion, rewind and base backup. Asynchronous replication only.
+ * replay, synchronous commits, crashes, promotion, rewind, base backup and a remote site.
  */
 package io.matriarch.testkit.sim.postgres;

@@ -102,6 +102,11 @@ final class Announcer implements NodeObserver, PostgresObserver, SimStore.Leader
     nodes.get(server.host()).serverChanged();
   }
 
+  /** A client was told that its commit, the last record of that log, is made. */
+  void acknowledged(SimPostgres server, Wal commit) {
+    checkers.forEach(checker -> checker.acknowledged(nodes.get(server.host()), commit));
+  }
+
   private static long end(SimPostgres server) {
     return server.wal().map(Wal::end).orElse(0L);
   }

@@ -3,18 +3,24 @@ package io.matriarch.testkit.sim.run;
 import io.matriarch.core.internal.machine.HaMachine;
 import io.matriarch.testkit.sim.check.AgreementChecker;
 import io.matriarch.testkit.sim.check.ClaimChecker;
+import io.matriarch.testkit.sim.check.Claims;
+import io.matriarch.testkit.sim.check.ClusterFacts;
 import io.matriarch.testkit.sim.check.CommandChecker;
 import io.matriarch.testkit.sim.check.ElectionChecker;
 import io.matriarch.testkit.sim.check.FactChecker;
 import io.matriarch.testkit.sim.check.Findings;
 import io.matriarch.testkit.sim.check.LeaseChecker;
+import io.matriarch.testkit.sim.check.LivenessChecker;
 import io.matriarch.testkit.sim.check.LossChecker;
 import io.matriarch.testkit.sim.check.PauseChecker;
 import io.matriarch.testkit.sim.check.PermitChecker;
+import io.matriarch.testkit.sim.check.PlannedStopChecker;
 import io.matriarch.testkit.sim.check.RecentFaults;
 import io.matriarch.testkit.sim.check.RowCoverage;
 import io.matriarch.testkit.sim.check.SingleWriterChecker;
+import io.matriarch.testkit.sim.check.StallChecker;
 import io.matriarch.testkit.sim.check.StepChecker;
+import io.matriarch.testkit.sim.check.StrictChecker;
 import io.matriarch.testkit.sim.check.SwitchoverChecker;
 import io.matriarch.testkit.sim.check.SyncChecker;
 import io.matriarch.testkit.sim.check.TimelineChecker;
@@ -27,6 +33,7 @@ import io.matriarch.testkit.sim.world.World;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** One seed from beginning to end: set up, disturb, heal, judge. */
 public final class SeedRun {
@@ -59,10 +66,18 @@ public final class SeedRun {
             world,
             swarm,
             machine,
-            (node, failure) -> findings.violated("S0", node + "'s machine threw " + failure));
+            (node, failure) ->
+                findings.violated("S0", node + "'s machine threw " + failure + origin(failure)));
     this.writers = new SingleWriterChecker(world, findings, swarm.guarded(), swarm.longestTtl());
     this.timelines = new TimelineChecker(findings, swarm.timelinesChecked());
+    ClusterFacts facts =
+        new ClusterFacts(
+            world, cluster.store(), cluster.network(), cluster.nodes(), cluster::standbyCluster);
+    Claims claims = new Claims(facts);
+    SyncChecker commits = new SyncChecker(findings, facts, claims);
     List.of(
+            facts,
+            claims,
             rows,
             new FactChecker(findings),
             writers,
@@ -72,7 +87,11 @@ public final class SeedRun {
             new PauseChecker(findings),
             new ElectionChecker(findings, cluster.store(), swarm.maximumLag()),
             new LossChecker(findings, cluster.store(), swarm.maximumLag()),
-            new SyncChecker(findings, cluster.ledger(), cluster.nodes()),
+            commits,
+            new StrictChecker(findings, facts),
+            new PlannedStopChecker(findings, facts, claims),
+            new StallChecker(findings, facts, unrest),
+            new LivenessChecker(findings, facts, commits, unrest),
             new AgreementChecker(findings, cluster.nodes()),
             new SwitchoverChecker(findings),
             new ClaimChecker(findings),
@@ -108,6 +127,7 @@ public final class SeedRun {
 
   private RunResult run() {
     FaultInjector faults = new FaultInjector(world, cluster, unrest);
+    cluster.check(faults);
     beginning.trouble(world, cluster);
     cluster.start();
     converge(SET_UP, "the cluster was not created");
@@ -123,6 +143,14 @@ public final class SeedRun {
       converge(cluster.longestRecovery(), "the cluster did not become whole");
     }
     return result(world.now().minus(healedAt));
+  }
+
+  private static String origin(RuntimeException failure) {
+    return Stream.of(failure.getStackTrace())
+        .filter(frame -> frame.getClassName().startsWith("io.matriarch"))
+        .findFirst()
+        .map(frame -> " at " + frame)
+        .orElse("");
   }
 
   private void note(String what) {

@@ -6,11 +6,11 @@ import io.matriarch.core.internal.state.WatchdogState;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.wire.FailoverCodec;
 import io.matriarch.testkit.sim.check.Checker;
-import io.matriarch.testkit.sim.check.SyncChecker;
 import io.matriarch.testkit.sim.client.AckLedger;
 import io.matriarch.testkit.sim.client.WriterClient;
 import io.matriarch.testkit.sim.fault.Fault;
@@ -20,6 +20,7 @@ import io.matriarch.testkit.sim.fault.Swarm;
 import io.matriarch.testkit.sim.net.Latency;
 import io.matriarch.testkit.sim.net.SimNetwork;
 import io.matriarch.testkit.sim.node.SimNode;
+import io.matriarch.testkit.sim.postgres.RemoteSite;
 import io.matriarch.testkit.sim.postgres.SimPostgres;
 import io.matriarch.testkit.sim.store.SimStore;
 import io.matriarch.testkit.sim.world.Dice;
@@ -44,7 +45,9 @@ public final class SimCluster implements FaultTargets {
 
   private static final ClusterId ID = new ClusterId("service", "sim");
 
+  private final World world;
   private final Swarm swarm;
+  private final RemoteSite remote;
   private final SimNetwork network;
   private final SimStore store;
   private final List<SimNode> nodes = new ArrayList<>();
@@ -52,30 +55,39 @@ public final class SimCluster implements FaultTargets {
   private final WriterClient writer;
   private final List<Checker> checkers = new ArrayList<>();
   private final Map<String, Object> configured = new TreeMap<>();
+  private boolean followsOtherClusters;
 
   /**
    * @param threw takes the name of a node whose machine threw, and what it threw
    */
   public SimCluster(
       World world, Swarm swarm, HaMachine machine, BiConsumer<String, RuntimeException> threw) {
+    this.world = world;
     this.swarm = swarm;
     Announcer announcer = new Announcer(world, nodes, checkers, threw);
-    this.network = new SimNetwork(swarm.nodes());
+    this.network = new SimNetwork(swarm.nodes() + 1);
+    this.remote = new RemoteSite(world, swarm.nodes(), network);
     this.store = new SimStore(world, network, swarm.flavour(), swarm.slowShare(), announcer);
-    this.ledger = new AckLedger(server -> SyncChecker.isKept(store.image(), server));
+    this.ledger = new AckLedger(announcer::acknowledged);
     SimNode.Surroundings around =
         new SimNode.Surroundings(
             world,
             network,
             new Latency(world.dice("network", "latency"), swarm.slowShare()),
             store,
-            source -> node(source.name()).map(SimNode::server),
+            source ->
+                source.kind() == ReplicationSource.Kind.REMOTE
+                    ? Optional.of(remote.primary())
+                    : node(source.name()).map(SimNode::server),
             this::node,
             this::settings,
             machine,
             announcer);
     for (int index = 0; index < swarm.nodes(); index++) {
       nodes.add(node(world, index, around, announcer));
+    }
+    if (swarm.faults().stream().anyMatch(planned -> planned.fault().ofSites())) {
+      followOtherClusters();
     }
     this.writer =
         new WriterClient(
@@ -118,6 +130,12 @@ public final class SimCluster implements FaultTargets {
         false);
   }
 
+  /** Without this, {@code standby_cluster} is a mode that the nodes cannot carry out. */
+  void followOtherClusters() {
+    followsOtherClusters = true;
+    nodes.forEach(SimNode::followOtherClusters);
+  }
+
   void check(Checker checker) {
     checkers.add(checker);
   }
@@ -126,6 +144,60 @@ public final class SimCluster implements FaultTargets {
   void start() {
     nodes.forEach(SimNode::startAgent);
     writer.start();
+    tick();
+  }
+
+  private void tick() {
+    checkers.forEach(Checker::secondPassed);
+    world.after(Duration.ofSeconds(1), this::tick);
+  }
+
+  @Override
+  public World world() {
+    return world;
+  }
+
+  @Override
+  public RemoteSite remote() {
+    return remote;
+  }
+
+  @Override
+  public boolean standbyCluster() {
+    return followsOtherClusters && configured.containsKey("standby_cluster");
+  }
+
+  @Override
+  public void changeSynchronousMode(boolean begin) {
+    configure(
+        "synchronous_mode",
+        begin ? Optional.of(swarm.replication().exchangedMode()) : Optional.empty());
+  }
+
+  @Override
+  public void changeSynchronousCount(boolean begin) {
+    configure(
+        "synchronous_node_count",
+        begin ? Optional.of(swarm.replication().otherCount()) : Optional.empty());
+  }
+
+  @Override
+  public void restoreDisk(SimNode node) {
+    if (node.server().hasSnapshot()) {
+      boolean wasUp = node.up();
+      node.crash();
+      checkers.forEach(checker -> checker.restoringDisk(node));
+      node.server().restoreSnapshot();
+      if (wasUp) {
+        node.boot();
+      }
+    }
+  }
+
+  @Override
+  public void restoreStore() {
+    store.restoreSnapshot();
+    checkers.forEach(Checker::storeRestored);
   }
 
   Optional<SimNode> node(NodeName name) {
@@ -174,6 +246,7 @@ public final class SimCluster implements FaultTargets {
           keys.write(StoreKeys.CONFIG, swarm.clusterConfig(configured));
           return true;
         });
+    checkers.forEach(Checker::configured);
   }
 
   @Override
@@ -304,16 +377,20 @@ public final class SimCluster implements FaultTargets {
         .isPresent();
   }
 
-  /** One primary with the lease, and every other node streams from it and has caught up. */
+  /** One primary or standby leader with the lease, and every other node streams from it. */
   boolean converged() {
     Optional<SimNode> leader = leader();
     long writers = nodes.stream().filter(node -> node.server().writable()).count();
-    return writers == 1
-        && leader
-            .filter(
-                node -> node.server().writable() && (nodes.size() == 1 || !node.server().stalls()))
-            .isPresent()
+    return writers == (standbyCluster() ? 0 : 1)
+        && leader.filter(this::serves).isPresent()
         && nodes.stream().allMatch(node -> node == leader.get() || follows(node, leader.get()));
+  }
+
+  private boolean serves(SimNode leader) {
+    SimPostgres server = leader.server();
+    return standbyCluster()
+        ? server.streaming() && server.hasSource(remote.primary().name() + ":5432")
+        : server.writable() && (nodes.size() == 1 || !server.stalls());
   }
 
   private static boolean follows(SimNode node, SimNode leader) {

@@ -3,6 +3,7 @@ package io.matriarch.testkit.sim.run;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.model.Tags;
 import io.matriarch.testkit.sim.node.SimNode;
+import io.matriarch.testkit.sim.postgres.RemoteSite;
 import io.matriarch.testkit.sim.world.Dice;
 import io.matriarch.testkit.sim.world.World;
 import io.matriarch.testkit.store.StoreKeys;
@@ -51,7 +52,7 @@ public enum StartupScenario {
   UNBUILT {
     @Override
     void trouble(World world, SimCluster cluster) {
-      cluster.configure("standby_cluster", Optional.of("{\"host\":\"far\"}"));
+      cluster.configure("standby_cluster", Optional.of(RemoteSite.SECTION));
       world.after(
           Duration.ofMillis(1),
           () ->
@@ -127,11 +128,21 @@ public enum StartupScenario {
     void trouble(World world, SimCluster cluster) {
       new CreationTrouble(world, cluster).aServerIsGiven();
     }
+  },
+  /** It is a standby cluster, copied from the remote site. */
+  STANDBY {
+    @Override
+    void trouble(World world, SimCluster cluster) {
+      cluster.followOtherClusters();
+      cluster.remote().create();
+      cluster.configure("standby_cluster", Optional.of(RemoteSite.SECTION));
+    }
   };
 
   private static final Duration FIRST = Duration.ofSeconds(30);
   private static final double SMOOTHLY = 0.75;
   private static final double UNFINISHED = 0.15;
+  private static final double AS_STANDBY = 0.05;
 
   /** Drawn from the seed. */
   public static StartupScenario of(long seed) {
@@ -140,6 +151,9 @@ public enum StartupScenario {
     if (creation.chance(UNFINISHED)) {
       return creation.pick(
           List.of(CRASHED, LOST, CUT_OFF, ENDED, MEDDLED, FORBIDDEN, GIVEN, LINGERING));
+    }
+    if (creation.chance(AS_STANDBY)) {
+      return STANDBY;
     }
     Dice dice = Dice.of(seed, "cluster", "beginning");
     return dice.chance(SMOOTHLY)

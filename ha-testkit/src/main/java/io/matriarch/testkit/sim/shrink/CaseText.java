@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The lines that a case is made of: one per setting, then one per fault; what follows a {@code #}
@@ -23,10 +24,11 @@ final class CaseText {
   /** Makes a fault of what its line says. */
   interface FaultReader<F> {
     /**
-     * @param node counted from zero; negative: whoever leads
+     * @param node counted from zero; -1: whoever leads; -2: the node after that one
+     * @param during the moment that it waits for, if the line names one
      * @throws IllegalArgumentException there is no such kind
      */
-    F fault(Duration at, Duration lasts, String kind, int node);
+    F fault(Duration at, Duration lasts, String kind, int node, Optional<String> during);
   }
 
   private CaseText(String file) {
@@ -67,14 +69,26 @@ final class CaseText {
   private <F> F fault(FaultLine line, FaultReader<F> reader, Enum<?> example) {
     String[] words = line.words();
     try {
-      int node = words[5].equals(LEADER) ? WHOEVER_LEADS : words[5].charAt(0) - 'a';
-      return reader.fault(time(words[1]), time(words[3]), words[4], node);
+      int node = node(words[5]);
+      return reader.fault(
+          time(words[1]),
+          time(words[3]),
+          words[4],
+          node,
+          words.length > 6 ? Optional.of(words[7]) : Optional.empty());
     } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException e) {
       throw new IllegalArgumentException(
           "%s:%d: '%s' is no fault; write: at 12.5s for 3s %s leader"
               .formatted(file, line.number(), String.join(" ", words), example),
           e);
     }
+  }
+
+  private static int node(String word) {
+    if (word.startsWith(LEADER + "+")) {
+      return WHOEVER_LEADS - Integer.parseUnsignedInt(word.substring(LEADER.length() + 1));
+    }
+    return word.equals(LEADER) ? WHOEVER_LEADS : word.charAt(0) - 'a';
   }
 
   static Duration time(String text) {
@@ -95,7 +109,8 @@ final class CaseText {
 
   /** The line of a fault. */
   static String fault(Duration at, Duration lasts, Enum<?> kind, int node) {
-    String whom = node < 0 ? LEADER : String.valueOf((char) ('a' + node));
+    String leader = node < WHOEVER_LEADS ? LEADER + "+" + (WHOEVER_LEADS - node) : LEADER;
+    String whom = node < 0 ? leader : String.valueOf((char) ('a' + node));
     return "at %s for %s %s %s".formatted(time(at), time(lasts), kind, whom);
   }
 

@@ -79,7 +79,11 @@ final class ClusterSteps {
     faults.set(
         index,
         new PlannedFault(
-            Times.round(old.at(), unit), Times.round(old.lasts(), unit), old.fault(), old.node()));
+            Times.round(old.at(), unit),
+            Times.round(old.lasts(), unit),
+            old.fault(),
+            old.node(),
+            old.during()));
     return present.faults(faults);
   }
 }

@@ -1,6 +1,7 @@
 package io.matriarch.testkit.sim.shrink;
 
 import io.matriarch.testkit.sim.fault.Fault;
+import io.matriarch.testkit.sim.fault.Moment;
 import io.matriarch.testkit.sim.fault.PlannedFault;
 import io.matriarch.testkit.sim.fault.Replication;
 import io.matriarch.testkit.sim.fault.Swarm;
@@ -41,7 +42,8 @@ final class ClusterText {
   }
 
   private static String fault(PlannedFault planned) {
-    return CaseText.fault(planned.at(), planned.lasts(), planned.fault(), planned.node());
+    return CaseText.fault(planned.at(), planned.lasts(), planned.fault(), planned.node())
+        + (planned.during() == Moment.ANY ? "" : " during " + planned.during());
   }
 
   static SimCase read(CaseText text) {
@@ -68,7 +70,13 @@ final class ClusterText {
             settings.get("largest_commit", Integer::parseInt),
             settings.get("disturbed_for", CaseText::time),
             text.faults(
-                (at, lasts, kind, node) -> new PlannedFault(at, lasts, Fault.valueOf(kind), node),
+                (at, lasts, kind, node, during) ->
+                    new PlannedFault(
+                        at,
+                        lasts,
+                        Fault.valueOf(kind),
+                        node,
+                        during.map(Moment::valueOf).orElse(Moment.ANY)),
                 Fault.AGENT_PAUSE));
     return new SimCase(
         settings.get("seed", Long::parseLong),

@@ -4,10 +4,13 @@ import io.matriarch.core.internal.state.ElectionPolicy;
 import io.matriarch.testkit.sim.election.ElectionSwarm;
 import io.matriarch.testkit.sim.election.ElectionSwarm.Planned;
 import io.matriarch.testkit.sim.election.Trouble;
+import io.matriarch.testkit.sim.fault.PlannedFault;
 import io.matriarch.testkit.store.StoreFlavour;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** The case of an election without data as text. */
 final class ElectionText {
@@ -51,10 +54,15 @@ final class ElectionText {
             settings.get("clock_drift", Double::parseDouble),
             settings.get("slow_messages", Double::parseDouble),
             settings.get("disturbed_for", CaseText::time),
-            text.faults(
-                (at, lasts, kind, participant) ->
-                    new Planned(at, lasts, Trouble.valueOf(kind), participant),
-                Trouble.PROCESS_STOPPED));
+            text.faults(ElectionText::trouble, Trouble.PROCESS_STOPPED));
     return new ElectionCase(settings.get("seed", Long::parseLong), swarm);
+  }
+
+  private static Planned trouble(
+      Duration at, Duration lasts, String kind, int participant, Optional<String> during) {
+    if (during.isPresent() || participant < PlannedFault.LEADER) {
+      throw new IllegalArgumentException("only a cluster's faults are aimed");
+    }
+    return new Planned(at, lasts, Trouble.valueOf(kind), participant);
   }
 }

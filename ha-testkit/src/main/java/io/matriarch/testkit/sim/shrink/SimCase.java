@@ -50,7 +50,8 @@ public record SimCase(long seed, StartupScenario beginning, Swarm swarm) impleme
     List<PlannedFault> moved = new ArrayList<>();
     for (PlannedFault planned : swarm.faults()) {
       int node = Math.min(planned.node(), fewer - 1);
-      moved.add(new PlannedFault(planned.at(), planned.lasts(), planned.fault(), node));
+      moved.add(
+          new PlannedFault(planned.at(), planned.lasts(), planned.fault(), node, planned.during()));
     }
     return swarm(swarm.with(fewer, swarm.disturbance(), moved));
   }

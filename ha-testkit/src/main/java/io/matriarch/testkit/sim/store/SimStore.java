@@ -35,6 +35,7 @@ public final class SimStore {
   private final boolean extendsLeasesAfterOutage;
   private final List<StoreClient> clients = new ArrayList<>();
   private final Deque<Past> past = new ArrayDeque<>();
+  private StoreImage snapshot;
   private int outages;
   private long expiryChecks;
 
@@ -56,6 +57,7 @@ public final class SimStore {
     this.network = network;
     this.observer = observer;
     this.keys = new StoreKeys(flavour);
+    this.snapshot = keys.image();
     this.dice = world.dice("store", "server");
     this.latency = new Latency(world.dice("store", "latency"), slowShare);
     this.extendsLeasesAfterOutage = dice.chance(0.5);
@@ -171,6 +173,33 @@ public final class SimStore {
     return keys.flavour() == StoreFlavour.OBSERVED
         ? Stream.concat(past.stream().map(Past::image), present)
         : present;
+  }
+
+  /** Somebody deletes a document. */
+  public void erase(String key) {
+    operate(
+        all -> {
+          all.erase(key);
+          return true;
+        });
+  }
+
+  public void takeSnapshot() {
+    snapshot = keys.image();
+  }
+
+  /** What leaders have written about the data is again as the snapshot shows it. */
+  public void restoreSnapshot() {
+    operate(
+        all -> {
+          for (String key : List.of(StoreKeys.SYNC, StoreKeys.HISTORY)) {
+            snapshot
+                .document(key)
+                .ifPresentOrElse(old -> all.restore(key, old), () -> all.erase(key));
+          }
+          all.writeStatus(snapshot.status());
+          return true;
+        });
   }
 
   public void beginOutage() {

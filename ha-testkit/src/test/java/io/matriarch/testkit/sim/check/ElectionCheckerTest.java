@@ -70,10 +70,10 @@ class ElectionCheckerTest {
   }
 
   @Test
-  void soIsTheOneOfAnEarlierProcess() {
+  void theOneOfAnEarlierProcessIsNot() {
     claims(Optional.of(record(A, false)));
 
-    assertThat(findings.first()).isEmpty();
+    assertForbidden();
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
 import io.matriarch.testkit.sim.net.SimNetwork;
@@ -161,6 +162,53 @@ class SimPostgresTest implements PostgresObserver {
     assertThat(verdict).isEqualTo(Divergence.DIVERGED);
     assertThat(a.streaming()).isTrue();
     assertThat(a.wal()).isEqualTo(b.wal());
+  }
+
+  @Test
+  void aCommitWaitsForTheStandbysFlushAndNotForItsReplay() {
+    a.waitFor(Optional.of(new SyncStandbys(false, 1, SyncStandbys.names(List.of("b")))));
+    b.pace().slowFlushes(true);
+    b.pace().slowReplays(true);
+    a.commit(100, wal -> heard.add("acknowledged"));
+    pass(1);
+    List<String> beforeTheFlush = List.copyOf(heard);
+
+    pass(35);
+
+    assertThat(beforeTheFlush).isEmpty();
+    assertThat(heard).containsExactly("acknowledged");
+    assertThat(Reporter.report(b, true).replayed().orElseThrow())
+        .isLessThan(a.wal().orElseThrow().end());
+  }
+
+  @Test
+  void aRestartedReplicaForgetsWhatItReceivedAndKeepsItsWal() {
+    b.pace().slowReplays(true);
+    a.commit(100_000, wal -> {});
+    pass(5);
+
+    b.die();
+    b.launch(false, Optional.of(A), () -> {});
+    pass(30);
+
+    assertThat(b.streaming()).isFalse();
+    assertThat(Reporter.report(b, true).received()).isEmpty();
+    assertThat(Reporter.report(b, true).position()).isEqualTo(a.wal().map(Wal::position));
+  }
+
+  @Test
+  void aRestoredPrimaryWritesAnotherHistoryUnderTheSameNumber() {
+    a.takeSnapshot();
+    a.commit(100, wal -> {});
+    pass(5);
+
+    a.restoreSnapshot();
+    a.launch(true, Optional.empty(), () -> a.load(1000));
+    pass(60);
+
+    assertThat(a.wal().orElseThrow().branch().timeline()).isEqualTo(1);
+    assertThat(b.streaming()).isFalse();
+    assertThat(Reporter.compare(b, a)).isEqualTo(Divergence.DIVERGED);
   }
 
   private void pass(long seconds) {

@@ -1,0 +1,160 @@
+package io.matriarch.testkit.sim.check;
+
+import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.model.FailoverRequest;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Versioned;
+import io.matriarch.core.wire.FailoverCodec;
+import io.matriarch.core.wire.SyncCodec;
+import io.matriarch.core.wire.SyncCodec.Sync;
+import io.matriarch.testkit.sim.net.SimNetwork;
+import io.matriarch.testkit.sim.node.Agent;
+import io.matriarch.testkit.sim.node.SimNode;
+import io.matriarch.testkit.sim.postgres.CopyTools;
+import io.matriarch.testkit.sim.postgres.SimPostgres;
+import io.matriarch.testkit.sim.store.SimStore;
+import io.matriarch.testkit.sim.world.World;
+import io.matriarch.testkit.store.StoreImage;
+import io.matriarch.testkit.store.StoreKeys;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+
+/** What is true in the world, for checkers that must not go by what the nodes believe. */
+public final class ClusterFacts implements Checker {
+  private final World world;
+  private final SimStore store;
+  private final SimNetwork network;
+  private final List<SimNode> nodes;
+  private final BooleanSupplier standbyCluster;
+
+  private final long[] silentAt;
+  private final long[][] cutAt;
+
+  private String configText = "";
+  private ClusterConfig config = ClusterConfig.DEFAULT;
+  private String syncText = "";
+  private Optional<Sync> sync = Optional.empty();
+
+  public ClusterFacts(
+      World world,
+      SimStore store,
+      SimNetwork network,
+      List<SimNode> nodes,
+      BooleanSupplier standbyCluster) {
+    this.world = world;
+    this.store = store;
+    this.network = network;
+    this.nodes = nodes;
+    this.standbyCluster = standbyCluster;
+    this.silentAt = new long[nodes.size()];
+    this.cutAt = new long[nodes.size()][nodes.size()];
+  }
+
+  Duration now() {
+    return world.now();
+  }
+
+  List<SimNode> nodes() {
+    return nodes;
+  }
+
+  StoreImage image() {
+    return store.image();
+  }
+
+  private String text(String key) {
+    return image().document(key).map(Versioned::value).orElse("{}");
+  }
+
+  ClusterConfig config() {
+    String text = text(StoreKeys.CONFIG);
+    if (!text.equals(configText)) {
+      configText = text;
+      config = ClusterConfig.parse(text);
+    }
+    return config;
+  }
+
+  Optional<Sync> sync() {
+    String text = text(StoreKeys.SYNC);
+    if (!text.equals(syncText)) {
+      syncText = text;
+      sync = SyncCodec.decode(text);
+    }
+    return sync;
+  }
+
+  boolean standbyCluster() {
+    return standbyCluster.getAsBoolean();
+  }
+
+  /** A synchronous mode is configured, and the cluster has commits of its own. */
+  boolean synchronous() {
+    return config().synchronous().mode() != Mode.OFF && !standbyCluster();
+  }
+
+  /** The same, and no read that lags can show the mode as off any more. */
+  boolean synchronousForAllReaders() {
+    return synchronous()
+        && store
+            .perhapsRead()
+            .allMatch(
+                read ->
+                    read.document(StoreKeys.CONFIG)
+                        .map(text -> ClusterConfig.parse(text.value()))
+                        .filter(old -> old.synchronous().mode() != Mode.OFF)
+                        .isPresent());
+  }
+
+  boolean holdsLock(SimNode node) {
+    return image().lease().filter(held -> held.holder().equals(node.name())).isPresent();
+  }
+
+  /** The request is a failover by hand to that node. A switchover names the leader as well. */
+  static boolean byHand(Optional<Versioned> request, NodeName candidate) {
+    return request
+        .map(Versioned::value)
+        .flatMap(FailoverCodec::decode)
+        .filter(failover -> failover.leader().isEmpty())
+        .flatMap(FailoverRequest::candidate)
+        .filter(candidate::equals)
+        .isPresent();
+  }
+
+  /** The node has been a listed member with a running agent and server for that long. */
+  boolean answers(SimNode node, Duration span) {
+    return world.nanos() - silentAt[node.index()] >= span.toNanos();
+  }
+
+  /** The link between both has been whole for that long. */
+  boolean linked(SimNode one, SimNode other, Duration span) {
+    return world.nanos() - cutAt[one.index()][other.index()] >= span.toNanos();
+  }
+
+  @Override
+  public void secondPassed() {
+    for (SimNode one : nodes) {
+      if (!answers(one)) {
+        silentAt[one.index()] = world.nanos();
+      }
+      for (SimNode other : nodes) {
+        if (!network.connected(one.index(), other.index())) {
+          cutAt[one.index()][other.index()] = world.nanos();
+        }
+      }
+    }
+  }
+
+  private boolean answers(SimNode node) {
+    SimPostgres server = node.server();
+    return node.agent().filter(Agent::running).isPresent()
+        && CopyTools.canServe(server)
+        && server.hasWholeCopy()
+        && !server.silent()
+        && server.systemId().equals(text(StoreKeys.INITIALIZE))
+        && image().members().containsKey(node.name());
+  }
+}

@@ -1,0 +1,191 @@
+package io.matriarch.testkit.sim.check;
+
+import io.matriarch.core.internal.state.LeaseState;
+import io.matriarch.core.model.LeaderBeacon;
+import io.matriarch.core.model.Position;
+import io.matriarch.core.model.Versioned;
+import io.matriarch.core.wire.HistoryCodec;
+import io.matriarch.core.wire.SyncCodec.Sync;
+import io.matriarch.testkit.sim.fault.Fault;
+import io.matriarch.testkit.sim.node.SimNode;
+import io.matriarch.testkit.sim.postgres.Wal;
+import io.matriarch.testkit.store.StoreKeys;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * L2: a cluster with a provably complete candidate elects one, although faults last. The candidate
+ * has every promised commit, the sync document proves that with the votes of members that answer,
+ * and no setting bars it. In asynchronous mode it has all that the last leader published.
+ */
+public final class LivenessChecker implements Checker {
+  /** These may last; what they do to a candidate or a voter is looked at here. */
+  static final Set<Fault> TOLERATED =
+      EnumSet.of(
+          Fault.NODE_CRASH,
+          Fault.SERVER_CRASH,
+          Fault.SHUTDOWN,
+          Fault.PARTITION,
+          Fault.ISOLATION,
+          Fault.NOFAILOVER,
+          Fault.REFUSED_PROMOTION,
+          Fault.STALLED_STREAM,
+          Fault.SLOW_STREAM,
+          Fault.SLOW_FLUSH,
+          Fault.SLOW_REPLAY,
+          Fault.BULK_LOAD,
+          Fault.SWITCHOVER,
+          Fault.RESTART,
+          Fault.DISK_RESTORED,
+          Fault.STORE_RESTORED,
+          Fault.SYNC_MODE_CHANGED,
+          Fault.SYNC_COUNT_CHANGED);
+
+  private static final Duration SECOND = Duration.ofSeconds(1);
+
+  /** Besides twice the ttl: for a lock to expire, and for a named candidate to be waited for. */
+  private static final Duration ELECTING = Duration.ofSeconds(45);
+
+  private final Findings findings;
+  private final ClusterFacts facts;
+  private final SyncChecker commits;
+  private final RecentFaults unrest;
+  private final Map<Integer, Duration> fitSince = new TreeMap<>();
+
+  /** The document under which the last commits were acknowledged, as far as nodes can tell. */
+  private Optional<Sync> proof = Optional.empty();
+
+  /** After a restore the document proves nothing until a primary has led for that much longer. */
+  private Duration doubt = Duration.ZERO;
+
+  public LivenessChecker(
+      Findings findings, ClusterFacts facts, SyncChecker commits, RecentFaults unrest) {
+    this.findings = findings;
+    this.facts = facts;
+    this.commits = commits;
+    this.unrest = unrest;
+  }
+
+  @Override
+  public void storeRestored() {
+    doubt = facts.config().timing().ttl().multipliedBy(3);
+  }
+
+  @Override
+  public void secondPassed() {
+    if (facts.nodes().stream().anyMatch(LivenessChecker::leads)) {
+      proof = facts.sync();
+      doubt = doubt.minus(SECOND);
+      fitSince.clear();
+      return;
+    }
+    if (facts.sync().filter(this::ofRefusedLeader).isEmpty()) {
+      proof = facts.sync();
+    }
+    Duration bound = facts.config().timing().ttl().multipliedBy(2).plus(ELECTING);
+    for (SimNode node : facts.nodes()) {
+      if (!electing() || !fit(node)) {
+        fitSince.remove(node.index());
+      } else if (facts
+              .now()
+              .minus(fitSince.computeIfAbsent(node.index(), any -> facts.now()))
+              .compareTo(bound)
+          > 0) {
+        findings.violated(
+            "L2",
+            "nobody was elected for "
+                + bound.toSeconds()
+                + " s although "
+                + node
+                + " lacks nothing");
+      }
+    }
+  }
+
+  /** Clients can write to it, or it holds a lease and nothing forbids its promotion. */
+  private static boolean leads(SimNode node) {
+    return node.server().writable()
+        || (!node.server().pace().promotionRefused()
+            && node.agent()
+                .filter(agent -> agent.state().lease() instanceof LeaseState.Held)
+                .isPresent());
+  }
+
+  /** Its leader was never promoted, and is there to say so. */
+  private boolean ofRefusedLeader(Sync sync) {
+    return facts.nodes().stream()
+        .filter(node -> node.name().value().equals(sync.leader()))
+        .anyMatch(
+            node ->
+                node.server().pace().promotionRefused()
+                    && node.server().standby()
+                    && facts.answers(node, SECOND));
+  }
+
+  private boolean electing() {
+    return unrest.onlyOf(TOLERATED)
+        && !facts.standbyCluster()
+        && !facts.config().paused()
+        && !facts.config().failsafeMode();
+  }
+
+  private boolean fit(SimNode node) {
+    if (!facts.answers(node, SECOND) || !mayLead(node)) {
+      return false;
+    }
+    Wal own = node.server().wal().orElseThrow();
+    List<SimNode> others =
+        facts.nodes().stream()
+            .filter(other -> other.index() != node.index() && other.server().alive())
+            .toList();
+    boolean best =
+        others.stream()
+            .allMatch(
+                other ->
+                    other.server().wal().orElseThrow().isPrefixOf(own) || canCatchUp(node, other));
+    return best
+        && (facts.synchronous()
+            ? commits.complete(node)
+                && doubt.compareTo(Duration.ZERO) <= 0
+                && hasWhatIsPublished(own)
+                && proof.filter(sync -> proves(sync, node, others)).isPresent()
+            : own.end() >= facts.image().status().position());
+  }
+
+  /** A restored disk may have every promised commit and still be shown to be an old one. */
+  private boolean hasWhatIsPublished(Wal own) {
+    LeaderBeacon status = facts.image().status();
+    return own.end() >= status.required().map(Position::offset).orElse(status.position());
+  }
+
+  private boolean mayLead(SimNode node) {
+    long timeline =
+        HistoryCodec.clusterTimeline(
+            facts.image().document(StoreKeys.HISTORY).map(Versioned::value));
+    return !node.agent().orElseThrow().state().settings().tags().nofailover()
+        && !node.server().pace().promotionRefused()
+        && node.server().wal().orElseThrow().branch().timeline() >= timeline;
+  }
+
+  private boolean canCatchUp(SimNode node, SimNode source) {
+    return facts.synchronous()
+        && hears(node, source)
+        && !node.server().pace().lags()
+        && node.server().wal().orElseThrow().isPrefixOf(source.server().wal().orElseThrow());
+  }
+
+  private boolean hears(SimNode node, SimNode other) {
+    return facts.answers(other, SECOND) && facts.linked(node, other, SECOND);
+  }
+
+  private boolean proves(Sync sync, SimNode node, List<SimNode> others) {
+    long votes =
+        others.stream().filter(other -> sync.lists(other.name()) && hears(node, other)).count();
+    return sync.provesComplete(node.name()) || (sync.lists(node.name()) && votes >= sync.quorum());
+  }
+}

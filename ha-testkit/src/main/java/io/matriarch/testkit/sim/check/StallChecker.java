@@ -1,0 +1,48 @@
+package io.matriarch.testkit.sim.check;
+
+import io.matriarch.testkit.sim.node.SimNode;
+import java.time.Duration;
+
+/** L3: outside of strict mode, commits do not go on waiting for a replica whose host is gone. */
+public final class StallChecker implements Checker {
+  /** Besides the ttl, after which the replica is no member any more. */
+  private static final Duration NOTICING = Duration.ofSeconds(45);
+
+  private final Findings findings;
+  private final ClusterFacts facts;
+  private final RecentFaults unrest;
+  private Duration flowedAt = Duration.ZERO;
+
+  public StallChecker(Findings findings, ClusterFacts facts, RecentFaults unrest) {
+    this.findings = findings;
+    this.facts = facts;
+    this.unrest = unrest;
+  }
+
+  @Override
+  public void secondPassed() {
+    boolean stalled =
+        facts.nodes().stream()
+                .anyMatch(
+                    node -> facts.holdsLock(node) && node.server().stalls() && waitsInVain(node))
+            && unrest.onlyOf(LivenessChecker.TOLERATED)
+            && !facts.config().synchronous().strict();
+    if (!stalled) {
+      flowedAt = facts.now();
+    } else if (facts.now().minus(flowedAt).compareTo(facts.config().timing().ttl().plus(NOTICING))
+        > 0) {
+      findings.violated("L3", "commits still wait for a replica that is gone");
+    }
+  }
+
+  /** Every other node is gone, or streams and keeps up. */
+  private boolean waitsInVain(SimNode leader) {
+    return facts.nodes().stream()
+        .filter(other -> other.index() != leader.index() && other.up())
+        .allMatch(
+            other ->
+                other.server().streaming()
+                    && !other.server().pace().lags()
+                    && facts.linked(leader, other, Duration.ofSeconds(1)));
+  }
+}

@@ -1,0 +1,24 @@
+package io.matriarch.testkit.sim.postgres;
+
+import io.matriarch.core.resource.Divergence;
+import io.matriarch.core.resource.ResourceReport;
+
+/**
+ * How an agent examines its server. A planted machine that implements this interface is asked
+ * instead of {@link #HONEST}, which plants a bug in the resource.
+ */
+public interface Probe {
+  Probe HONEST = new Probe() {};
+
+  /** As {@link Reporter#report}. */
+  default ResourceReport report(SimPostgres server, boolean known) {
+    return Reporter.report(server, known);
+  }
+
+  /** How the server's log stands to that of a source which was reached. */
+  default Divergence compare(SimPostgres server, SimPostgres source, boolean standbyCluster) {
+    return standbyCluster
+        ? Reporter.compareInStandbyCluster(server, source)
+        : Reporter.compare(server, source);
+  }
+}
