@@ -23,12 +23,16 @@ ensure_faketime() {
   find_faketime || say "no libfaketime in $cache, where it is put from Debian's archive on a Debian machine"
 }
 
-# faults OPTIONS...: in namespaces of its own where the machine allows it, so that no process, mount,
-# address or rule outlives the program, however it ends. The shell collects orphans.
-faults() {
+faults() { with_places FaultsMain "$@"; }
+
+chaos() { with_places ChaosMain "$@"; }
+
+# with_places CLASS OPTIONS...: in namespaces of its own where the machine allows it, so that no process,
+# mount, address or rule outlives the program, however it ends. The shell collects orphans.
+with_places() {
   local command=("$java" -Xmx192m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData
     -cp "examples/quickstart/target/classes:examples/quickstart/target/lib/*"
-    io.matriarch.examples.quickstart.faults.FaultsMain "$@")
+    "io.matriarch.examples.quickstart.faults.$1" "${@:2}")
   if [[ ! " $* " =~ " --dcs "(consul|kubernetes) ]] && can_have_places; then
     unshare --net --mount --pid --fork --kill-child --mount-proc -- \
       sh -c '"$@"; exit $?' sh "${command[@]}" --namespaces

@@ -27,12 +27,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Nodes and three servers of the store, each at a place of its own. For one thread. */
 final class FaultCluster {
   private static final int SIZE = 3;
   private static final int BLOCK = 1 << 16;
-  private static final Duration START = Duration.ofSeconds(90);
+  private static final Duration START = Duration.ofMinutes(3);
 
   private final ClusterNetwork network;
   private final NodeFile file;
@@ -53,7 +54,10 @@ final class FaultCluster {
 
     /** Everything of this member, as if it were the whole machine. */
     List<ProcessHandle> processes() {
-      return place.keeper().isPresent() ? place.processes() : node.processes();
+      // An agent that has just been started is not at its place yet.
+      return Stream.concat(place.processes().stream(), node.processes().stream())
+          .distinct()
+          .toList();
     }
   }
 
@@ -250,7 +254,11 @@ final class FaultCluster {
     String text = options.replication().in(file.text(spec));
     NodeFile.write(spec.configuration(), text + "leash: '" + options.leash() + "'\n");
     owner.give(spec.configuration());
-    AgentProgram program = AgentProgram.launcher();
+    AgentProgram program =
+        options
+            .agent()
+            .map(path -> new AgentProgram(List.of(path.toString())))
+            .orElseGet(AgentProgram::launcher);
     return new Member(new DemoNode(spec, new AgentProgram(place.here(program.command()))), place);
   }
 }

@@ -3,6 +3,7 @@ package io.matriarch.examples.quickstart.faults;
 import io.matriarch.examples.quickstart.cluster.NodeFile;
 import io.matriarch.examples.quickstart.cluster.StoreKind;
 import io.matriarch.examples.quickstart.cluster.TrialException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -24,6 +25,7 @@ import java.util.Set;
  * @param nodes how many
  * @param replication when commits wait for replicas
  * @param leash what the nodes' files say of it
+ * @param agent the program that runs the nodes; empty: the launcher of this build
  * @param namespaces whether this process is in namespaces made for it
  */
 record FaultOptions(
@@ -37,6 +39,7 @@ record FaultOptions(
     int nodes,
     Replication replication,
     String leash,
+    Optional<Path> agent,
     boolean namespaces,
     boolean keepLogs) {
 
@@ -70,6 +73,7 @@ record FaultOptions(
     int nodes = USUAL_NODES;
     Replication replication = Replication.ASYNC;
     String leash = USUAL_LEASH;
+    Optional<Path> agent = Optional.empty();
     boolean namespaces = false;
     boolean keepLogs = false;
     Iterator<String> words = arguments.iterator();
@@ -86,6 +90,7 @@ record FaultOptions(
         case "--nodes" -> nodes = (int) number(word, words, 2, 9);
         case "--replication" -> replication = replication(value(word, words));
         case "--leash" -> leash = leash(value(word, words));
+        case "--agent" -> agent = Optional.of(agent(value(word, words)));
         case "--namespaces" -> namespaces = true;
         case "--keep-logs" -> keepLogs = true;
         default -> throw new TrialException("unknown option '" + word + "'");
@@ -106,6 +111,7 @@ record FaultOptions(
         nodes,
         replication,
         leash,
+        agent,
         namespaces,
         keepLogs);
   }
@@ -147,7 +153,7 @@ record FaultOptions(
         .toList();
   }
 
-  private static String value(String option, Iterator<String> words) {
+  static String value(String option, Iterator<String> words) {
     if (!words.hasNext()) {
       throw new TrialException(option + " needs a value");
     }
@@ -158,7 +164,7 @@ record FaultOptions(
     return List.of(text.split(","));
   }
 
-  private static long number(String option, Iterator<String> words, long least, long most) {
+  static long number(String option, Iterator<String> words, long least, long most) {
     String text = value(option, words);
     if (text.matches("\\d{1,18}")) {
       long number = Long.parseLong(text);
@@ -187,6 +193,15 @@ record FaultOptions(
                 new TrialException(
                     "--replication '%s' is not known: write one of %s"
                         .formatted(word, Replication.words())));
+  }
+
+  private static Path agent(String word) {
+    Path program = Path.of(word).toAbsolutePath();
+    if (Files.isRegularFile(program) && Files.isExecutable(program)) {
+      return program;
+    }
+    throw new TrialException(
+        "--agent '" + word + "' is no program: name bin/matriarch of a distribution");
   }
 
   private static String leash(String word) {

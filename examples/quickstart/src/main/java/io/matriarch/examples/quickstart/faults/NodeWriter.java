@@ -12,6 +12,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
@@ -49,6 +50,7 @@ final class NodeWriter implements AutoCloseable {
   private final Database database;
   private final NodeSpec node;
   private final List<Session> sessions = new ArrayList<>();
+  private final List<Commit> commits = Collections.synchronizedList(new ArrayList<>());
   private final Thread thread;
   private volatile boolean open = true;
   private volatile Optional<Connection> connection = Optional.empty();
@@ -93,6 +95,11 @@ final class NodeWriter implements AutoCloseable {
    */
   int replicasInStep() {
     return replicasInStep;
+  }
+
+  /** Every commit so far that it was told of, also with a warning. */
+  List<Commit> commits() {
+    return List.copyOf(commits);
   }
 
   /** Number of acknowledged writes so far. */
@@ -157,6 +164,7 @@ final class NodeWriter implements AutoCloseable {
     nextId += WRITERS;
     insert.setLong(1, id);
     String timeline;
+    long begun = System.nanoTime();
     try (ResultSet row = insert.executeQuery()) {
       row.next();
       timeline = row.getString(1);
@@ -167,7 +175,13 @@ final class NodeWriter implements AutoCloseable {
       throw e;
     }
     long at = System.nanoTime();
-    session.acknowledged(new Acknowledged(id, at, ask(session, positions)), timeline);
+    // A commit whose wait for a standby was cancelled succeeds with a warning, and promises
+    // nothing.
+    boolean acknowledged = insert.getWarnings() == null;
+    commits.add(new Commit(node.name(), timeline, id, begun, at, acknowledged));
+    if (acknowledged) {
+      session.acknowledged(new Acknowledged(id, at, ask(session, positions)), timeline);
+    }
     return true;
   }
 

@@ -71,14 +71,22 @@ public final class Signals {
     }
   }
 
+  /** True if it is still there, and stopped. */
+  static boolean isFrozen(ProcessHandle process) {
+    return process.isAlive() && state(process.pid()) == 'T';
+  }
+
   /** Neither stopped nor ended. */
   private static boolean moves(long pid) {
+    return "TtZX".indexOf(state(pid)) < 0;
+  }
+
+  private static char state(long pid) {
     try {
       String stat = Files.readString(Path.of("/proc", Long.toString(pid), "stat"));
-      char state = stat.charAt(stat.lastIndexOf(')') + 2);
-      return "TtZX".indexOf(state) < 0;
+      return stat.charAt(stat.lastIndexOf(')') + 2);
     } catch (IOException gone) {
-      return false;
+      return 'X';
     }
   }
 }

@@ -1,0 +1,57 @@
+package io.matriarch.examples.quickstart.faults;
+
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * One entry in the schedule of a round.
+ *
+ * @param target {@link #PRIMARY}, or from zero one of the other members, synchronous standbys first
+ * @param setting only of a change of mode
+ * @param pause before the next step
+ */
+record ChaosStep(Kind kind, int target, Optional<ChaosMode.Setting> setting, Duration pause) {
+  /** The member that was last seen as the primary. */
+  static final int PRIMARY = -1;
+
+  /** What is done to the target. */
+  enum Kind {
+    /** SIGSTOP to the primary's walsender for the target: the WAL does not leave the primary. */
+    FREEZE_WALSENDER,
+    /** SIGSTOP to its walreceiver: the WAL arrives, and is not flushed. */
+    FREEZE_WALRECEIVER,
+    /** The WAL is flushed, and not replayed. */
+    PAUSE_REPLAY,
+    /** SIGSTOP to its checkpointer, the process that makes commits wait for standbys. */
+    FREEZE_CHECKPOINTER,
+    FREEZE_AGENT,
+    /** Cuts its links to members and store. Without network namespaces, freezes its agent. */
+    ISOLATE,
+    /** SIGTERM to its agent. */
+    STOP,
+    KILL_NODE,
+    KILL_AGENT,
+    KILL_POSTMASTER,
+    /** {@code POST /restart}. */
+    RESTART,
+    SWITCHOVER,
+    CHANGE_MODE,
+    /** Cancels the commits that wait for a standby. */
+    CANCEL_WAITS,
+    /** Starts its agent, if an earlier step has ended it. */
+    START,
+    /** Ends all freezes, pauses and cuts. */
+    RESUME,
+    /** Gives the others the time to replace the primary. They may have reason not to. */
+    AWAIT_FAILOVER;
+
+    String word() {
+      return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    boolean isFault() {
+      return this != START && this != RESUME && this != AWAIT_FAILOVER;
+    }
+  }
+}
