@@ -87,7 +87,7 @@ public final class PostgresResource
     checkpoints = new Checkpoints(instance);
     exitWatch = new ExitWatch(instance.connections(), ticker, this::hint);
     senderWatch = new SenderWatch(this::hint);
-    LocalTimeline timeline = new LocalTimeline(instance.connections());
+    LocalTimeline timeline = new LocalTimeline(instance.connections(), config.dataDir());
     slots = new ReplicationSlots(instance);
     interrupted = new InterruptedWork(instance);
     reporter =

@@ -135,6 +135,32 @@ class EqualTimelineNumbersTest {
     assertThat(a.dataDir.resolve("matriarch.archive_foreign")).doesNotExist();
   }
 
+  @Test
+  void aReplicaThatChangedTimelineBetweenTwoLooksHasNotDiverged() throws Exception {
+    a.retainFor("b");
+    assertThat(b.look().position().orElseThrow().epoch()).isEqualTo(1);
+    a.promote();
+    a.sql("INSERT INTO t VALUES (1)");
+    b.resource.follow(new FollowRequest(a.asSource(), b.cluster), new TestTask());
+    hasRows(b, "1");
+    ReplicationSource nobody = harness.node("nobody").asSource();
+    b.resource.follow(new FollowRequest(nobody, b.cluster), new TestTask());
+    await()
+        .atMost(Duration.ofSeconds(20))
+        .until(() -> a.ask("SELECT count(*) FROM pg_stat_replication").equals("0"));
+
+    assertThat(compare(b, a.asSource())).isEqualTo(Divergence.IN_LINE);
+  }
+
+  @Test
+  void aDemotedPrimaryIsNotJudgedByASiteThatIsNotPromotedYet() throws Exception {
+    startOnTheSameTimeline(a);
+    a.stop(StopMode.FAST);
+    a.with(c -> c.rewind(Credentials.of("rewinder", "not-let-in")));
+
+    assertThat(compare(a, remote(b))).isEqualTo(Divergence.UNKNOWN);
+  }
+
   /** Commits without a new timeline, and leaves a replica of nobody. */
   private static void writeOnTheFirstTimeline(TestNode node, int row) throws Exception {
     startOnTheSameTimeline(node);

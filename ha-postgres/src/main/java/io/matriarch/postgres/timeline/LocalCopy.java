@@ -8,11 +8,16 @@ import io.matriarch.postgres.timeline.DivergenceCheck.Local;
  * The local side of a comparison.
  *
  * @param end as {@link DivergenceCheck#judge} takes it
- * @param running the server itself told the end, so that is reached and not only aimed at
+ * @param running the server itself told the end
  * @param wasPrimary nothing says that it is to be a replica
  */
 record LocalCopy(
     Local kind, ControlFile control, Position end, boolean running, boolean wasPrimary) {
+
+  /** False for a new or rewound copy, whose control file names an LSN that replay has to reach. */
+  boolean hasReachedEnd() {
+    return running || control.isShutDown();
+  }
 
   /** An LSN in the last record that is known to be applied. */
   long lastByte() {

@@ -4,6 +4,7 @@ import io.matriarch.core.model.Lsn;
 import io.matriarch.postgres.sql.Connections;
 import io.matriarch.postgres.sql.ReplicationProtocol;
 import io.matriarch.postgres.sql.ServerStatus;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -11,15 +12,18 @@ import java.time.Duration;
 /**
  * The timeline that a running server is on. A replica tells it in its status only while it
  * receives; what it told last stays true when its source is gone, which is when it matters. If it
- * has told nothing since it started, the replication protocol is asked once. Thread safe.
+ * has told nothing since it started, the replication protocol is asked. It is asked again after
+ * replay that may have entered another timeline. Thread safe.
  */
 public final class LocalTimeline {
   private final Connections connections;
+  private final LocalHistory history;
   private String serverStart = "";
   private long known;
   private Lsn askedAt = new Lsn(0);
 
-  public LocalTimeline(Connections connections) {
+  public LocalTimeline(Connections connections, Path dataDir) {
+    this.history = new LocalHistory(dataDir);
     this.connections = connections;
   }
 
@@ -34,8 +38,9 @@ public final class LocalTimeline {
     if (status.receivedTimeline() != 0) {
       known = Math.max(known, status.receivedTimeline());
     } else if (known == 0
-        || !status.restoreCommand().isEmpty() && !status.replayLsn().equals(askedAt)) {
-      // The archive may have brought another timeline.
+        || !status.replayLsn().equals(askedAt)
+            && (!status.restoreCommand().isEmpty() || history.of(known + 1).isPresent())) {
+      // The archive, or a stream between two looks, may have brought another timeline.
       askedAt = status.replayLsn();
       known = Math.max(known, ask(within));
     }

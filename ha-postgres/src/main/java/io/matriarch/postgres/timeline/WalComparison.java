@@ -3,13 +3,13 @@ package io.matriarch.postgres.timeline;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.postgres.sql.ReplicationProtocol;
 import io.matriarch.postgres.timeline.Lineage.Span;
-import io.matriarch.postgres.timeline.WalPages.WalRecord;
+import io.matriarch.postgres.wal.WalSample;
+import io.matriarch.postgres.wal.WalSample.Entry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
@@ -21,6 +21,7 @@ import java.util.Set;
  * of the newest shared timeline, which hold the time of its promotion.
  */
 final class WalComparison {
+  private static final int LONGEST_PAGE_HEADER = 40;
 
   /** Of two samples the later constant counts. */
   enum Result {
@@ -58,16 +59,18 @@ final class WalComparison {
     Span holder = shared.stream().filter(span -> last < end(span)).findFirst().orElseThrow();
     Result tail = sample(holder, last, last);
     long begin = newest.begin().bytes();
-    Result head = begin == 0 ? Result.UNKNOWN : sample(newest, begin, Math.max(begin, last));
+    // A timeline that begins with a page has its first record behind the page's header.
+    long first = Math.max(begin + LONGEST_PAGE_HEADER, last);
+    Result head = begin == 0 ? Result.UNKNOWN : sample(newest, begin, first);
     return tail.compareTo(head) < 0 ? head : tail;
   }
 
   /** Compares the records around an LSN that begin no later than {@code last}. */
   private Result sample(Span span, long around, long last) throws SQLException {
-    Optional<WalPages> pages = localPages(span, around);
-    List<WalRecord> ours =
-        pages.map(WalPages::records).orElse(List.of()).stream()
-            .filter(record -> record.start() <= firstRecordFrom(last, span))
+    Optional<WalSample> pages = localPages(span, around);
+    List<Entry> ours =
+        pages.map(WalSample::records).orElse(List.of()).stream()
+            .filter(record -> record.start() <= last)
             .filter(record -> record.end() <= end(span))
             .toList();
     // The source is asked after the local read, or a replica that streams would seem to be ahead.
@@ -77,7 +80,7 @@ final class WalComparison {
     if (now.timeline() == span.timeline()) {
       long flushed = now.flushed().bytes();
       ahead =
-          copy.running() && Math.min(copy.end().offset(), limit) > flushed
+          copy.hasReachedEnd() && Math.min(copy.end().offset(), limit) > flushed
               || ours.stream().anyMatch(record -> record.end() > flushed);
       limit = Math.min(limit, flushed);
     }
@@ -85,12 +88,7 @@ final class WalComparison {
     return ahead && found != Result.DIFFERENT ? Result.AHEAD : found;
   }
 
-  /** A timeline that begins with a page has its first record behind the page's header. */
-  private static long firstRecordFrom(long lsn, Span span) {
-    return lsn == span.begin().bytes() ? lsn + WalPages.LONG_HEADER : lsn;
-  }
-
-  private Result compare(List<WalRecord> ours, WalPages pages, Span span, long limit)
+  private Result compare(List<Entry> ours, WalSample pages, Span span, long limit)
       throws SQLException {
     long to = Math.min(pages.to(), limit);
     Optional<byte[]> fetched =
@@ -100,8 +98,8 @@ final class WalComparison {
     if (fetched.isEmpty()) {
       return Result.UNKNOWN;
     }
-    Set<WalRecord> theirs = Set.copyOf(pages.with(fetched.get()).records());
-    List<WalRecord> expected = ours.stream().filter(record -> record.end() <= to).toList();
+    Set<Entry> theirs = Set.copyOf(pages.recordsIn(fetched.get()));
+    List<Entry> expected = ours.stream().filter(record -> record.end() <= to).toList();
     if (!theirs.containsAll(expected) || theirs.stream().anyMatch(this::contradicts)) {
       return Result.DIFFERENT;
     }
@@ -112,29 +110,27 @@ final class WalComparison {
    * A WAL receiver overwrites the local segment with the source's, so equal records prove little
    * once it has connected. The end of replay and the last checkpoint must still fit those records.
    */
-  private boolean contradicts(WalRecord theirs) {
+  private boolean contradicts(Entry theirs) {
     long end = copy.end().offset();
     long checkpoint = copy.control().checkpoint().bytes();
     boolean atCheckpoint = theirs.start() <= checkpoint && checkpoint < theirs.end();
-    boolean endsRecord = copy.running() ? !copy.wasPrimary() : copy.control().isShutDown();
+    boolean endsRecord =
+        copy.hasReachedEnd() && copy.kind() != DivergenceCheck.Local.CRASHED_PRIMARY;
     return endsRecord && theirs.start() < end && end < theirs.end()
         || atCheckpoint && !(theirs.checkpoint() && theirs.start() == checkpoint);
   }
 
   /** The segment in which a timeline ended may be kept only under the next timeline's name. */
-  private Optional<WalPages> localPages(Span span, long lsn) {
-    long bytes = copy.control().segmentBytes();
-    String segment = Fork.segmentName(new Lsn(lsn + 1), bytes);
+  private Optional<WalSample> localPages(Span span, long lsn) {
     return own.spans().stream()
         .filter(later -> later.timeline() >= span.timeline())
-        .map(later -> String.format(Locale.ROOT, "%08X%s", later.timeline(), segment))
-        .flatMap(name -> read(walDir.resolve(name), bytes, lsn).stream())
+        .flatMap(later -> read(later.timeline(), lsn).stream())
         .findFirst();
   }
 
-  private static Optional<WalPages> read(Path file, long segmentBytes, long lsn) {
+  private Optional<WalSample> read(long timeline, long lsn) {
     try {
-      return WalPages.read(file, segmentBytes, lsn);
+      return WalSample.read(walDir, copy.control().systemId(), timeline, lsn);
     } catch (IOException notKept) {
       return Optional.empty();
     }

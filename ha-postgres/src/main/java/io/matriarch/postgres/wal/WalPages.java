@@ -9,6 +9,7 @@ import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -26,6 +27,8 @@ final class WalPages implements Closeable {
   private final WalFormat format;
   private final long timeline;
   private final ByteBuffer page;
+  private Optional<ByteBuffer> fetched = Optional.empty();
+  private long fetchedFrom;
   private long bytesRead;
   private long loaded = NONE;
   private long segment = NONE;
@@ -38,13 +41,25 @@ final class WalPages implements Closeable {
     this.page = ByteBuffer.allocate(format.pageBytes()).order(ByteOrder.nativeOrder());
   }
 
+  /** Pages that another server has sent, from this address on. The last one may be incomplete. */
+  WalPages(WalFormat format, long from, byte[] wal) {
+    this(Path.of(""), format, 0);
+    int whole = (int) format.pageOf(wal.length + format.pageBytes() - 1L);
+    this.fetched = Optional.of(ByteBuffer.wrap(Arrays.copyOf(wal, whole)));
+    this.fetchedFrom = from;
+  }
+
   /**
    * Makes the page that begins at this address the current one. False if it was not written: a
    * recycled segment still has the pages of its former life, with their former addresses.
    */
   boolean load(long address) throws IOException {
     if (address != loaded) {
-      loaded = open(format.segmentOf(address)) && read(file.get(), address) ? address : NONE;
+      boolean found =
+          fetched.isPresent()
+              ? copy(fetched.get(), address)
+              : open(format.segmentOf(address)) && read(file.get(), address);
+      loaded = found ? address : NONE;
     }
     return address == loaded;
   }
@@ -87,6 +102,19 @@ final class WalPages implements Closeable {
         return false;
       }
     }
+    return isPageAt(address);
+  }
+
+  private boolean copy(ByteBuffer from, long address) {
+    long offset = address - fetchedFrom;
+    if (offset < 0 || offset >= from.limit()) {
+      return false;
+    }
+    page.clear().put(from.slice((int) offset, page.capacity()));
+    return isPageAt(address);
+  }
+
+  private boolean isPageAt(long address) {
     return page.getShort(0) == format.magic() && page.getLong(ADDRESS) == address;
   }
 

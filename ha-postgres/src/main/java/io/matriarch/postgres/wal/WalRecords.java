@@ -18,6 +18,7 @@ final class WalRecords {
   private static final int CHECKSUM = 20;
   private static final int KIND_BITS = 0xF0;
   private static final int SWITCH_SEGMENT = 0x40;
+  private static final int ONLINE_CHECKPOINT = 0x10;
   private static final int ALIGNMENT = 8;
 
   private final WalPages pages;
@@ -25,6 +26,8 @@ final class WalRecords {
   private final ByteBuffer header =
       ByteBuffer.allocate(HEADER_BYTES).order(ByteOrder.nativeOrder());
   private final CRC32C checksum = new CRC32C();
+  private long lastStart;
+  private long lastEnd;
 
   WalRecords(WalPages pages, WalFormat format) {
     this.pages = pages;
@@ -62,6 +65,14 @@ final class WalRecords {
     return read(from.address(), from.previous());
   }
 
+  /** The record that {@link #after} has just passed. */
+  WalSample.Entry last() {
+    // The shutdown checkpoint is the only kind before the online one.
+    boolean checkpoint =
+        header.get(RESOURCE_MANAGER) == 0 && (header.get(INFO) & KIND_BITS) <= ONLINE_CHECKPOINT;
+    return new WalSample.Entry(lastStart, lastEnd, header.getInt(CHECKSUM), checkpoint);
+  }
+
   private Optional<Boundary> read(long address, long previous) throws IOException {
     long page = format.pageOf(address);
     if (!pages.load(page) || address == page && pages.remaining() != 0) {
@@ -95,6 +106,8 @@ final class WalRecords {
       at += count;
       left -= count;
     }
+    lastStart = start;
+    lastEnd = at;
     return isValid(previous) ? Optional.of(new Boundary(end(at), start)) : Optional.empty();
   }
 
