@@ -53,19 +53,22 @@ public final class SyncPlanner {
 
   /**
    * What a former primary waited for, or a copy brought along, is not to hold after a promotion.
-   * While nobody leads a replica prepares for its own, so that it does not take time then. In
-   * strict mode it always waits for somebody, since a server is slow to switch waiting on.
+   * While nobody leads a replica prepares for its own, so that it does not take time then. A listed
+   * one, and any in strict mode, always waits for somebody: a server can be slow to switch waiting
+   * on.
    */
   private static Optional<SyncStep> following(Situation s, Confirmations seen) {
+    boolean listed =
+        !s.state().config().paused() && s.sync().filter(sync -> sync.lists(s.self())).isPresent();
     SyncStandbys idle =
-        s.state().config().synchronous().strict()
+        s.state().config().synchronous().strict() || listed
             ? new SyncStandbys(false, 1, SyncStandbys.NONE.names())
             : SyncStandbys.NONE;
     return order(
         seen,
         s.sync()
-            .filter(listed -> s.leader().isEmpty() && s.eligibility().yes())
-            .map(listed -> set(s, listed, seen).opening())
+            .filter(sync -> s.leader().isEmpty() && s.eligibility().yes())
+            .map(sync -> set(s, sync, seen).opening())
             .orElse(idle));
   }
 
