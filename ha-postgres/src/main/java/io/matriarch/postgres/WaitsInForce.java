@@ -93,7 +93,8 @@ final class WaitsInForce {
     } else {
       return new Answer(status, Optional.empty());
     }
-    return new Answer(status, Optional.of(new Confirmations(standbys, status.confirmed())));
+    return new Answer(
+        status, Optional.of(new Confirmations(standbys, status.confirmed(), status.reached())));
   }
 
   /** The names are not the operator's. Those that a Patroni has left are not marked yet. */

@@ -214,6 +214,8 @@ final class KubernetesLease {
           "retain_slots",
           beacon.retainSlots().isEmpty() ? null : Json.compact(beacon.retainSlots()));
       annotations.put(
+          "streaming", beacon.streaming().isEmpty() ? null : Json.compact(beacon.streaming()));
+      annotations.put(
           "required",
           beacon.required().map(at -> Json.compact(List.of(at.epoch(), at.offset()))).orElse(null));
     }

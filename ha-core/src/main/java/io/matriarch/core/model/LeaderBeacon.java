@@ -19,13 +19,16 @@ import java.util.TreeMap;
  * @param required what a candidate must have: with synchronous replication the position that
  *     standbys have confirmed, otherwise the end of a planned stop. A store that drops it leaves
  *     candidates to {@code maximum_lag_on_failover}
+ * @param streaming members that streamed from the leader whose timeline {@code required} names, in
+ *     synchronous replication; sorted
  */
 public record LeaderBeacon(
     long position,
     SortedMap<String, Long> slots,
     List<String> retainSlots,
     Optional<SortedMap<NodeName, String>> failsafe,
-    Optional<Position> required) {
+    Optional<Position> required,
+    List<String> streaming) {
   /** Nothing known and nothing to say. */
   public static final LeaderBeacon EMPTY = new LeaderBeacon(0, Map.of(), List.of());
 
@@ -33,6 +36,7 @@ public record LeaderBeacon(
   public LeaderBeacon {
     slots = Collections.unmodifiableSortedMap(new TreeMap<>(slots));
     retainSlots = retainSlots.stream().sorted().distinct().toList();
+    streaming = streaming.stream().sorted().toList();
     failsafe = failsafe.map(TreeMap::new).map(Collections::unmodifiableSortedMap);
   }
 
@@ -49,7 +53,7 @@ public record LeaderBeacon(
       SortedMap<String, Long> slots,
       List<String> retainSlots,
       Optional<SortedMap<NodeName, String>> failsafe) {
-    this(position, slots, retainSlots, failsafe, Optional.empty());
+    this(position, slots, retainSlots, failsafe, Optional.empty(), List.of());
   }
 
   /**
@@ -69,7 +73,7 @@ public record LeaderBeacon(
    * @param newPosition offset; 0 if unknown
    */
   public LeaderBeacon withPosition(long newPosition) {
-    return new LeaderBeacon(newPosition, slots, retainSlots, failsafe, required);
+    return new LeaderBeacon(newPosition, slots, retainSlots, failsafe, required, streaming);
   }
 
   /**
@@ -78,15 +82,16 @@ public record LeaderBeacon(
    * @param members names and addresses; absent: what is published stays
    */
   public LeaderBeacon withFailsafe(Optional<SortedMap<NodeName, String>> members) {
-    return new LeaderBeacon(position, slots, retainSlots, members, required);
+    return new LeaderBeacon(position, slots, retainSlots, members, required, streaming);
   }
 
   /**
    * {@return the same beacon with another requirement}
    *
    * @param newRequired what a candidate must have; absent: nothing
+   * @param nowStreaming members that stream from the leader on that timeline
    */
-  public LeaderBeacon withRequired(Optional<Position> newRequired) {
-    return new LeaderBeacon(position, slots, retainSlots, failsafe, newRequired);
+  public LeaderBeacon withRequired(Optional<Position> newRequired, List<String> nowStreaming) {
+    return new LeaderBeacon(position, slots, retainSlots, failsafe, newRequired, nowStreaming);
   }
 }

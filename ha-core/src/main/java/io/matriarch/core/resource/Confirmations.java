@@ -15,13 +15,33 @@ import java.util.TreeMap;
  *     promotion on; empty: it goes by a setting of its own
  * @param confirmed replicas that stream from it, by the names of their nodes: up to which offset
  *     they have what would be confirmed to a commit
+ * @param reached for the same replicas, an offset that their own positions have reached; lower than
+ *     the confirmed one where that may lie inside a record, which no position does
  */
-public record Confirmations(Optional<SyncStandbys> standbys, SortedMap<String, Long> confirmed) {
+public record Confirmations(
+    Optional<SyncStandbys> standbys,
+    SortedMap<String, Long> confirmed,
+    SortedMap<String, Long> reached) {
 
-  /** Keeps a copy that does not tell the names' case apart. */
+  /** Keeps copies that do not tell the names' case apart. */
   public Confirmations {
+    confirmed = copy(confirmed);
+    reached = copy(reached);
+  }
+
+  /**
+   * Of a resource whose replicas confirm whole records only.
+   *
+   * @param standbys whom it waits for by order of the node
+   * @param confirmed up to which offset each streaming replica has confirmed
+   */
+  public Confirmations(Optional<SyncStandbys> standbys, SortedMap<String, Long> confirmed) {
+    this(standbys, confirmed, confirmed);
+  }
+
+  private static SortedMap<String, Long> copy(SortedMap<String, Long> offsets) {
     SortedMap<String, Long> copy = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-    copy.putAll(confirmed);
-    confirmed = Collections.unmodifiableSortedMap(copy);
+    copy.putAll(offsets);
+    return Collections.unmodifiableSortedMap(copy);
   }
 }

@@ -15,6 +15,7 @@ public final class StatusCodec {
   private static final String SLOTS = "slots";
   private static final String RETAIN_SLOTS = "retain_slots";
   private static final String REQUIRED = "required";
+  private static final String STREAMING = "streaming";
 
   private StatusCodec() {}
 
@@ -34,6 +35,9 @@ public final class StatusCodec {
       fields.put(RETAIN_SLOTS, beacon.retainSlots());
     }
     beacon.required().ifPresent(at -> fields.put(REQUIRED, List.of(at.epoch(), at.offset())));
+    if (!beacon.streaming().isEmpty()) {
+      fields.put(STREAMING, beacon.streaming());
+    }
     return Json.compact(fields);
   }
 
@@ -56,8 +60,8 @@ public final class StatusCodec {
     return new LeaderBeacon(
             position(fields.get(POSITION)),
             slots(fields.get(SLOTS)),
-            retainSlots(fields.get(RETAIN_SLOTS)))
-        .withRequired(required(fields.get(REQUIRED)));
+            names(fields.get(RETAIN_SLOTS)))
+        .withRequired(required(fields.get(REQUIRED)), names(fields.get(STREAMING)));
   }
 
   private static Optional<Position> required(Object field) {
@@ -84,7 +88,7 @@ public final class StatusCodec {
     return slots;
   }
 
-  private static List<String> retainSlots(Object field) {
+  private static List<String> names(Object field) {
     return unwrapped(field).flatMap(Json::asArray).orElse(List.of()).stream()
         .filter(String.class::isInstance)
         .map(String.class::cast)

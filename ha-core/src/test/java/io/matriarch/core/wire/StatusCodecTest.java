@@ -3,13 +3,30 @@ package io.matriarch.core.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.model.LeaderBeacon;
+import io.matriarch.core.model.Position;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class StatusCodecTest {
+  @Test
+  void whatCandidatesNeedIsReadAsAValueAndAsText() {
+    LeaderBeacon beacon =
+        LeaderBeacon.EMPTY
+            .withPosition(9)
+            .withRequired(Optional.of(new Position(2, 7)), List.of("b"));
+    String text = "{\"optime\":9,\"required\":[2,7],\"streaming\":[\"b\"]}";
+
+    assertThat(StatusCodec.encode(beacon)).isEqualTo(text);
+    assertThat(StatusCodec.decode(text, "")).isEqualTo(beacon);
+    assertThat(StatusCodec.decode("{\"required\":\"[2,7]\"}", "").required())
+        .isEqualTo(beacon.required());
+    assertThat(StatusCodec.decode("{\"required\":[2]}", "").required()).isEmpty();
+  }
+
   private static final LeaderBeacon FULL = new LeaderBeacon(5, Map.of("a", 1L), List.of("x"));
 
   @Test

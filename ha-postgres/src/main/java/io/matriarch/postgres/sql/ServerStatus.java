@@ -65,6 +65,10 @@ public record ServerStatus(
     String standbyNamesOf) {
   private static final String PID = "pid";
   private static final String CONFIRMED = "confirmed";
+  private static final String REPLAYED = "replayed";
+
+  /** WAL pages have this size, or a multiple of it. */
+  private static final int SMALLEST_PAGE = 1024;
 
   public boolean streaming() {
     return receiverState.equals("streaming");
@@ -76,7 +80,7 @@ public record ServerStatus(
         .map(
             sender -> {
               Map<String, Object> shown = new LinkedHashMap<>(sender);
-              shown.keySet().removeAll(List.of(PID, CONFIRMED));
+              shown.keySet().removeAll(List.of(PID, CONFIRMED, REPLAYED));
               return shown;
             })
         .toList();
@@ -99,6 +103,20 @@ public record ServerStatus(
       }
     }
     return confirmed;
+  }
+
+  /**
+   * The end of a whole record that each streaming replica has. WAL is flushed and sent up to the
+   * end of a record or of a page, and a page may end inside a record.
+   */
+  public SortedMap<String, Long> reached() {
+    SortedMap<String, Long> reached = confirmed();
+    for (Map<String, Object> sender : senders) {
+      long replayed = sender.get(REPLAYED) instanceof Number lsn ? lsn.longValue() : 0;
+      reached.computeIfPresent(
+          member(sender), (name, at) -> at % SMALLEST_PAGE == 0 ? Math.min(at, replayed) : at);
+    }
+    return reached;
   }
 
   private static long confirmed(Map<String, Object> sender) {

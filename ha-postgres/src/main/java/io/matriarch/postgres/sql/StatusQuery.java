@@ -62,6 +62,7 @@ public final class StatusQuery {
                          CASE (SELECT reset_val FROM pg_settings WHERE name = 'synchronous_commit')
                            WHEN 'remote_apply' THEN replay_lsn
                            ELSE flush_lsn END, '0/0')::bigint AS confirmed
+                     , pg_wal_lsn_diff(replay_lsn, '0/0')::bigint AS replayed
                   FROM pg_stat_replication) r)::text AS senders
            , current_setting('synchronous_standby_names') AS standby_names
            , COALESCE(current_setting('%s', true), '') AS standby_names_of

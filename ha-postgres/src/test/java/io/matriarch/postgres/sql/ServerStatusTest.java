@@ -23,6 +23,33 @@ class ServerStatusTest {
     assertThat(status.confirmed()).isEqualTo(Map.of("b", 100L, "d", 700L));
   }
 
+  @Test
+  void theEndOfAPageMayLieInsideARecord() {
+    ServerStatus status =
+        withSenders(
+            List.of(
+                Map.of(
+                    "application_name",
+                    "b",
+                    "state",
+                    "streaming",
+                    "confirmed",
+                    16384,
+                    "replayed",
+                    9000),
+                Map.of(
+                    "application_name",
+                    "c",
+                    "state",
+                    "streaming",
+                    "confirmed",
+                    16392,
+                    "replayed",
+                    9000)));
+
+    assertThat(status.reached()).isEqualTo(Map.of("b", 9000L, "c", 16392L));
+  }
+
   private static Map<String, Object> sender(String name, String state, long confirmed) {
     return Map.of("application_name", name, "state", state, "confirmed", confirmed);
   }

@@ -90,7 +90,9 @@ final class Commands {
   private static LeaderBeacon status(Words words) {
     return LeaderBeacon.EMPTY
         .withPosition(Lsn.parse(words.get(1)).bytes())
-        .withRequired(words.after("required").map(Words::position));
+        .withRequired(
+            words.after("required").map(Words::position),
+            words.after("streaming").stream().toList());
   }
 
   /** {@code vote c accepts}, {@code vote c refuses}, {@code vote c silent}. */

@@ -37,6 +37,9 @@ final class PeerCommand implements Command {
   }
 
   private static Tags tags(Words words) {
+    if (words.has("voting")) {
+      return new Tags(Map.of("voting", true));
+    }
     return words.has("nofailover")
         ? new Tags(Map.of("nofailover", true))
         : words

@@ -19,6 +19,12 @@ public final class Candidacy {
   /** The tag with which a member answers while its copy is unusable. */
   public static final String SPOILED = "spoiled";
 
+  /**
+   * The tag with which a member answers in a synchronous election. It says that its position is the
+   * end of its WAL; other agents may tell only how far they have replayed.
+   */
+  public static final String VOTING = "voting";
+
   private Candidacy() {}
 
   public static Verdict judge(Situation s) {
@@ -55,9 +61,8 @@ public final class Candidacy {
     if (s.leader().isPresent()) {
       return s.otherLeader().isEmpty()
           && !(surveyed
-              && s.position().isPresent()
               && SyncMembers.objection(s).isEmpty()
-              && RequiredPosition.objection(s).isEmpty()
+              && Eligibility.isFarEnough(s)
               && s.candidacy().yes());
     }
     return FailoverRequests.namesMe(s)

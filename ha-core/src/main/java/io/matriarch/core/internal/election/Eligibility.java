@@ -48,6 +48,13 @@ public final class Eligibility {
     return Verdict.of(objections);
   }
 
+  /** Nothing that the last leader has published speaks against the own position. */
+  static boolean isFarEnough(Situation s) {
+    List<String> objections = new ArrayList<>();
+    s.position().ifPresent(own -> judgePosition(s, s.view().orElseThrow(), own, objections));
+    return s.position().isPresent() && objections.isEmpty();
+  }
+
   private static void judgePosition(
       Situation s, ClusterView view, Position own, List<String> objections) {
     ClusterConfig config = s.state().config();

@@ -72,9 +72,13 @@ public final class FailoverRequests {
         .isPresent();
   }
 
-  /** This node took the lead as the request asked, and gave it up without being promoted. */
+  /**
+   * This node took the lead in a switchover, and gave it up without being promoted. A failover
+   * stays requested: the sync document may rest on its consent by now.
+   */
   public static boolean failedHere(Situation s) {
     return namesMe(s)
+        && !decidedFor(s, s.self())
         && answered(s)
         && s.leader().isEmpty()
         && s.state().lease() instanceof LeaseState.None none

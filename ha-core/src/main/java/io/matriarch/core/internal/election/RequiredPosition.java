@@ -18,8 +18,7 @@ public final class RequiredPosition {
     return required(s)
         .flatMap(
             required ->
-                position.filter(
-                    own -> own.epoch() <= required.epoch() && own.offset() < required.offset()))
+                position.filter(own -> Candidacy.comparable(own, required).compareTo(required) < 0))
         .isPresent();
   }
 
@@ -30,8 +29,7 @@ public final class RequiredPosition {
 
   /** The leader has stopped as planned in asynchronous replication, and this node has its end. */
   static boolean hasEndOfPlannedStop(Situation s) {
-    return required(s)
-        .filter(end -> end.offset() == s.view().orElseThrow().status().position())
+    return plannedStop(s)
         .flatMap(end -> s.position().filter(own -> own.epoch() == end.epoch()))
         .filter(own -> !lacks(s, Optional.of(own)))
         .isPresent();
@@ -48,12 +46,30 @@ public final class RequiredPosition {
               .formatted(gap, required(s).orElseThrow()));
     }
     Duration wait = s.state().config().failover().primaryStartTimeout();
-    return s.leaderlessFor(wait)
+    return plannedStop(s).isEmpty() || s.leaderlessFor(wait)
         ? Optional.empty()
         : Optional.of(
             ("I lack the last commits of a planned stop: %s, the leader stopped at %s; waiting for"
                     + " its return for primary_start_timeout (%d s)")
                 .formatted(gap, required(s).orElseThrow(), wait.toSeconds()));
+  }
+
+  /** The leader saw this node stream on the timeline that it is on, so the two have one history. */
+  static boolean streamedLastTimeline(Situation s) {
+    return required(s)
+            .flatMap(last -> s.position().filter(own -> own.epoch() == last.epoch()))
+            .isPresent()
+        && s.view().orElseThrow().status().streaming().stream()
+            .anyMatch(s.self().value()::equalsIgnoreCase);
+  }
+
+  /** Not what synchronous replication has left behind when it was switched off. */
+  private static Optional<Position> plannedStop(Situation s) {
+    return required(s)
+        .filter(
+            end ->
+                end.offset() == s.view().orElseThrow().status().position()
+                    && s.view().orElseThrow().status().streaming().isEmpty());
   }
 
   private static Optional<Position> required(Situation s) {

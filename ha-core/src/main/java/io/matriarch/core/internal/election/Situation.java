@@ -372,10 +372,25 @@ public final class Situation {
             .isPresent();
   }
 
+  /**
+   * A switchover's candidate needs only votes, and the former leader has one as soon as it runs
+   * again. So silent members are not waited for at first.
+   */
+  public boolean awaitsVotesOfSwitchover() {
+    return move().flatMap(FailoverRequest::candidate).filter(self()::equals).isPresent()
+        && sync().filter(sync -> sync.quorum() > 0).isPresent()
+        && !SyncMembers.heedsEverybody(this)
+        && state
+            .memory()
+            .leaderlessSince()
+            .filter(since -> now.isBefore(since.plus(RESTART)))
+            .isPresent();
+  }
+
   /** When the answers of the survey that has ended are to be asked for again. */
   private MonoTime surveyWorthUntil() {
     MonoTime doneAt = survey().doneAt();
-    if (lacksDenial()) {
+    if (lacksDenial() || awaitsVotesOfSwitchover()) {
       return doneAt.plus(UNTIL_ASKED_AGAIN);
     }
     MonoTime longest = doneAt.plus(LONGEST_SURVEY_LIFE);

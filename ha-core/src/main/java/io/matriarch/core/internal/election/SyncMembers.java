@@ -2,9 +2,7 @@ package io.matriarch.core.internal.election;
 
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.state.Continuity;
-import io.matriarch.core.internal.state.Memory;
 import io.matriarch.core.internal.state.NodeState;
-import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
@@ -154,17 +152,8 @@ public final class SyncMembers {
   }
 
   private static boolean mayStandUnlisted(Situation s) {
-    Memory memory = s.state().memory();
-    boolean followedLastLeader =
-        memory
-            .lastViewWithLeader()
-            .flatMap(ClusterView::leader)
-            .filter(last -> continuity(s).followed().equals(Optional.of(last.term())))
-            .flatMap(
-                last ->
-                    s.sync().filter(sync -> sync.leader().equalsIgnoreCase(last.holder().value())))
-            .isPresent();
-    return followedLastLeader
+    return s.sync().isPresent()
+        && RequiredPosition.streamedLastTimeline(s)
         && !s.state().settings().tags().nosync()
         && s.leaderlessFor(LISTED_FIRST);
   }

@@ -33,7 +33,7 @@ public record Votes(long missing, List<String> awaited) {
               .map(position -> Candidacy.comparable(position, own).compareTo(own))
               .orElse(1);
       // A listed member that is as far takes over itself.
-      if ((listed ? order <= 0 : order < 0)
+      if ((listed ? order <= 0 : order < 0 && peer.tags().values().containsKey(Candidacy.VOTING))
           && awaited.removeIf(peer.name().value()::equalsIgnoreCase)) {
         needed--;
       }

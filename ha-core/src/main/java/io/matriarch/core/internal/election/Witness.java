@@ -10,7 +10,6 @@ import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
-import io.matriarch.core.model.Term;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.resource.ResourceReport;
 import java.util.Optional;
@@ -24,23 +23,22 @@ public final class Witness {
     Continuity before = s.state().sync().continuity();
     Optional<ClusterView> last = s.state().store().view();
     Optional<Versioned> document = last.flatMap(ClusterView::sync);
-    boolean copyInSight = copyInSight(s);
+
     boolean storeInSight =
         last.filter(view -> s.now().isBefore(view.sentAt().plus(s.ttl()))).isPresent();
-    Optional<Term> streamsFrom = streamsFrom(s);
+    boolean streams = streamsFromLeader(s);
     boolean unlisted =
         s.view().isPresent()
             && s.state().store().documents().sync().filter(sync -> sync.lists(s.self())).isEmpty();
-    boolean caughtUp = streamsFrom.isPresent() && !RequiredPosition.lacks(s, s.position());
+    boolean caughtUp = streams && hasWhatIsPublished(s);
     return new Continuity(
-        copyInSight && storeInSight && (before.intact() || unlisted || caughtUp),
-        streamsFrom.or(before::followed).filter(any -> copyInSight),
+        copyInSight(s) && storeInSight && (before.intact() || unlisted || caughtUp),
         writtenTimeline(s, before.writtenTimeline()),
         s.view().isPresent()
             && (s.state().config().synchronous().mode() == Mode.OFF || before.asynchronous())
             && s.state().store().documents().sync().isEmpty(),
         document,
-        wentBackAt(s, document, streamsFrom.isPresent()),
+        wentBackAt(s, document, streams),
         s.state().lease() instanceof LeaseState.None
             ? document.filter(
                 any ->
@@ -61,22 +59,23 @@ public final class Witness {
             .isEmpty();
   }
 
-  /** The leadership whose timeline this replica receives now. */
-  private static Optional<Term> streamsFrom(Situation s) {
-    boolean streams =
-        s.report()
+  /** This replica receives the leader's timeline now. */
+  private static boolean streamsFromLeader(Situation s) {
+    return s.report()
             .filter(ResourceReport::streaming)
             .flatMap(ResourceReport::sourceAddress)
             .filter(address -> s.upstream().filter(u -> u.address().equals(address)).isPresent())
+            .isPresent()
+        && s.leaderMember()
+            .flatMap(
+                leader -> s.position().filter(own -> own.epoch() == leader.timeline().orElse(0)))
             .isPresent();
-    return s.otherLeader()
-        .filter(leader -> streams && s.position().isPresent())
-        .filter(
-            leader ->
-                s.leaderMember()
-                    .filter(member -> member.timeline().orElse(0) == s.position().get().epoch())
-                    .isPresent())
-        .map(LeaderRecord::term);
+  }
+
+  private static boolean hasWhatIsPublished(Situation s) {
+    return RequiredPosition.replacesLagLimit(s)
+        ? !RequiredPosition.lacks(s, s.position())
+        : s.position().orElseThrow().offset() >= s.view().orElseThrow().status().position();
   }
 
   private static long writtenTimeline(Situation s, long before) {

@@ -10,6 +10,7 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -32,27 +33,41 @@ final class BeaconPlan {
                         .position()
                         .map(
                             position ->
-                                new LeaderBeacon(
+                                withConfirmed(
+                                    draft,
+                                    new LeaderBeacon(
                                         position.offset(),
                                         report.slots(),
-                                        memberSlots(draft, report))
-                                    .withRequired(confirmed(draft, position, before))))
+                                        memberSlots(draft, report)),
+                                    position,
+                                    before)))
             .orElse(before);
     return beacon.withFailsafe(topology(draft));
   }
 
   /** Until standbys have confirmed something to this primary, what they confirmed before holds. */
-  private static Optional<Position> confirmed(Draft draft, Position own, LeaderBeacon before) {
+  private static LeaderBeacon withConfirmed(
+      Draft draft, LeaderBeacon beacon, Position own, LeaderBeacon before) {
     if (draft.config.synchronous().mode() == Mode.OFF) {
-      return Optional.empty();
+      return beacon;
     }
-    return Optional.of(
-        draft.sync.acknowledged() > 0
-            ? new Position(own.epoch(), draft.sync.acknowledged())
-            : before
-                .required()
-                .filter(earlier -> earlier.compareTo(own) <= 0)
-                .orElse(new Position(0, 0)));
+    if (draft.sync.required() > 0) {
+      return beacon.withRequired(
+          Optional.of(new Position(own.epoch(), draft.sync.required())),
+          draft
+              .resource
+              .report()
+              .flatMap(ResourceReport::confirmations)
+              .map(seen -> List.copyOf(seen.confirmed().keySet()))
+              .orElse(List.of()));
+    }
+    // A failover by hand may have given it up.
+    return before
+            .required()
+            .filter(earlier -> earlier.epoch() <= own.epoch() && earlier.offset() <= own.offset())
+            .isPresent()
+        ? beacon.withRequired(before.required(), before.streaming())
+        : beacon.withRequired(Optional.of(new Position(0, 0)), List.of());
   }
 
   /** Patroni makes a physical slot for each of these names, so no permanent slot is among them. */
@@ -101,9 +116,8 @@ final class BeaconPlan {
         .or(() -> stopped)
         .map(
             end ->
-                before
-                    .withPosition(end.offset())
-                    .withRequired(isPlanned(draft) ? Optional.of(end) : before.required()))
+                (isPlanned(draft) ? before.withRequired(Optional.of(end), List.of()) : before)
+                    .withPosition(end.offset()))
         .orElse(before);
   }
 

@@ -46,7 +46,8 @@ final class Surveyor {
     for (MemberRecord member : worthAsking(draft).values()) {
       // Its lease is over, so it cannot be a legitimate primary: its silence is not waited for.
       boolean former = formerLeader.filter(member.name()::equals).isPresent();
-      Duration timeout = former ? FORMER_LEADER_TIMEOUT : TIMEOUT;
+      Duration timeout =
+          former || draft.situation().awaitsVotesOfSwitchover() ? FORMER_LEADER_TIMEOUT : TIMEOUT;
       questions.add(new PeerEffect.Question(member, timeout));
       asked.add(member.name());
       deadline = MonoTime.later(deadline, draft.now.plus(timeout).plus(GRACE));

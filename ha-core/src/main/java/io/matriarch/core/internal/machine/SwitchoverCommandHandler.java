@@ -5,6 +5,8 @@ import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.CommandResult.Outcome;
 import io.matriarch.core.internal.effect.PeerEffect;
 import io.matriarch.core.internal.effect.StoreEffect;
+import io.matriarch.core.internal.election.RequiredPosition;
+import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SwitchoverPreflight;
 import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.event.StoreEvent;
@@ -139,7 +141,14 @@ final class SwitchoverCommandHandler {
     }
     Call call = draft.call(draft.config.timing().retryTimeout());
     long id = draft.newId();
-    draft.requests = draft.requests.with(replyId, moving.asking(round).writing(id));
+    Situation s = draft.situation();
+    boolean lacks =
+        !moving.switchover()
+            && SyncMembers.inForce(s)
+            && round.answers().values().stream()
+                .anyMatch(peer -> RequiredPosition.lacks(s, peer.position()));
+    Moving judged = moving.judged(moving.oldLeader(), moving.mayLose() || lacks);
+    draft.requests = draft.requests.with(replyId, judged.asking(round).writing(id));
     draft.emit(
         new StoreEffect.Put(
             id,

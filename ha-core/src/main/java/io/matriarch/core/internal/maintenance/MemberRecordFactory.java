@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.maintenance;
 
+import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.election.Candidacy;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.plan.TaskSpec;
@@ -77,11 +78,19 @@ public final class MemberRecordFactory {
             .filter(report -> report.role() != Role.PRIMARY)
             .isPresent();
     boolean refused = state.now().isBefore(state.memory().refusedUntil());
-    if (!mustNotLead && !refused) {
+    boolean voting =
+        state.memory().leaderlessSince().isPresent()
+            && state.config().synchronous().mode() != Mode.OFF;
+    if (!mustNotLead && !refused && !voting) {
       return configured;
     }
     Map<String, Object> values = new LinkedHashMap<>(configured.values());
-    values.put("nofailover", true);
+    if (voting) {
+      values.put(Candidacy.VOTING, true);
+    }
+    if (mustNotLead || refused) {
+      values.put("nofailover", true);
+    }
     if (mustNotLead) {
       values.put(Candidacy.SPOILED, true);
     }

@@ -1,7 +1,6 @@
 package io.matriarch.core.internal.state;
 
 import io.matriarch.core.model.MonoTime;
-import io.matriarch.core.model.Term;
 import io.matriarch.core.model.Versioned;
 import java.util.Optional;
 
@@ -11,7 +10,6 @@ import java.util.Optional;
  * believed.
  *
  * @param intact the copy has not been out of sight since it was listed, or since it caught up
- * @param followed the leadership that the running copy has streamed from
  * @param writtenTimeline the copy was a primary's on this timeline and has followed nobody since;
  *     else 0
  * @param asynchronous the mode was off, and no document has been written since
@@ -21,13 +19,11 @@ import java.util.Optional;
  */
 public record Continuity(
     boolean intact,
-    Optional<Term> followed,
     long writtenTimeline,
     boolean asynchronous,
     Optional<Versioned> document,
     Optional<MonoTime> wentBackAt,
     Optional<Versioned> electedUnder) {
   static final Continuity NONE =
-      new Continuity(
-          false, Optional.empty(), 0, false, Optional.empty(), Optional.empty(), Optional.empty());
+      new Continuity(false, 0, false, Optional.empty(), Optional.empty(), Optional.empty());
 }

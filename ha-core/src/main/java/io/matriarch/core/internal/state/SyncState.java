@@ -8,6 +8,7 @@ import io.matriarch.core.resource.ResourceReport;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 
@@ -16,6 +17,7 @@ import java.util.SortedSet;
  *
  * @param mark where the primary was when its present setting was first seen in force
  * @param acknowledged the highest offset that this primary saw confirmed as a commit has to be
+ * @param required the highest position on its own timeline that enough standbys have reached; or 0
  * @param openedAt since when the resource is seen as a primary
  * @param promoted it was seen as a running replica just before
  * @param continuity what this process has witnessed of its copy and of the document
@@ -31,6 +33,7 @@ import java.util.SortedSet;
 public record SyncState(
     Optional<Mark> mark,
     long acknowledged,
+    long required,
     Optional<MonoTime> openedAt,
     boolean promoted,
     Continuity continuity,
@@ -64,6 +67,7 @@ public record SyncState(
           : with()
               .mark(Optional.empty())
               .acknowledged(0)
+              .required(0)
               .openedAt(Optional.empty())
               .promoted(alive)
               .build();
@@ -75,22 +79,35 @@ public record SyncState(
                 mark.filter(old -> old.setting().equals(inForce))
                     .or(() -> report.position().map(at -> new Mark(inForce, at.offset()))));
     long confirmed =
-        setting.map(inForce -> confirmed(inForce, report.confirmations().get())).orElse(0L);
-    return next.equals(mark) && confirmed <= acknowledged && openedAt.isPresent()
+        setting
+            .map(inForce -> byEnough(inForce, report.confirmations().get().confirmed()))
+            .orElse(0L);
+    // Up to the mark, a standby may still be on the timeline before the promotion.
+    long reached =
+        next.flatMap(
+                at ->
+                    Optional.of(byEnough(at.setting(), report.confirmations().get().reached()))
+                        .filter(offset -> offset > at.offset()))
+            .orElse(0L);
+    return next.equals(mark)
+            && confirmed <= acknowledged
+            && reached <= required
+            && openedAt.isPresent()
         ? this
         : with()
             .mark(next)
             .acknowledged(Math.max(acknowledged, confirmed))
+            .required(Math.max(required, reached))
             .openedAt(openedAt.or(() -> Optional.of(now)))
             .build();
   }
 
   /** The offset that as many standbys have as the setting asks for; 0 if they are too few. */
-  private static long confirmed(SyncStandbys setting, Confirmations seen) {
+  private static long byEnough(SyncStandbys setting, Map<String, Long> offsets) {
     return setting.count() == 0
         ? 0
         : setting.names().stream()
-            .map(name -> seen.confirmed().getOrDefault(name, 0L))
+            .map(name -> offsets.getOrDefault(name, 0L))
             .sorted(Comparator.reverseOrder())
             .skip(setting.count() - 1L)
             .findFirst()

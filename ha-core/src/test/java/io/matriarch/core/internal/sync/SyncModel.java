@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.sync;
 
+import io.matriarch.core.internal.election.Candidacy;
 import io.matriarch.core.internal.election.Votes;
 import io.matriarch.core.internal.state.SyncState;
 import io.matriarch.core.model.MonoTime;
@@ -49,8 +50,7 @@ final class SyncModel {
   private enum Phase {
     LEADERLESS,
     CLAIMED,
-    PRIMARY,
-    PRIMARY_DIED
+    PRIMARY
   }
 
   /** The members are sorted, since their names do not matter. The first is the last to claim. */
@@ -265,10 +265,8 @@ final class SyncModel {
     Sync listed = document(written(s));
     String wal = s.wals().get(candidate);
     NodeName name = NodeName.of(NAMES.get(candidate));
-    boolean followed =
-        s.phase() == Phase.PRIMARY_DIED
-            && s.wals().get(0).startsWith(wal)
-            && position(wal).epoch() == position(s.wals().get(0)).epoch();
+    // A leader names those that stream only once standbys have confirmed something on its timeline.
+    boolean followed = s.acknowledged().startsWith(wal.replaceFirst("\\.+$", ""));
     List<PeerStatus> answers =
         IntStream.range(0, nodes).mapToObj(i -> answer(i, s.wals().get(i))).toList();
     return (listed.lists(name) && flaw == Flaw.VOTES_NOT_COUNTED)
@@ -311,7 +309,7 @@ final class SyncModel {
 
   private void run(State s) {
     String own = s.wals().get(0);
-    reach(new Draft(s).leave(Phase.PRIMARY_DIED), 0);
+    reach(new Draft(s).leave(Phase.LEADERLESS), 0);
     Draft restarted = new Draft(s);
     restarted.mark = restarted.seenAcknowledged = 0;
     reach(restarted, 0);
@@ -457,7 +455,7 @@ final class SyncModel {
         true,
         false,
         Optional.of(position(wal)),
-        Tags.NONE,
+        new Tags(Map.of(Candidacy.VOTING, true)),
         false,
         Optional.empty());
   }
