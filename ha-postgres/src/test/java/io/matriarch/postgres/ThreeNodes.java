@@ -37,8 +37,15 @@ final class ThreeNodes implements AutoCloseable {
   private final Map<String, PostgresNode> nodes = new LinkedHashMap<>();
   private final Map<String, Integer> ports = new LinkedHashMap<>();
   private final Path folder;
+  private final String settings;
 
   ThreeNodes() throws Exception {
+    this("");
+  }
+
+  /** With further members of the dynamic configuration, each followed by a comma. */
+  ThreeNodes(String settings) throws Exception {
+    this.settings = settings;
     folder = PostgresHarness.newFolder();
     try {
       begin();
@@ -71,9 +78,10 @@ final class ThreeNodes implements AutoCloseable {
     }
   }
 
-  private PostgresNode start(String name) throws IOException {
+  /** Also again, once it was closed. */
+  PostgresNode start(String name) throws IOException {
     int port = PostgresHarness.freePort();
-    Path home = Files.createDirectory(folder.resolve(name));
+    Path home = Files.createDirectories(folder.resolve(name));
     PostgresNode node =
         PostgresNode.builder("orders", name)
             .store(connection)
@@ -83,7 +91,7 @@ final class ThreeNodes implements AutoCloseable {
             .superuser("postgres", "super-secret")
             .replication("replicator", "repl-secret")
             .ttl(Duration.ofSeconds(20))
-            .configuration("{\"loop_wait\": 1, \"retry_timeout\": 3}")
+            .configuration("{" + settings + "\"loop_wait\": 1, \"retry_timeout\": 3}")
             .server(server -> server.parameters(TestNode.parameters(Map.of())))
             .peers(neighbours)
             .apiUrl("http://" + name + ":8008/patroni")
@@ -134,8 +142,12 @@ final class ThreeNodes implements AutoCloseable {
     store().removeLeader();
   }
 
+  Path dataDirectory(String name) {
+    return folder.resolve(name).resolve("data");
+  }
+
   void killServer(String name) throws IOException {
-    Path file = folder.resolve(name).resolve("data").resolve("postmaster.pid");
+    Path file = dataDirectory(name).resolve("postmaster.pid");
     long pid = Long.parseLong(Files.readAllLines(file).get(0).strip());
     ProcessHandle.of(pid).orElseThrow().destroyForcibly();
   }

@@ -15,10 +15,7 @@ import io.matriarch.postgres.PostgresNode;
 import io.matriarch.postgres.datasource.LeaderDataSource;
 import io.matriarch.postgres.datasource.LeaderDataSourceBuilder;
 import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -80,9 +77,6 @@ class EmbeddedPostgresTest {
       awaitMore(asking, watching);
       note("a switchover", asking, watching);
 
-      // Asynchronous replicas get the last commits only if they stream from the new primary by
-      // then.
-      await().atMost(SOON).until(() -> streamingFrom(next) == 2);
       members.node(next).close();
       awaitMore(asking, watching);
       note("the end of the primary", asking, watching);
@@ -97,17 +91,6 @@ class EmbeddedPostgresTest {
       assertThatThrownBy(() -> members.connect(last, "a guess").close())
           .isInstanceOf(SQLException.class)
           .hasMessageContaining("password authentication failed");
-    }
-  }
-
-  private int streamingFrom(String primary) throws SQLException {
-    try (Connection connection = members.connect(primary, "super-secret");
-        Statement statement = connection.createStatement();
-        ResultSet row =
-            statement.executeQuery(
-                "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'")) {
-      row.next();
-      return row.getInt(1);
     }
   }
 
