@@ -95,6 +95,26 @@ class LocalPositionTest {
   }
 
   @Test
+  void aPromotionGoesOnForAsLongAsReplayDoes() throws Exception {
+    TestNode b = delayedReplica("b");
+    for (int i = 0; i < 8; i++) {
+      a.sql("INSERT INTO t VALUES (1)");
+      a.sql("SELECT pg_switch_wal()");
+    }
+    Position end = handOver(a, b);
+    // Without prefetching, which would ask for all of these small segments before replay goes on.
+    String slowArchive =
+        """
+        {"postgresql": {"pg_ctl_timeout": 3, "recovery_conf": {"recovery_min_apply_delay": "1h",
+          "restore_command": "case %f in *.history) ;; *) sleep 0.5 ;; esac; exit 1"},
+          "parameters": {"maintenance_io_concurrency": 0}}}
+        """;
+    b.resource.configure(slowArchive, false, TestNode.call());
+
+    assertPromotesAt(b, end);
+  }
+
+  @Test
   void aTornRecordAndAnOldOneBehindTheEndDoNotCount() throws Exception {
     TestNode b = delayedReplica("b");
     a.sql("INSERT INTO t VALUES (1)");

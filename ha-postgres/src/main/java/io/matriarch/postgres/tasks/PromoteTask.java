@@ -17,6 +17,7 @@ import io.matriarch.postgres.slots.WalSkip;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
@@ -28,6 +29,7 @@ public final class PromoteTask {
   private static final Logger LOG = LoggerFactory.getLogger(PromoteTask.class);
   private static final Duration ARCHIVE_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration LOOK_FOR_HANGING = Duration.ofMillis(250);
+  private static final Duration LOOK_AT_REPLAY = Duration.ofMillis(500);
 
   private final Instance instance;
   private final Checkpoints checkpoints;
@@ -97,10 +99,10 @@ public final class PromoteTask {
 
   private void awaitWritable(PromotionRequest request, Path givenUp, TaskContext task)
       throws ResourceException, TaskCancelled, InterruptedException {
-    MonoTime limit = instance.limit(task);
+    ReplayLimit replay = new ReplayLimit(task);
     ControlWatch control = new ControlWatch(instance);
     HangingCommands hanging = new HangingCommands(givenUp, task);
-    boolean writable =
+    boolean ended =
         Poll.until(
             () -> {
               task.checkCancelled();
@@ -110,14 +112,54 @@ public final class PromoteTask {
               }
               hanging.end();
               request.keepAwake();
-              return control.look(false).isInProduction();
+              return control.look(false).isInProduction() || replay.isOver();
             },
-            limit,
+            task.deadline(),
             instance.ticker());
-    if (!writable) {
+    if (!ended || replay.ranOut) {
       throw new ResourceException("PostgreSQL is still not writable after the promotion");
     }
     task.stage(TaskStage.progress("writable"));
+  }
+
+  /** A promotion replays all WAL first, so its time limit counts from the last progress. */
+  private final class ReplayLimit {
+    private final TaskContext task;
+    private MonoTime limit;
+    private MonoTime nextLook = instance.in(LOOK_AT_REPLAY);
+    private List<String> replayed = List.of();
+    private boolean ranOut;
+
+    ReplayLimit(TaskContext task) {
+      this.task = task;
+      this.limit = instance.limit(task);
+    }
+
+    boolean isOver() {
+      if (instance.ticker().now().hasReached(nextLook)) {
+        List<String> now = replayedNow();
+        if (!replayed.isEmpty() && !now.equals(replayed)) {
+          limit = instance.limit(task);
+        }
+        replayed = now;
+        nextLook = instance.in(LOOK_AT_REPLAY);
+      }
+      ranOut = instance.ticker().now().hasReached(limit);
+      return ranOut;
+    }
+
+    private List<String> replayedNow() {
+      try {
+        return instance
+            .admin()
+            .query(
+                instance.in(LOOK_AT_REPLAY),
+                "SELECT pg_last_wal_replay_lsn()::text",
+                row -> row.getString(1));
+      } catch (SQLException unanswered) {
+        return replayed;
+      }
+    }
   }
 
   /** Keeps an archive that does not answer from blocking the promotion. */
