@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 
 /**
  * The schedule of one round, which depends on nothing but seed, modes and number of nodes.
@@ -44,23 +45,24 @@ record ChaosPlan(Setting setting, List<ChaosStep> steps) {
     private final List<ChaosMode> modes;
     private final int replicas;
     private final List<ChaosStep> steps = new ArrayList<>();
+    private final Setting first;
 
     Draw(SplittableRandom random, List<ChaosMode> modes, int replicas) {
       this.random = random;
       this.modes = modes;
       this.replicas = replicas;
+      this.first = setting();
     }
 
     ChaosPlan plan() {
-      Setting setting = setting();
       if (chance(20)) {
         anything();
-      } else if (setting.mode().isStrict() && chance(25)) {
+      } else if (first.mode().isStrict() && chance(25)) {
         lastSurvivor();
       } else {
         lagChangeDeath();
       }
-      return new ChaosPlan(setting, List.copyOf(steps));
+      return new ChaosPlan(first, List.copyOf(steps));
     }
 
     private void anything() {
@@ -111,7 +113,8 @@ record ChaosPlan(Setting setting, List<ChaosStep> steps) {
     }
 
     private void death() {
-      add(chance(60) ? KILL_NODE : oneOf(STOP, KILL_AGENT, FREEZE_AGENT, ISOLATE), PRIMARY);
+      Kind death = chance(60) ? KILL_NODE : oneOf(STOP, KILL_AGENT, FREEZE_AGENT, ISOLATE);
+      add(death, PRIMARY);
       for (int replica = 0; replica < replicas; replica++) {
         if (chance(75)) {
           add(START, replica);
@@ -119,7 +122,8 @@ record ChaosPlan(Setting setting, List<ChaosStep> steps) {
           add(KILL_POSTMASTER, replica);
         }
       }
-      if (chance(50)) {
+      // To resume would bring a frozen or isolated primary back.
+      if (chance(50) && death != FREEZE_AGENT && death != ISOLATE) {
         add(RESUME, PRIMARY);
       }
       add(AWAIT_FAILOVER, PRIMARY);
@@ -135,8 +139,17 @@ record ChaosPlan(Setting setting, List<ChaosStep> steps) {
           new ChaosStep(
               kind,
               ofReplica ? Math.max(0, target) : target,
-              kind == CHANGE_MODE ? Optional.of(setting()) : Optional.empty(),
+              kind == CHANGE_MODE ? Optional.of(anotherSetting()) : Optional.empty(),
               Duration.ofMillis(pause)));
+    }
+
+    /** The options may leave only the first one. */
+    private Setting anotherSetting() {
+      return Stream.generate(this::setting)
+          .limit(10)
+          .filter(setting -> !setting.equals(first))
+          .findFirst()
+          .orElse(first);
     }
 
     private Setting setting() {
