@@ -5,6 +5,7 @@ import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.peer.PeerStatus;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -25,6 +26,8 @@ public final class Candidacy {
    */
   public static final String VOTING = "voting";
 
+  private static final Duration READING_WAL = Duration.ofSeconds(5);
+
   private Candidacy() {}
 
   public static Verdict judge(Situation s) {
@@ -36,6 +39,8 @@ public final class Candidacy {
         objection(s, peer, own, objections);
       } else if (isEvidence(s, peer, own)) {
         objections.add("I may lack acknowledged commits: " + peer.name() + " is ahead of me");
+      } else if (readsItsWal(s, peer)) {
+        objections.add(peer.name() + " does not know yet how far it is");
       }
     }
     SyncMembers.missingVotes(s, own).ifPresent(objections::add);
@@ -70,6 +75,18 @@ public final class Candidacy {
             ? SyncMembers.proven(s)
             : RequiredPosition.hasEndOfPlannedStop(s))
         && !(surveyed && s.eligibility().yes() && s.candidacy().yes());
+  }
+
+  /** A member that has just started needs a moment to find the end of its WAL. */
+  private static boolean readsItsWal(Situation s, PeerStatus peer) {
+    boolean matters =
+        SyncMembers.heedsEverybody(s)
+            ? tellsItsCopy(peer)
+            : counts(peer) && !SyncMembers.inForce(s);
+    return matters
+        && peer.position().isEmpty()
+        && s.leader().isEmpty()
+        && !s.leaderlessFor(READING_WAL);
   }
 
   /** It cannot lead, and shows that this copy or the sync document may be an old one. */

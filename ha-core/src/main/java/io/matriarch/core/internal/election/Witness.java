@@ -31,14 +31,17 @@ public final class Witness {
         s.view().isPresent()
             && s.state().store().documents().sync().filter(sync -> sync.lists(s.self())).isEmpty();
     boolean caughtUp = streams && hasWhatIsPublished(s);
+    Optional<MonoTime> wentBackAt = wentBackAt(s, document, streams);
     return new Continuity(
         copyInSight(s) && storeInSight && (before.intact() || unlisted || caughtUp),
-        writtenTimeline(s, before.writtenTimeline()),
+        wentBackAt.isEmpty() && SyncMembers.replaced(s)
+            ? 0
+            : writtenTimeline(s, before.writtenTimeline()),
         s.view().isPresent()
             && (s.state().config().synchronous().mode() == Mode.OFF || before.asynchronous())
             && s.state().store().documents().sync().isEmpty(),
         document,
-        wentBackAt(s, document, streams),
+        wentBackAt,
         s.state().lease() instanceof LeaseState.None
             ? document.filter(
                 any ->
@@ -79,7 +82,7 @@ public final class Witness {
   }
 
   private static long writtenTimeline(Situation s, long before) {
-    if (s.source().isPresent()) {
+    if (s.source().isPresent() || s.running(Role.REPLICA) && s.clusterTimeline() > before) {
       return 0;
     }
     return s.report()

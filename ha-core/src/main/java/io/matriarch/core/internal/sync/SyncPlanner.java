@@ -152,6 +152,25 @@ public final class SyncPlanner {
             .isPresent();
   }
 
+  /** {@return why no commit is acknowledged, if strict mode has no standby to wait for} */
+  public static Optional<String> blocked(Situation s) {
+    return confirmations(s)
+        .filter(
+            seen ->
+                s.running(Role.PRIMARY)
+                    && s.state().config().synchronous().strict()
+                    && s.state().config().synchronous().mode() != Mode.OFF
+                    && !Standbys.inGrace(s))
+        .filter(
+            seen ->
+                awaited(seen).count() > 0
+                    && awaited(seen).names().stream().noneMatch(seen.confirmed()::containsKey))
+        // In words that people search for.
+        .map(
+            seen ->
+                "No active replication connections from Patroni members and synchronous_mode_strict is requested: no write is acknowledged until there is one");
+  }
+
   private static Optional<Confirmations> confirmations(Situation s) {
     return s.report()
         .filter(
