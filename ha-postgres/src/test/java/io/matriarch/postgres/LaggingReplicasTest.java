@@ -65,6 +65,16 @@ class LaggingReplicasTest {
       cutStreams(cluster);
       rows.execute("INSERT INTO orders SELECT generate_series(5001, 40000)");
       awaitPublished(cluster);
+      await()
+          .atMost(SOON)
+          .until(
+              () ->
+                  cluster
+                      .node("node1")
+                      .status()
+                      .why()
+                      .reason()
+                      .contains("no write is acknowledged"));
       cluster.freeze("node1");
 
       String next = await().atMost(SOON).until(() -> primary(cluster), Optional::isPresent).get();

@@ -13,6 +13,7 @@ import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.ResourceState;
 import io.matriarch.core.internal.state.StoreState;
 import io.matriarch.core.internal.state.TaskSlot;
+import io.matriarch.core.internal.sync.SyncPlanner;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.resource.ResourceReport;
 import java.util.ArrayList;
@@ -105,6 +106,7 @@ final class StatusBuilder implements Supplier<NodeStatus> {
                         .report()
                         .filter(report -> report.running() == ResourceReport.RunPhase.RUNNING)
                         .flatMap(ResourceReport::problem))
+            .or(() -> SyncPlanner.blocked(situation))
             .filter(text -> !reason.contains(text))
             .map(text -> reason + "; " + text)
             .orElse(reason),
