@@ -161,6 +161,14 @@ class EqualTimelineNumbersTest {
     assertThat(compare(a, remote(b))).isEqualTo(Divergence.UNKNOWN);
   }
 
+  @Test
+  void aReplicaIsNotJudgedByALeaderInRecoveryThatAdmitsOnlyReplication() throws Exception {
+    writeOnTheFirstTimeline(a, 1);
+    a.with(c -> c.rewind(Credentials.of("rewinder", "not-let-in")));
+
+    assertThat(compare(a, b.asSource())).isEqualTo(Divergence.UNKNOWN);
+  }
+
   /** Commits without a new timeline, and leaves a replica of nobody. */
   private static void writeOnTheFirstTimeline(TestNode node, int row) throws Exception {
     startOnTheSameTimeline(node);

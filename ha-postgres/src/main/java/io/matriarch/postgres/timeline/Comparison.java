@@ -152,7 +152,8 @@ public final class Comparison {
       }
       boolean writable = Connections.isWritable(connection);
       boolean remote = source.kind() == ReplicationSource.Kind.REMOTE;
-      if (!writable && (remote || standby.isEmpty() && isInRecovery(source, deadline))) {
+      if (!writable
+          && (remote || standby.isEmpty() && isInRecovery(source, connection, deadline))) {
         LOG.info("cannot compare with {}: it is not writable yet", source.name());
         return Divergence.UNKNOWN;
       }
@@ -251,9 +252,11 @@ public final class Comparison {
   }
 
   /**
-   * A source that lets us in for replication only is taken for the primary that it claims to be.
+   * Asks a source that is read-only. One that lets us in for replication only is taken for the
+   * primary that it claims to be, if its configuration explains why it is read-only.
    */
-  private boolean isInRecovery(ReplicationSource source, MonoTime deadline) throws SQLException {
+  private boolean isInRecovery(ReplicationSource source, Connection replication, MonoTime deadline)
+      throws SQLException {
     try (Connection connection = instance.connections().remote(source, left(deadline));
         Statement statement = connection.createStatement();
         ResultSet row = statement.executeQuery("SELECT pg_is_in_recovery()")) {
@@ -261,9 +264,16 @@ public final class Comparison {
       return row.getBoolean(1);
     } catch (SQLException e) {
       if (SqlFailure.of(e) == SqlFailure.NOT_ALLOWED) {
-        return false;
+        return !isReadOnlyByDefault(replication);
       }
       throw e;
+    }
+  }
+
+  private static boolean isReadOnlyByDefault(Connection connection) throws SQLException {
+    try (Statement statement = connection.createStatement();
+        ResultSet row = statement.executeQuery("SHOW default_transaction_read_only")) {
+      return row.next() && row.getString(1).equals("on");
     }
   }
 
