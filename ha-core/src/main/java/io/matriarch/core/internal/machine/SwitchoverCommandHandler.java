@@ -19,6 +19,7 @@ import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.store.Expected;
 import io.matriarch.core.store.StoreDocument;
 import io.matriarch.core.store.WriteResult;
@@ -144,9 +145,7 @@ final class SwitchoverCommandHandler {
     Situation s = draft.situation();
     boolean lacks =
         !moving.switchover()
-            && SyncMembers.inForce(s)
-            && round.answers().values().stream()
-                .anyMatch(peer -> RequiredPosition.lacks(s, peer.position()));
+            && round.answers().values().stream().anyMatch(peer -> knownToLack(s, peer));
     Moving judged = moving.judged(moving.oldLeader(), moving.mayLose() || lacks);
     draft.requests = draft.requests.with(replyId, judged.asking(round).writing(id));
     draft.emit(
@@ -155,6 +154,15 @@ final class SwitchoverCommandHandler {
             new StoreDocument.Failover(FailoverCodec.encode(Optional.of(request(moving)))),
             Expected.ANY,
             call));
+  }
+
+  /** A leader that still runs hands over what asynchronous replicas lack. */
+  private static boolean knownToLack(Situation s, PeerStatus candidate) {
+    long published = s.view().map(view -> view.status().position()).orElse(0L);
+    return SyncMembers.inForce(s)
+        ? RequiredPosition.lacks(s, candidate.position())
+        : s.leader().isEmpty()
+            && candidate.position().filter(at -> at.offset() < published).isPresent();
   }
 
   private static FailoverRequest request(Moving moving) {

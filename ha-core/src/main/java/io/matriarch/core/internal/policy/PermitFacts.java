@@ -72,7 +72,14 @@ public final class PermitFacts implements FactFinder {
             .isPresent();
     return s.lease()
         .map(held -> lasting || s.reached(held.times().askAt()))
-        .orElse(s.view().isEmpty() || claimOpen(s.state().lease()));
+        .orElse(s.view().isEmpty() || claimOpen(s.state().lease()) || refusesFreeKey(s));
+  }
+
+  /** Consul does so during a lock delay. */
+  private static boolean refusesFreeKey(Situation s) {
+    return s.leader().isEmpty()
+        && s.state().lease() instanceof LeaseState.None none
+        && !s.reached(none.noClaimBefore());
   }
 
   private static boolean claimOpen(LeaseState lease) {
