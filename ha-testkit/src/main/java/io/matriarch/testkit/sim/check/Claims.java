@@ -24,7 +24,7 @@ public final class Claims implements Checker {
 
   private final ClusterFacts facts;
   private final Map<Integer, Map<NodeName, Duration>> unanswered = new TreeMap<>();
-  private final Map<Integer, List<SimNode>> witnesses = new TreeMap<>();
+  private final Map<Integer, List<Wal>> witnesses = new TreeMap<>();
   private final Set<Integer> named = new TreeSet<>();
   private final Map<Integer, Optional<Position>> required = new TreeMap<>();
 
@@ -39,7 +39,11 @@ public final class Claims implements Checker {
     }
     if (Orders.include(step, LeaseEffect.Acquire.class)) {
       witnesses.put(
-          node.index(), facts.nodes().stream().filter(other -> couldTell(other, node)).toList());
+          node.index(),
+          facts.nodes().stream()
+              .filter(other -> couldTell(other, node))
+              .flatMap(other -> other.server().wal().stream())
+              .toList());
       required.put(
           node.index(), step.next().store().view().flatMap(view -> view.status().required()));
       if (readsItsName(node)) {
@@ -84,8 +88,8 @@ public final class Claims implements Checker {
         .isPresent();
   }
 
-  /** The members that answered the node before its claim, or would have if it had asked. */
-  List<SimNode> witnesses(SimNode node) {
+  /** What members had that answered the node before its claim, or would have if it had asked. */
+  List<Wal> witnesses(SimNode node) {
     return witnesses.getOrDefault(node.index(), List.of());
   }
 }

@@ -100,15 +100,15 @@ public final class ElectionChecker implements Checker {
   private boolean named(SimNode node, Step step) {
     boolean requested =
         step.next().decision().filter(made -> made.facts().has(Fact.REQUEST_NAMES_ME)).isPresent();
-    return requested
-        && (ClusterFacts.byHand(
-                step.next().store().view().flatMap(ClusterView::failover), node.name())
-            || step.next().config().synchronous().mode() != Mode.OFF
-            || step.next().inStandbyCluster()
-            || node.server()
-                .wal()
-                .filter(wal -> wal.end() >= store.image().status().position())
-                .isPresent());
+    return ClusterFacts.byHand(
+            step.next().store().view().flatMap(ClusterView::failover), node.name())
+        || (requested
+            && (step.next().config().synchronous().mode() != Mode.OFF
+                || step.next().inStandbyCluster()
+                || node.server()
+                    .wal()
+                    .filter(wal -> wal.end() >= store.image().status().position())
+                    .isPresent()));
   }
 
   /** By its own word it is no primary any more and must not lead: nobody asks it again. */

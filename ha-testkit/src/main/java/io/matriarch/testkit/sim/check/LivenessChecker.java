@@ -4,6 +4,7 @@ import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Versioned;
+import io.matriarch.core.wire.FailsafeCodec;
 import io.matriarch.core.wire.HistoryCodec;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import io.matriarch.testkit.sim.fault.Fault;
@@ -128,14 +129,22 @@ public final class LivenessChecker implements Checker {
   }
 
   private boolean electing() {
-    return unrest.onlyOf(TOLERATED)
-        && !facts.standbyCluster()
-        && !facts.config().paused()
-        && !facts.config().failsafeMode();
+    return unrest.onlyOf(TOLERATED) && !facts.standbyCluster() && !facts.config().paused();
+  }
+
+  /** In failsafe mode a silent member may lead still, and only the topology's members may lead. */
+  private boolean failsafeAllows(SimNode node) {
+    return !facts.config().failsafeMode()
+        || (facts.nodes().stream().allMatch(other -> hears(node, other))
+            && facts
+                .image()
+                .document(StoreKeys.FAILSAFE)
+                .filter(topology -> FailsafeCodec.decode(topology.value()).containsKey(node.name()))
+                .isPresent());
   }
 
   private boolean fit(SimNode node) {
-    if (!facts.answers(node, SECOND) || !mayLead(node)) {
+    if (!facts.answers(node, SECOND) || !mayLead(node) || !failsafeAllows(node)) {
       return false;
     }
     Wal own = node.server().wal().orElseThrow();
@@ -147,7 +156,8 @@ public final class LivenessChecker implements Checker {
         others.stream()
             .allMatch(
                 other ->
-                    other.server().wal().orElseThrow().isPrefixOf(own) || canCatchUp(node, other));
+                    other.server().wal().orElseThrow().position().compareTo(own.position()) <= 0
+                        || canCatchUp(node, other));
     return best
         && (facts.synchronous()
             ? commits.complete(node)

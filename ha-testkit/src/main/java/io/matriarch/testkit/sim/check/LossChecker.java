@@ -47,6 +47,11 @@ public final class LossChecker implements Checker {
    */
   @Override
   public void stepped(SimNode node, Event event, Step step) {
+    if (step.next().inStandbyCluster()) {
+      // The promotion of a standby cluster is no failover, and its WAL is the remote site's.
+      publishedAtClaim.remove(node.session().orElseThrow());
+      last.put(node.name(), 0L);
+    }
     if (event instanceof LeaseEvent.Answered answered
         && answered.result() instanceof LeaseResult.Refused) {
       claimsOf(node).remove(answered.id());

@@ -2,6 +2,7 @@ package io.matriarch.testkit.sim.check;
 
 import io.matriarch.core.internal.effect.LeaseEffect;
 import io.matriarch.core.internal.event.Event;
+import io.matriarch.core.internal.event.LeaseEvent;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.state.LeaseState;
@@ -17,7 +18,8 @@ import java.util.TreeMap;
 /**
  * S15: a planned stop or a switchover loses nothing, in any mode. After a leader has shut down
  * cleanly and given the lock up, no node leads without its last commit while it can supply that.
- * The manual names the exceptions: a failover by hand, and the end of the wait for that leader.
+ * The manual names the exceptions: a failover by hand, a release that the store did not take in
+ * time, and the end of the wait for that leader.
  */
 public final class PlannedStopChecker implements Checker {
   private final Findings findings;
@@ -43,6 +45,9 @@ public final class PlannedStopChecker implements Checker {
 
   @Override
   public void stepped(SimNode node, Event event, Step step) {
+    if (event instanceof LeaseEvent.Failed) {
+      releasing.remove(node.index());
+    }
     if (step.next().lease() instanceof LeaseState.Held held) {
       validUntil.put(node.index(), held.times().validUntil());
     }

@@ -169,6 +169,6 @@ public final class SyncChecker implements Checker {
   private boolean forgottenUnseen(SimNode leader, Wal commit) {
     return (documentRestored || restores.stream().anyMatch(restore -> restore.took(commit)))
         && !claims.readOf(leader, commit)
-        && claims.witnesses(leader).stream().noneMatch(witness -> has(witness, commit));
+        && claims.witnesses(leader).stream().noneMatch(commit::isPrefixOf);
   }
 }

@@ -164,6 +164,18 @@ final class EpisodePlanner {
   }
 
   private void add(Duration at, Duration lasts, Fault fault, int node, Moment during) {
-    plan.add(new PlannedFault(at, lasts, fault, node, during));
+    // A restart is worth most where it leaves flushed WAL that is not replayed.
+    int hit =
+        fault == Fault.SERVER_CRASH && node != PlannedFault.LEADER
+            ? plan.stream()
+                .filter(
+                    lag ->
+                        lag.fault() == Fault.SLOW_REPLAY
+                            && lag.at().plus(lag.lasts()).compareTo(at) > 0)
+                .map(PlannedFault::node)
+                .findFirst()
+                .orElse(node)
+            : node;
+    plan.add(new PlannedFault(at, lasts, fault, hit, during));
   }
 }

@@ -39,7 +39,7 @@ final class CandidacyBugs {
         : honest;
   }
 
-  private static FactSet without(Fact fact, FactSet facts) {
+  static FactSet without(Fact fact, FactSet facts) {
     FactSet gone = FactSet.of(fact);
     return new FactSet(facts.low() & ~gone.low(), facts.high() & ~gone.high());
   }

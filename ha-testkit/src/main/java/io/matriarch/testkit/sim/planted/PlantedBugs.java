@@ -15,6 +15,8 @@ public final class PlantedBugs {
             FailsafeBugs.all(),
             RequestBugs.all(),
             SyncBugs.all(),
+            LagBugs.all(),
+            ResourceBugs.all(),
             StatelessBugs.all())
         .flatMap(List::stream)
         .toList();

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * @param sound seeds of the machine without a bug
  */
 public record StrengthReport(List<PlantedHunt.Outcome> hunts, Report sound) {
-  private static final long SEEDS = 400;
+  private static final long SEEDS = 2000;
 
   /** A long run is to say how often something breaks, not only that it does. */
   private static final int MOST_FAILURES = 20;

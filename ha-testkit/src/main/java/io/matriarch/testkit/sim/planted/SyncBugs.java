@@ -21,6 +21,7 @@ import io.matriarch.core.wire.SyncCodec.Sync;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -34,23 +35,30 @@ final class SyncBugs {
         bug(
             "a replica is promoted before the store says that it takes over",
             () -> PlantedBug.finding(honest -> without(FactSet.of(Fact.SYNC_PENDING), honest))),
-        bug(
+        PlantedBug.inCluster(
             "a replica takes over that is no synchronous member",
-            () -> PlantedBug.finding(SyncBugs::blindForMembers)),
+            () -> PlantedBug.finding(SyncBugs::blindForMembers),
+            "S13"),
+        bug(
+            "a candidate needs nobody's word in quorum mode",
+            () -> PlantedBug.finding(SyncBugs::blindForVotes)),
+        bug(
+            "commits wait for one replica less than the store says",
+            () -> steps(SyncBugs::waitsForFewer)),
+        PlantedBug.inCluster(
+            "commits wait for ever for a replica that is gone",
+            () -> steps((s, step) -> isFewer(s, step) ? Optional.empty() : step),
+            "L3"),
         bug(
             "commits cease to wait for a replica that may still take over",
             () -> steps(SyncBugs::keepsWhoIsGone)),
         bug(
             "a replica may take over as soon as it is waited for",
             () -> documents((s, sync) -> listing(awaited(s), sync))),
-        bug(
+        PlantedBug.inCluster(
             "strict mode acknowledges alone while there is no replica",
-            () ->
-                steps(
-                    (s, step) ->
-                        waitsForMissing(step)
-                            ? Optional.of(new SyncStep.Order(Optional.of(SyncStandbys.NONE)))
-                            : step)),
+            () -> steps((s, step) -> alone(s) ? waitForNobody(s) : step),
+            "S14"),
         bug(
             "commits never wait, while replicas are listed as synchronous",
             () ->
@@ -88,7 +96,7 @@ final class SyncBugs {
   }
 
   private static PlantedBug bug(String title, Supplier<HaMachine> machine) {
-    return PlantedBug.inCluster(title, machine, "S13", "S14", "L1");
+    return PlantedBug.inCluster(title, machine, "S13", "S14", "S16", "L1", "L2");
   }
 
   private static FactFinder without(FactSet gone, FactFinder honest) {
@@ -125,17 +133,16 @@ final class SyncBugs {
   }
 
   private static boolean tellsOfCommits(String reason) {
-    return reason.startsWith("I may lack acknowledged commits");
+    return reason.contains("lack acknowledged commits");
   }
 
-  private static HaMachine steps(
-      BiFunction<Situation, Optional<SyncStep>, Optional<SyncStep>> bug) {
+  static HaMachine steps(BiFunction<Situation, Optional<SyncStep>, Optional<SyncStep>> bug) {
     return new HaMachine(
         HaPolicy.standard(), new LeaseManager(), s -> bug.apply(s, SyncPlanner.next(s)));
   }
 
   /** What the bug makes of each document, unless that stands there already. */
-  private static HaMachine documents(BiFunction<Situation, Sync, Sync> bug) {
+  static HaMachine documents(BiFunction<Situation, Sync, Sync> bug) {
     return steps(
         (s, step) -> {
           Optional<Sync> wrong = document(step).map(honest -> bug.apply(s, honest));
@@ -182,13 +189,37 @@ final class SyncBugs {
         && document(step).filter(sync -> sync.standbys().size() < listed).isPresent();
   }
 
-  private static boolean waitsForMissing(Optional<SyncStep> step) {
-    return step.orElse(null) instanceof SyncStep.Order order
-        && order.standbys().filter(wanted -> wanted.count() > wanted.names().size()).isPresent();
+  private static boolean alone(Situation s) {
+    return s.running(Role.PRIMARY)
+        && s.state().config().synchronous().strict()
+        && s.report()
+            .flatMap(ResourceReport::confirmations)
+            .filter(seen -> seen.confirmed().isEmpty())
+            .isPresent();
   }
 
   private static Optional<SyncStep> keepsWhoIsGone(Situation s, Optional<SyncStep> step) {
     return isFewer(s, step) ? waitForNobody(s) : step;
+  }
+
+  /** Once all is settled the count is lowered, and left so while its replicas stream. */
+  private static Optional<SyncStep> waitsForFewer(Situation s, Optional<SyncStep> step) {
+    SyncStandbys order =
+        inForce(s).filter(any -> s.running(Role.PRIMARY)).orElse(SyncStandbys.NONE);
+    long promised = s.sync().map(sync -> sync.standbys().size() - sync.quorum()).orElse(0L);
+    if (!order.quorum() || promised < 2) {
+      return step;
+    }
+    if (order.count() < promised) {
+      Set<String> streaming =
+          s.report().flatMap(ResourceReport::confirmations).orElseThrow().confirmed().keySet();
+      return streaming.containsAll(order.names()) ? Optional.empty() : step;
+    }
+    return step.or(
+        () ->
+            Optional.of(
+                new SyncStep.Order(
+                    Optional.of(new SyncStandbys(true, order.count() - 1, order.names())))));
   }
 
   private static Optional<SyncStep> waitForNobody(Situation s) {

@@ -24,6 +24,7 @@ import io.matriarch.testkit.sim.check.StrictChecker;
 import io.matriarch.testkit.sim.check.SwitchoverChecker;
 import io.matriarch.testkit.sim.check.SyncChecker;
 import io.matriarch.testkit.sim.check.TimelineChecker;
+import io.matriarch.testkit.sim.check.VoteChecker;
 import io.matriarch.testkit.sim.fault.Fault;
 import io.matriarch.testkit.sim.fault.FaultInjector;
 import io.matriarch.testkit.sim.fault.Swarm;
@@ -89,6 +90,7 @@ public final class SeedRun {
             new LossChecker(findings, cluster.store(), swarm.maximumLag()),
             commits,
             new StrictChecker(findings, facts),
+            new VoteChecker(findings, facts),
             new PlannedStopChecker(findings, facts, claims),
             new StallChecker(findings, facts, unrest),
             new LivenessChecker(findings, facts, commits, unrest),

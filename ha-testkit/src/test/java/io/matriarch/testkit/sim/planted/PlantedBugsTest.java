@@ -17,25 +17,44 @@ import org.slf4j.LoggerFactory;
 class PlantedBugsTest {
   private static final Logger LOG = LoggerFactory.getLogger(PlantedBugsTest.class);
 
-  /** The default run begins with these and does more of them. */
-  private static final long SEEDS = 200;
+  /** The rarest bugs show in one of some hundred seeds. */
+  private static final long SEEDS = 2000;
 
   /** Tried first, to save the search. A seed that no longer shows its bug only costs that time. */
   private static final Map<String, Integer> LATE_SEEDS =
       Map.ofEntries(
           entry("validity is counted from the answer, not from the request", 21),
-          entry("a definite loss is taken for one more failed attempt", 7),
-          entry("a candidate ignores that another one is ahead", 5),
-          entry("a candidate ignores the cluster's timeline", 15),
-          entry("a member races in spite of its promise", 6),
-          entry("a command is never answered", 5),
-          entry("a replica is promoted before the store says that it takes over", 6),
-          entry("a replica takes over that is no synchronous member", 75),
-          entry("commits cease to wait for a replica that may still take over", 6),
-          entry("a replica may take over as soon as it is waited for", 41),
-          entry("strict mode acknowledges alone while there is no replica", 23),
-          entry("the document stays when the mode is switched off", 7),
-          entry("commits cease to wait once all is settled", 4));
+          entry("a definite loss is taken for one more failed attempt", 15),
+          entry("a candidate ignores that another one is ahead", 8),
+          entry("a candidate ignores maximum_lag_on_failover", 18),
+          entry("a candidate ignores the cluster's timeline", 3),
+          entry("whoever has won an election waits", 8),
+          entry("a lost lease is asked for again without pause", 6),
+          entry("the right to go on is counted from the last answer", 6),
+          entry("the agreement of one member is enough", 6),
+          entry("a member races in spite of its promise", 31),
+          entry("a leader hands over to whoever answers", 5),
+          entry("a candidate that is named does not wait for the leader", 3),
+          entry("a node starts its server in pause without being asked", 6),
+          entry("a command is never answered", 12),
+          entry("a command is answered twice", 6),
+          entry("a replica is promoted before the store says that it takes over", 640),
+          entry("a replica takes over that is no synchronous member", 12),
+          entry("a candidate needs nobody's word in quorum mode", 94),
+          entry("commits wait for ever for a replica that is gone", 103),
+          entry("a replica may take over as soon as it is waited for", 6),
+          entry("the document stays when the mode is switched off", 21),
+          entry("a pending switchover skips the vote", 70),
+          entry("a restored leader adopts its lock and asks nobody", 32),
+          entry("a listed standby takes over whatever shows that it is behind", 83),
+          entry("a replica takes over without the end of a planned stop", 24),
+          entry("a vanished sync document lets everybody take over", 435),
+          entry("members tagged nofailover have no vote", 427),
+          entry("a candidate drops the former leader from the list before it is promoted", 137),
+          entry("a complete standby is refused for maximum_lag_on_failover", 37),
+          entry("a restarted replica reports what it has replayed, not what it has", 22),
+          entry("timelines are compared by their numbers", 4),
+          entry("a loss is not accepted", 13));
 
   static List<PlantedBug> bugs() {
     return PlantedBugs.all();
