@@ -38,8 +38,10 @@ class StartupScenarioTest {
   @ParameterizedTest
   @EnumSource
   void endsInAClusterAndReachesItsRows(StartupScenario beginning) {
+    // A creator that is cut off seldom loses its claim while it still works.
+    int seeds = beginning == StartupScenario.CUT_OFF ? 2 * SEEDS : SEEDS;
     List<RunResult> runs =
-        LongStream.rangeClosed(1, SEEDS).mapToObj(seed -> run(seed, beginning)).toList();
+        LongStream.rangeClosed(1, seeds).mapToObj(seed -> run(seed, beginning)).toList();
 
     Set<String> rows = new TreeSet<>();
     runs.forEach(run -> rows.addAll(run.rows().keySet()));

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class ShrinkerTest {
   private static final int SEEDS = 60;
+  private static final int FIRST_TRIED = 26;
   private static final int MANY = 50;
   private static final int SOME = 15;
 
@@ -87,12 +88,12 @@ class ShrinkerTest {
         .orElseThrow();
   }
 
-  /** The first seed that shows the bug among many faults. */
+  /** A seed that shows the bug among many faults, and soon: each run of the shrinker ends there. */
   private static RunResult failed() {
-    return LongStream.rangeClosed(1, SEEDS)
+    return LongStream.rangeClosed(FIRST_TRIED, SEEDS)
         .filter(seed -> SimCase.of(seed).swarm().faults().size() > MANY)
         .mapToObj(seed -> SeedRun.quietly(seed, BUG.machine().get()))
-        .filter(run -> run.violation().isPresent())
+        .filter(run -> run.violation().filter(found -> found.at().toMinutes() < 2).isPresent())
         .findFirst()
         .orElseThrow();
   }
