@@ -11,7 +11,8 @@ public interface SynchronousStore extends ClusterStore {
 
   /**
    * Writes or removes the document if it is as {@code expected}, as {@link #put} and {@link
-   * #remove} do with others.
+   * #remove} do with others. The same text gets a new version, which ends the chance of an earlier
+   * write that went unanswered.
    *
    * @param text the document, a JSON object; empty: none
    * @param expected what must be there before

@@ -32,6 +32,12 @@ interface SynchronousRules {
     assertThat(trial.fixture().raw(trial.keys().sync())).isEqualTo(ownedBy("b"));
     assertThat(a.putSync(ownedBy("c"), Expected.ANY, trial.call())).isEqualTo(APPLIED);
     assertThat(trial.fixture().raw(trial.keys().sync())).isEqualTo(ownedBy("c"));
+
+    Expected last = seen(trial, a);
+    assertThat(a.putSync(ownedBy("c"), last, trial.call())).isEqualTo(APPLIED);
+    assertThat(a.putSync(ownedBy("a"), last, trial.call()))
+        .as("a late write, after the same text was written again")
+        .isEqualTo(CONFLICT);
   }
 
   @Test

@@ -35,6 +35,10 @@ final class StoreFold {
         draft.store = draft.store.failed(failed.failure().message(), draft.now);
       }
     } else if (event instanceof StoreEvent.Written written) {
+      if (written.id() == draft.sync.openWrite()
+          && written.result() instanceof WriteResult.Applied) {
+        draft.sync = draft.sync.withOpenWrite(0);
+      }
       if (awaited(writing(draft), written.id())) {
         written(draft, written.result());
       }

@@ -25,6 +25,8 @@ import java.util.SortedSet;
  * @param told what the others were last given a hint to look at
  * @param forcedTimeline the timeline that this node ended by a manual failover that may have lost
  *     commits; 0: none
+ * @param openWrite the last write of the document, until it is known to be applied; then 0. A new
+ *     process begins with -1, for what an earlier one has sent
  * @param ordering the order to the resource under way
  * @param orderedAt when the last one ended, well or not
  * @param orderAt not to be given again before this instant
@@ -40,6 +42,7 @@ public record SyncState(
     Optional<MonoTime> leavingSince,
     String told,
     long forcedTimeline,
+    long openWrite,
     Optional<InFlight> ordering,
     MonoTime orderedAt,
     MonoTime orderAt)
@@ -53,6 +56,7 @@ public record SyncState(
     return SyncStateBuilder.builder()
         .continuity(Continuity.NONE)
         .told("")
+        .openWrite(-1)
         .orderedAt(MonoTime.MIN)
         .orderAt(MonoTime.MIN)
         .build();

@@ -85,6 +85,11 @@ public final class SyncPlanner {
     if (write instanceof SyncSet.Document document) {
       return Optional.of(put(s, Optional.of(document.sync())));
     }
+    if (s.state().sync().openWrite() != 0 && (write != null || !primary)) {
+      // An unanswered write may still be applied, and list whom commits will no longer wait for.
+      // Another one over the same version ends its chance.
+      return Optional.of(put(s, s.sync()));
+    }
     // Also without a change: a resource that goes by a setting of its own is told not to.
     return order(
         seen, write instanceof SyncSet.Setting setting ? setting.standbys() : awaited(seen));

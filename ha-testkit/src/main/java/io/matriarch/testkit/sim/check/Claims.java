@@ -38,14 +38,23 @@ public final class Claims implements Checker {
       unansweredOf(node).put(answered.status().name(), facts.now());
     }
     if (Orders.include(step, LeaseEffect.Acquire.class)) {
+      // A timeline that was given up can have the number of the present one, and then hides its
+      // age.
+      Position own = node.server().wal().map(Wal::position).orElse(new Position(0, 0));
       witnesses.put(
           node.index(),
           facts.nodes().stream()
               .filter(other -> couldTell(other, node))
               .flatMap(other -> other.server().wal().stream())
+              .filter(wal -> wal.position().compareTo(own) > 0)
               .toList());
       required.put(
-          node.index(), step.next().store().view().flatMap(view -> view.status().required()));
+          node.index(),
+          step.next()
+              .store()
+              .view()
+              .flatMap(view -> view.status().required())
+              .filter(confirmed -> confirmed.compareTo(own) > 0));
       if (readsItsName(node)) {
         named.add(node.index());
       } else {
