@@ -5,6 +5,7 @@ import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.peer.PeerStatus;
+import io.matriarch.core.resource.ResourceReport.RunPhase;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,7 +60,7 @@ public final class Candidacy {
         || s.state().inStandbyCluster()
         || !s.state().config().unbuiltModes().isEmpty()
         || s.lease().isPresent()
-        || !s.running(Role.REPLICA)
+        || !isReplica(s)
         || FailoverRequests.decidedFor(s, s.self())) {
       return false;
     }
@@ -75,6 +76,16 @@ public final class Candidacy {
             ? SyncMembers.proven(s)
             : RequiredPosition.hasEndOfPlannedStop(s))
         && !(surveyed && s.eligibility().yes() && s.candidacy().yes());
+  }
+
+  /**
+   * A replica that cannot be asked any more may be reported as a primary, to be on the safe side.
+   */
+  private static boolean isReplica(Situation s) {
+    return s.running(Role.REPLICA)
+        || s.state().sync().promoted()
+            && s.report().filter(report -> report.running() == RunPhase.UNRESPONSIVE).isPresent()
+            && s.position().isEmpty();
   }
 
   /** A member that has just started needs a moment to find the end of its WAL. */

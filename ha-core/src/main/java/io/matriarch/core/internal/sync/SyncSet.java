@@ -156,7 +156,8 @@ record SyncSet(
     if (setting.count() > setting.names().size()) {
       return 0;
     }
-    return names.size() - Math.max(0, setting.count() - without(setting.names(), names).size());
+    return names.size()
+        - Math.max(0L, (long) setting.count() - without(setting.names(), names).size());
   }
 
   private static boolean waitsForAll(SyncStandbys setting) {

@@ -157,7 +157,7 @@ public final class LivenessChecker implements Checker {
             .allMatch(
                 other ->
                     other.server().wal().orElseThrow().position().compareTo(own.position()) <= 0
-                        || canCatchUp(node, other));
+                        || isNoObstacle(other, node));
     return best
         && (facts.synchronous()
             ? commits.complete(node)
@@ -182,8 +182,21 @@ public final class LivenessChecker implements Checker {
         && node.server().wal().orElseThrow().branch().timeline() >= timeline;
   }
 
-  private boolean canCatchUp(SimNode node, SimNode source) {
+  /**
+   * A member that is ahead is passed over, or takes over itself. The manual names the third case:
+   * the candidate has restarted, and the last leader did not publish that member as streaming.
+   */
+  private boolean isNoObstacle(SimNode source, SimNode node) {
+    boolean passedOver = node.agent().orElseThrow().state().sync().continuity().intact();
+    LeaderBeacon status = facts.image().status();
+    boolean takesOver =
+        status.streaming().contains(source.name().value())
+            && status.required().orElseThrow().epoch()
+                == source.server().wal().orElseThrow().position().epoch()
+            && source.agent().isPresent()
+            && mayLead(source);
     return facts.synchronous()
+        && (passedOver || takesOver)
         && hears(node, source)
         && !node.server().pace().lags()
         && node.server().wal().orElseThrow().isPrefixOf(source.server().wal().orElseThrow());
