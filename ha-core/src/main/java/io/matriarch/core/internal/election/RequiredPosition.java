@@ -36,7 +36,7 @@ public final class RequiredPosition {
   }
 
   static Optional<String> objection(Situation s) {
-    if (!lacks(s, s.position())) {
+    if (!lacks(s, s.position()) && !isOnAbandonedTimeline(s)) {
       return Optional.empty();
     }
     String gap = "I am at " + s.position().orElseThrow();
@@ -52,6 +52,15 @@ public final class RequiredPosition {
             ("I lack the last commits of a planned stop: %s, the leader stopped at %s; waiting for"
                     + " its return for primary_start_timeout (%d s)")
                 .formatted(gap, required(s).orElseThrow(), wait.toSeconds()));
+  }
+
+  /** By the history nobody has led since the planned stop, so a higher timeline is an older one. */
+  private static boolean isOnAbandonedTimeline(Situation s) {
+    return !SyncMembers.inForce(s)
+        && plannedStop(s)
+            .filter(end -> end.epoch() == s.clusterTimeline())
+            .flatMap(end -> s.position().filter(own -> own.epoch() > end.epoch()))
+            .isPresent();
   }
 
   /** The leader saw this node stream on the timeline that it is on, so the two have one history. */

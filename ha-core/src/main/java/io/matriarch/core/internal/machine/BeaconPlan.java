@@ -114,6 +114,7 @@ final class BeaconPlan {
             .flatMap(ResourceReport::position);
     return stopping
         .or(() -> stopped)
+        .or(() -> draft.memory.returning().flatMap(Returning::end))
         .map(
             end ->
                 (isPlanned(draft) ? before.withRequired(Optional.of(end), List.of()) : before)

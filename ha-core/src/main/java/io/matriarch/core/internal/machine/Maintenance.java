@@ -158,7 +158,7 @@ final class Maintenance {
       draft.emit(new StoreEffect.Put(id, document.document(), document.expected(), call));
     } else if (write instanceof Write.Sync sync) {
       draft.store = draft.store.writing(request, Purpose.DOCUMENT);
-      draft.sync = draft.sync.withOpenWrite(id);
+      draft.sync = draft.sync.withOpenWrite(id).withWritten(sync.text());
       draft.emit(new StoreEffect.PutSync(id, sync.text(), sync.expected(), call));
     } else if (write instanceof Write.Announcement announcement) {
       draft.store = draft.store.writing(request, Purpose.ANNOUNCEMENT);

@@ -124,10 +124,12 @@ final class TaskFold {
         && !follow.request().clusterConfig().equals(draft.config.text())) {
       // It wrote the server's files with a configuration that has become old meanwhile.
       draft.resource = draft.resource.configureAgain();
-    } else if (task.spec() instanceof TaskSpec.Stop stop && stop.handingOver() && done) {
+    } else if (task.spec() instanceof TaskSpec.Stop stop
+        && (stop.handingOver() || draft.memory.shutdownRequested())
+        && done) {
       draft.memory =
           draft.memory.withReturning(
-              Optional.of(new Returning(draft.now, task.finalPosition(), true)));
+              Optional.of(new Returning(draft.now, task.finalPosition(), stop.handingOver())));
     } else if (task.spec() instanceof TaskSpec.Reinitialize rebuild && rebuild.ordered() && done) {
       ReinitializeCommandHandler.done(draft);
       draft.memory =

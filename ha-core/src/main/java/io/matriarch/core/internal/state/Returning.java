@@ -9,8 +9,8 @@ import java.util.Optional;
  * replica: in pause, too.
  *
  * @param since when it was stopped
- * @param end where a primary that hands over ended; absent if it does not hand over, or its end is
- *     unknown
+ * @param end where a primary ended that hands over or shuts down; otherwise absent, as when its end
+ *     is unknown
  * @param handingOver another member is to lead
  */
 public record Returning(MonoTime since, Optional<Position> end, boolean handingOver) {

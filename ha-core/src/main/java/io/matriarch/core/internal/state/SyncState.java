@@ -27,6 +27,7 @@ import java.util.SortedSet;
  *     commits; 0: none
  * @param openWrite the last write of the document, until it is known to be applied; then 0. A new
  *     process begins with -1, for what an earlier one has sent
+ * @param written the text of that write
  * @param ordering the order to the resource under way
  * @param orderedAt when the last one ended, well or not
  * @param orderAt not to be given again before this instant
@@ -43,6 +44,7 @@ public record SyncState(
     String told,
     long forcedTimeline,
     long openWrite,
+    Optional<String> written,
     Optional<InFlight> ordering,
     MonoTime orderedAt,
     MonoTime orderAt)

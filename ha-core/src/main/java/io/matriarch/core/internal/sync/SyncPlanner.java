@@ -85,14 +85,21 @@ public final class SyncPlanner {
     if (write instanceof SyncSet.Document document) {
       return Optional.of(put(s, Optional.of(document.sync())));
     }
-    if (s.state().sync().openWrite() != 0 && (write != null || !primary)) {
-      // An unanswered write may still be applied, and list whom commits will no longer wait for.
-      // Another one over the same version ends its chance.
+    if (!documentIsCertain(s) && (write != null || !primary)) {
       return Optional.of(put(s, s.sync()));
     }
     // Also without a change: a resource that goes by a setting of its own is told not to.
     return order(
         seen, write instanceof SyncSet.Setting setting ? setting.standbys() : awaited(seen));
+  }
+
+  /**
+   * A read may lag, and an unanswered write may still be applied. Either could list a replica that
+   * commits will no longer wait for. A write over the version that was read rules both out.
+   */
+  private static boolean documentIsCertain(Situation s) {
+    return s.state().sync().openWrite() == 0
+        && s.state().sync().written().flatMap(SyncCodec::decode).equals(s.sync());
   }
 
   private static Optional<SyncStep> order(Confirmations seen, SyncStandbys standbys) {

@@ -25,6 +25,7 @@ public final class Claims implements Checker {
   private final ClusterFacts facts;
   private final Map<Integer, Map<NodeName, Duration>> unanswered = new TreeMap<>();
   private final Map<Integer, List<Wal>> witnesses = new TreeMap<>();
+  private final Map<Integer, Position> positions = new TreeMap<>();
   private final Set<Integer> named = new TreeSet<>();
   private final Map<Integer, Optional<Position>> required = new TreeMap<>();
 
@@ -41,6 +42,7 @@ public final class Claims implements Checker {
       // A timeline that was given up can have the number of the present one, and then hides its
       // age.
       Position own = node.server().wal().map(Wal::position).orElse(new Position(0, 0));
+      positions.put(node.index(), own);
       witnesses.put(
           node.index(),
           facts.nodes().stream()
@@ -95,6 +97,14 @@ public final class Claims implements Checker {
                 confirmed.epoch() == commit.branch().timeline()
                     && confirmed.offset() >= commit.end())
         .isPresent();
+  }
+
+  /**
+   * At its claim the node was past this commit by the numbers, perhaps on a twin of its timeline.
+   */
+  boolean seemedToHave(SimNode node, Wal commit) {
+    Position own = positions.getOrDefault(node.index(), new Position(0, 0));
+    return own.epoch() == commit.branch().timeline() && own.offset() >= commit.end();
   }
 
   /** What members had that answered the node before its claim, or would have if it had asked. */

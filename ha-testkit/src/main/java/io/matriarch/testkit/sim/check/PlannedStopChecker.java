@@ -19,7 +19,8 @@ import java.util.TreeMap;
  * S15: a planned stop or a switchover loses nothing, in any mode. After a leader has shut down
  * cleanly and given the lock up, no node leads without its last commit while it can supply that.
  * The manual names the exceptions: a failover by hand, a release that the store did not take in
- * time, and the end of the wait for that leader.
+ * time, a candidate with another timeline of the same number, and the end of the wait for that
+ * leader.
  */
 public final class PlannedStopChecker implements Checker {
   private final Findings findings;
@@ -113,6 +114,7 @@ public final class PlannedStopChecker implements Checker {
               made ->
                   SyncChecker.has(made.leader(), made.lastCommit())
                       && !SyncChecker.has(node, made.lastCommit())
+                      && (facts.synchronous() || !claims.seemedToHave(node, made.lastCommit()))
                       && !claims.byHand(node))
           .ifPresent(
               made ->
