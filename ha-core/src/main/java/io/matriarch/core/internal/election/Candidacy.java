@@ -27,6 +27,9 @@ public final class Candidacy {
    */
   public static final String VOTING = "voting";
 
+  /** The tag with which a voter says that its copy may be from a snapshot. */
+  public static final String RESTARTED = "restarted";
+
   private static final Duration READING_WAL = Duration.ofSeconds(5);
 
   private Candidacy() {}
@@ -73,7 +76,7 @@ public final class Candidacy {
     }
     return FailoverRequests.namesMe(s)
         && !(SyncMembers.inForce(s)
-            ? SyncMembers.proven(s)
+            ? SyncMembers.proven(s) && s.candidacy().yes()
             : RequiredPosition.hasEndOfPlannedStop(s))
         && !(surveyed && s.eligibility().yes() && s.candidacy().yes());
   }
@@ -105,7 +108,20 @@ public final class Candidacy {
     return SyncMembers.inForce(s)
         && tellsItsCopy(peer)
         && ahead(peer, own)
-        && (SyncMembers.heedsEverybody(s) || theirs(peer, own).epoch() > own.epoch());
+        && (SyncMembers.heedsEverybody(s)
+            || theirs(peer, own).epoch() > own.epoch()
+            || restsOnRestartedVoter(s, own));
+  }
+
+  /** A voter that was restored has forgotten what it had confirmed. */
+  private static boolean restsOnRestartedVoter(Situation s, Position own) {
+    List<PeerStatus> sure =
+        s.survey().answers().values().stream()
+            .filter(peer -> !peer.tags().values().containsKey(RESTARTED))
+            .toList();
+    return s.sync()
+        .filter(sync -> Votes.count(sync, s.self(), own, sure).missing() > 0)
+        .isPresent();
   }
 
   /** The position of a copy that work has spoiled says nothing about commits. */

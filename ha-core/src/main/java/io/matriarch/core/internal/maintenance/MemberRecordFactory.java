@@ -87,6 +87,9 @@ public final class MemberRecordFactory {
     Map<String, Object> values = new LinkedHashMap<>(configured.values());
     if (voting) {
       values.put(Candidacy.VOTING, true);
+      if (!state.sync().continuity().intact()) {
+        values.put(Candidacy.RESTARTED, true);
+      }
     }
     if (mustNotLead || refused) {
       values.put("nofailover", true);

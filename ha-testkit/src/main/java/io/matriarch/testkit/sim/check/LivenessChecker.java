@@ -184,10 +184,22 @@ public final class LivenessChecker implements Checker {
 
   /**
    * A member that is ahead is passed over, or takes over itself. The manual names the third case:
-   * the candidate has restarted, and the last leader did not publish that member as streaming.
+   * the candidate or a voter has restarted, and the last leader did not publish that member as
+   * streaming.
    */
   private boolean isNoObstacle(SimNode source, SimNode node) {
-    boolean passedOver = node.agent().orElseThrow().state().sync().continuity().intact();
+    boolean passedOver =
+        facts.nodes().stream()
+            .filter(
+                each ->
+                    each.equals(node)
+                        || (facts
+                                .sync()
+                                .filter(sync -> sync.quorum() > 0 && sync.lists(each.name()))
+                                .isPresent()
+                            && !each.equals(source)))
+            .flatMap(each -> each.agent().stream())
+            .allMatch(agent -> agent.state().sync().continuity().intact());
     LeaderBeacon status = facts.image().status();
     boolean takesOver =
         status.streaming().contains(source.name().value())
