@@ -55,7 +55,7 @@ public final class OtherCandidates {
                           .map(member -> member.name().value())
                           .toList();
                   return !candidates.isEmpty()
-                      && candidates.stream().noneMatch(seen.confirmed()::containsKey);
+                      && candidates.stream().noneMatch(name -> seen.confirmed().containsKey(name));
                 })
             .isPresent()
         && s.state().sync().openedAt().filter(at -> !s.reached(at.plus(RECONNECT))).isPresent();

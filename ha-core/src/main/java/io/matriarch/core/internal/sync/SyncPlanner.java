@@ -176,7 +176,8 @@ public final class SyncPlanner {
         .filter(
             seen ->
                 awaited(seen).count() > 0
-                    && awaited(seen).names().stream().noneMatch(seen.confirmed()::containsKey))
+                    && awaited(seen).names().stream()
+                        .noneMatch(name -> seen.confirmed().containsKey(name)))
         // In words that people search for.
         .map(
             seen ->
@@ -218,7 +219,7 @@ public final class SyncPlanner {
             quorum, standbys.chosen().size(), quorum ? standbys.active() : standbys.chosen()),
         s.state().sync().complete(seen),
         s.state().sync().behind(seen),
-        those(standbys.active(), seen.confirmed()::containsKey),
+        those(standbys.active(), name -> seen.confirmed().containsKey(name)),
         SyncStandbys.names(
             s.view().orElseThrow().members().values().stream()
                 .filter(SyncPlanner::leaves)
