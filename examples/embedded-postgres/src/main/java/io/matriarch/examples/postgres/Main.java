@@ -37,7 +37,7 @@ public final class Main {
         .listen("127.0.0.1", port)
         .superuser("postgres", System.getProperty("superuser.password", "super-secret"))
         .replication("replicator", System.getProperty("replication.password", "repl-secret"))
-        .ttl(Duration.ofSeconds(20))
+        .ttl(Duration.ofSeconds(30))
         .maximumLag(1_048_576)
         .peers(new HttpPeerGateway())
         .apiUrl("http://" + api + "/patroni")

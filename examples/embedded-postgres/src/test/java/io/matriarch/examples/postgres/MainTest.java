@@ -88,6 +88,9 @@ class MainTest {
     program =
         new ProcessBuilder(
                 ProcessHandle.current().info().command().orElseThrow(),
+                // The second program has to be up before the leash ends the server.
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
                 "-cp",
                 System.getProperty("java.class.path"),
                 Main.class.getName(),
