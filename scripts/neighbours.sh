@@ -1,5 +1,5 @@
 # The software that our nodes must get along with: Patroni and etcd of two generations each, Consul, HAProxy,
-# and Prometheus' checker of metrics. To be sourced after fetch.sh.
+# PgBouncer, Prometheus, Chromium and rpm. To be sourced after fetch.sh.
 
 patroni_libraries=$cache/patroni-libraries
 # What both generations import with any of our stores.
@@ -68,6 +68,36 @@ fetch_program() {
   make_program "$dir/bin/$1" env "LD_LIBRARY_PATH='$(library_path "$dir")'" "'$dir/$3'"
 }
 
+usable_pgbouncer() { command -v pgbouncer >/dev/null || "$cache/pgbouncer/bin/pgbouncer" --version >/dev/null 2>&1; }
+
+usable_chromium() { command -v chromium >/dev/null || "$cache/chromium/bin/chromium" --version >/dev/null 2>&1; }
+
+usable_prometheus() { command -v prometheus >/dev/null || "$cache/prometheus/bin/prometheus" --version >/dev/null 2>&1; }
+
+# The server comes in the package of promtool, which is fetched before it.
+fetch_prometheus() {
+  local dir=$cache/promtool
+  [ -x "$dir/usr/bin/prometheus" ] || fetch_program promtool prometheus usr/bin/promtool || return 1
+  make_program "$cache/prometheus/bin/prometheus" env "LD_LIBRARY_PATH='$(library_path "$dir")'" "'$dir/usr/bin/prometheus'"
+}
+
+usable_rpm() { command -v rpmbuild >/dev/null || "$cache/rpm/bin/rpmbuild" --version >/dev/null 2>&1; }
+
+fetch_rpm() {
+  local dir=$cache/rpm program
+  look_at_suite "$(own_suite)" && unpack_with_missing "$dir" rpm || return 1
+  for program in rpm rpm2archive rpmbuild; do
+    make_program "$dir/bin/$program" env "LD_LIBRARY_PATH='$(library_path "$dir")'" "RPM_CONFIGDIR='$dir/usr/lib/rpm'" \
+      "'$dir/usr/bin/$program'" || return 1
+  done
+}
+
+# ensure_rpm LOG: fails if rpmbuild is neither on the PATH nor in $cache/rpm/bin.
+ensure_rpm() {
+  ensure_neighbour "$1" rpm usable_rpm fetch_rpm
+  usable_rpm
+}
+
 usable_haproxy() { command -v haproxy >/dev/null || "$cache/haproxy/bin/haproxy" -v >/dev/null 2>&1; }
 
 usable_promtool() { command -v promtool >/dev/null || "$cache/promtool/bin/promtool" --version >/dev/null 2>&1; }
@@ -95,11 +125,14 @@ ensure_neighbours() {
   ensure_kubernetes "$1/kubernetes.log" || true
   ensure_neighbour "$1/haproxy.log" "HAProxy" usable_haproxy "fetch_program haproxy haproxy usr/sbin/haproxy"
   ensure_neighbour "$1/promtool.log" "promtool" usable_promtool "fetch_program promtool prometheus usr/bin/promtool"
+  ensure_neighbour "$1/prometheus.log" Prometheus usable_prometheus fetch_prometheus
+  ensure_neighbour "$1/pgbouncer.log" PgBouncer usable_pgbouncer "fetch_program pgbouncer pgbouncer usr/sbin/pgbouncer"
+  ensure_neighbour "$1/chromium.log" Chromium usable_chromium "fetch_program chromium chromium usr/lib/chromium/chromium"
 }
 
 # Names and versions of what is there.
 neighbours_here() {
-  local PATH=$cache/haproxy/bin:$cache/promtool/bin:$PATH generation
+  local PATH=$cache/haproxy/bin:$cache/promtool/bin:$cache/pgbouncer/bin:$cache/chromium/bin:$PATH generation
   {
     for generation in 4.1 3.0; do
       usable_patroni "$generation" && "$cache/patroni-$generation/bin/patroni" --version
@@ -112,6 +145,8 @@ neighbours_here() {
     usable_kubernetes && "$(kube_apiserver)" --version
     usable_haproxy && haproxy -v | sed -n '1s/^HAProxy version \([^ -]*\).*/haproxy \1/p'
     usable_promtool && promtool --version 2>&1 | sed -n '1s/^promtool, version \([^ +]*\).*/promtool \1/p'
+    usable_pgbouncer && pgbouncer --version | sed -n 1p
+    usable_chromium && chromium --version 2>/dev/null | cut -d ' ' -f 1,2
     true
   } | paste -s -d , | sed 's/,/, /g'
 }

@@ -70,6 +70,18 @@ final class Neighbours {
     return require("promtool", "promtool", "promtool");
   }
 
+  static Path prometheus() {
+    return require("Prometheus", "prometheus", "prometheus");
+  }
+
+  static Path pgbouncer() {
+    return require("PgBouncer", "pgbouncer", "pgbouncer");
+  }
+
+  static Path chromium() {
+    return require("Chromium", "chromium", "chromium");
+  }
+
   private static Path require(String what, String folder, String program) {
     Optional<Path> found =
         Stream.concat(caches().map(cache -> cache.resolve(folder).resolve("bin")), path())
