@@ -65,7 +65,7 @@ unpack_with_missing() {
 
 # library_path FOLDER: where shared libraries are in there.
 library_path() {
-  find "$1/usr/lib" "$1/lib" -name '*.so.*' -printf '%h\n' 2>/dev/null | sort -u | paste -s -d :
+  find "$1/usr/lib" "$1/lib" \( -name '*.so.*' -o -name 'libpulsecommon*.so' \) -printf '%h\n' 2>/dev/null | sort -u | paste -s -d :
 }
 
 # make_program FILE COMMAND...: a program that runs the command with further arguments.
