@@ -39,6 +39,7 @@
     <module>ha-agent</module>
     <module>ha-micrometer</module>
     <module>ha-spring-boot-starter</module>
+    <module>ha-junit</module>
     <module>ha-cli</module>
     <module>ha-server</module>
     <module>system-tests</module>
@@ -174,6 +175,11 @@
       <dependency>
         <groupId>io.matriarch</groupId>
         <artifactId>ha-spring-boot-starter</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.matriarch</groupId>
+        <artifactId>ha-junit</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -92,6 +92,11 @@
       </dependency>
       <dependency>
         <groupId>io.matriarch</groupId>
+        <artifactId>ha-junit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.matriarch</groupId>
         <artifactId>ha-cli</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -1,0 +1,2 @@
+/** A real PostgreSQL cluster for an application's tests. */
+package io.matriarch.junit;
