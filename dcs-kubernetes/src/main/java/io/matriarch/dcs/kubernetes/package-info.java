@@ -12,6 +12,12 @@
  * <p>A routine read is answered from the watch only after that has shown a newer renewal. Elections
  * on Leases beyond a connection's first 16 share one watch of their whole namespace.
  *
+ * <p>With {@code use_lease}, an election uses the Lease of its own name in the pod's namespace,
+ * with the fields that client-go and fabric8 write. The account needs {@code get}, {@code list},
+ * {@code watch}, {@code create} and {@code patch} on {@code leases}; with more than 16 elections on
+ * a connection, not limited by {@code resourceNames}. A Lease keeps no members and no documents, so
+ * it cannot be paused and cannot keep a PostgreSQL cluster.
+ *
  * <p>On Java 17 one daemon thread of the JDK's HTTP client outlives {@code close()} until the next
  * garbage collection.
  */
