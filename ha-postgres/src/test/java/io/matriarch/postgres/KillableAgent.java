@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.resource.FollowRequest;
+import io.matriarch.core.resource.StopMode;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,7 +25,7 @@ final class KillableAgent {
 
   /**
    * @param source whom to follow; nobody is asked to {@code create}
-   * @param what {@code realign}, {@code rebuild} or {@code create}
+   * @param what {@code realign}, {@code rebuild}, {@code create} or {@code stop}
    * @param program one of the server's programs, {@code method} for a replica method, or {@code
    *     post_bootstrap}
    * @param instead what it is replaced by
@@ -88,6 +89,7 @@ final class KillableAgent {
     FollowRequest request = new FollowRequest(source, TestNode.CLUSTER);
     switch (words[5]) {
       case "create" -> node.bootstrap();
+      case "stop" -> node.resource.stop(StopMode.GRACEFUL, new TestTask(Duration.ofMinutes(2)));
       case "restore" -> node.resource.restore(TestNode.CLUSTER, new TestTask());
       // As an agent does: the first connection of a new JVM may take too long on a busy machine.
       case "realign" ->

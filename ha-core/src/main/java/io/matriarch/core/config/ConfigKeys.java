@@ -84,7 +84,8 @@ final class ConfigKeys {
               FLAG,
               "master_start_timeout synchronous_node_count maximum_lag_on_syncnode",
               ConfigKeys::number,
-              "primary_stop_timeout master_stop_timeout primary_race_backoff member_slots_ttl",
+              "primary_stop_timeout master_stop_timeout primary_race_backoff member_slots_ttl"
+                  + " primary_drain_timeout",
               SECONDS,
               "synchronous_mode",
               ConfigKeys::synchronousMode,

@@ -42,6 +42,7 @@ import java.util.TreeMap;
  * @param hooks the operator's scripts
  * @param copying how a replica gets its data
  * @param pgCtlTimeout how long a start or a promotion may make no progress
+ * @param drainTimeout how long a planned stop waits for listening clients; zero: none is told
  */
 public record EffectiveSettings(
     String clusterConfig,
@@ -61,7 +62,10 @@ public record EffectiveSettings(
     Optional<StandbySettings> standby,
     Hooks hooks,
     CopySettings copying,
-    Duration pgCtlTimeout) {
+    Duration pgCtlTimeout,
+    Duration drainTimeout) {
+
+  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(3);
 
   /** Those of recovery that may be configured; the others follow from the node's role. */
   static final Set<String> RECOVERY =
@@ -96,6 +100,7 @@ public record EffectiveSettings(
     Hooks hooks = local.hooks().over(postgresql);
     CopySettings copying =
         local.copying().over(postgresql, standby.map(any -> cluster.section("standby_cluster")));
+    Duration drainTimeout = drainTimeout(cluster);
     return new EffectiveSettings(
         clusterConfig,
         cluster.problems().stream().map(Problem::toString).toList(),
@@ -114,7 +119,17 @@ public record EffectiveSettings(
         standby,
         hooks,
         copying,
-        local.ownPgCtlTimeout().or(dynamic::pgCtlTimeout).orElse(PostgresConfig.PG_CTL_TIMEOUT));
+        local.ownPgCtlTimeout().or(dynamic::pgCtlTimeout).orElse(PostgresConfig.PG_CTL_TIMEOUT),
+        drainTimeout);
+  }
+
+  private static Duration drainTimeout(Section cluster) {
+    Duration timeout = cluster.duration("primary_drain_timeout").orElse(DRAIN_TIMEOUT);
+    if (timeout.isNegative() || timeout.toSeconds() > 60) {
+      cluster.refuse("primary_drain_timeout", "is out of range", "use 0 to 60 seconds");
+      return DRAIN_TIMEOUT;
+    }
+    return timeout;
   }
 
   private static Map<String, String> uncontrolled(Map<String, String> parameters) {

@@ -71,6 +71,8 @@ class DynamicProblemsTest {
         .containsExactly(
             "slots: 'A-b' is not a slot name; use a-z, 0-9 and _, at most 63 of them",
             "slots.A-b.type: 'odd' is not known; write physical or logical");
+    assertThat(problems("{\"primary_drain_timeout\": -1}"))
+        .containsExactly("primary_drain_timeout: '-1' is out of range; use 0 to 60 seconds");
     assertThat(problems("[]")).hasSize(1);
   }
 

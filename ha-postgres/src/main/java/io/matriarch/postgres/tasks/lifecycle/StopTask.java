@@ -59,15 +59,25 @@ public final class StopTask {
       instance.postmaster().signal(Signal.QUIT);
       awaitEndAfterQuit();
     } else {
-      WalSenders senders = new WalSenders(task.candidate(), task.successors(), instance.ticker());
-      if (instance.postmaster().acceptsConnections()) {
-        senders.askWhoStreams(instance.admin());
+      try (Announcement announcement = new Announcement(instance)) {
+        if (isPlanned(mode, task) && instance.postmaster().acceptsConnections()) {
+          announcement.makeAndWait(task);
+        }
+        WalSenders senders = new WalSenders(task.candidate(), task.successors(), instance.ticker());
+        if (instance.postmaster().acceptsConnections()) {
+          senders.askWhoStreams(instance.admin());
+        }
+        instance.postmaster().signal(Signal.INT);
+        awaitShutdown(new ShutdownWatch(instance, task, senders, restarting), task);
       }
-      instance.postmaster().signal(Signal.INT);
-      awaitShutdown(new ShutdownWatch(instance, task, senders, restarting), task);
     }
     instance.admin().close();
     instance.postmaster().endStrays(instance.in(AFTER_QUIT));
+  }
+
+  /** A fast stop names successors only if the node ends; a forced demotion must not wait. */
+  private static boolean isPlanned(StopMode mode, TaskContext task) {
+    return mode == StopMode.GRACEFUL || !task.successors().isEmpty();
   }
 
   /** Nobody could see whether it stops in an orderly way, and there is nothing to start again. */
