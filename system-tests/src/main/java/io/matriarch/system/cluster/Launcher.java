@@ -12,6 +12,11 @@ public final class Launcher {
 
   /** The program that runs one node. */
   public static Path find() {
+    return project().resolve(IN_PROJECT);
+  }
+
+  /** The folder of this project. */
+  public static Path project() {
     Path classes;
     try {
       classes = Path.of(Launcher.class.getProtectionDomain().getCodeSource().getLocation().toURI());
@@ -19,9 +24,8 @@ public final class Launcher {
       throw new TrialException("cannot tell where this program is", e);
     }
     for (Path folder = classes; folder != null; folder = folder.getParent()) {
-      Path launcher = folder.resolve(IN_PROJECT);
-      if (Files.isExecutable(launcher)) {
-        return launcher;
+      if (Files.isExecutable(folder.resolve(IN_PROJECT))) {
+        return folder;
       }
     }
     throw new TrialException("the launcher is not built; run ./quickstart, which builds it");

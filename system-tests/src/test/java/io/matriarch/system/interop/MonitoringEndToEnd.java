@@ -5,18 +5,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.system.cluster.DemoCluster;
 import io.matriarch.system.cluster.DemoNode;
+import io.matriarch.system.cluster.Haproxy;
 import io.matriarch.system.cluster.NodeSpec;
 import io.matriarch.system.cluster.Wait;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -29,6 +35,7 @@ import org.junit.jupiter.api.Timeout;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(600)
 class MonitoringEndToEnd {
+  private static final Duration FOLLOWS_WITHIN = Duration.ofMillis(500);
   private static final int ACCEPTED = 0;
   private static final int ACCEPTED_WITH_ADVICE = 3;
 
@@ -57,15 +64,35 @@ class MonitoringEndToEnd {
 
   @Test
   void haproxyFollowsAMoveOfTheLeadership() throws Exception {
-    DemoNode from = cluster.awaitPrimary(SOON);
-    DemoNode to =
-        cluster.nodes().stream().filter(node -> !node.equals(from)).findFirst().orElseThrow();
-    try (Haproxy haproxy = Haproxy.before(cluster.nodes(), mixed.directory())) {
-      routes(haproxy, from);
+    try (Haproxy haproxy = haproxy()) {
+      routes(haproxy, cluster.awaitPrimary(SOON));
+      // A busy machine may delay any single measurement, but slow checks would delay all of them.
+      List<Duration> delays = new ArrayList<>();
+      do {
+        delays.add(switchOver(haproxy));
+      } while (Collections.min(delays).compareTo(FOLLOWS_WITHIN) > 0 && delays.size() < 5);
 
-      mixed.switchOver(from, to);
+      assertThat(Collections.min(delays)).as("%s", delays).isLessThanOrEqualTo(FOLLOWS_WITHIN);
+    }
+  }
 
-      routes(haproxy, to);
+  /** A server that stops ends its sessions by itself, so here only the agent goes. */
+  @Test
+  void haproxyEndsTheSessionsOfAServerThatIsNoLongerThePrimary() throws Exception {
+    DemoNode primary = cluster.awaitPrimary(SOON);
+    try (Haproxy haproxy = haproxy()) {
+      routes(haproxy, primary);
+      try (Connection direct = cluster.database().unhurried().node(primary.spec(), "test");
+          Connection proxied = connect(haproxy.primaryPort())) {
+        ProcessHandle.of(primary.agentPid()).orElseThrow().destroyForcibly();
+
+        Wait.until("the end of the session", SOON, () -> !proxied.isValid(30));
+        assertThat(direct.isValid(30)).isTrue();
+      } finally {
+        primary.awaitExit(SOON);
+        primary.start();
+        mixed.awaitHealthy();
+      }
     }
   }
 
@@ -88,6 +115,36 @@ class MonitoringEndToEnd {
     }
   }
 
+  private Haproxy haproxy() throws IOException {
+    return Haproxy.before(cluster.nodes(), Neighbours.haproxy(), mixed.directory());
+  }
+
+  /** How long after the promotion all new connections went to the new primary. */
+  private Duration switchOver(Haproxy haproxy) throws Exception {
+    DemoNode from = cluster.awaitPrimary(SOON);
+    DemoNode to =
+        cluster.nodes().stream().filter(node -> !node.equals(from)).findFirst().orElseThrow();
+    FutureTask<Duration> delay =
+        new FutureTask<>(
+            () -> {
+              Wait.until("the promotion", SOON, () -> to.rest().isOk("/primary"));
+              long promoted = System.nanoTime();
+              Wait.until(
+                  "connections to the new primary",
+                  SOON,
+                  () -> reached(haproxy.primaryPort(), 2).equals(Set.of(to.spec().sqlPort())));
+              return Duration.ofNanos(System.nanoTime() - promoted);
+            });
+    new Thread(delay, "client").start();
+    mixed.switchOver(from, to);
+    routes(haproxy, to);
+    return delay.get(SOON.toSeconds(), TimeUnit.SECONDS);
+  }
+
+  private Connection connect(int port) throws SQLException {
+    return cluster.database().node(new NodeSpec("balancer", port, 0, mixed.directory()), "test");
+  }
+
   private void routes(Haproxy haproxy, DemoNode primary) throws Exception {
     Wait.until(
         "connections end at " + primary.name(),
@@ -107,9 +164,8 @@ class MonitoringEndToEnd {
   /** The servers at the other end of that many connections to this port. */
   private Set<Integer> reached(int port, int times) throws SQLException {
     Set<Integer> ports = new TreeSet<>();
-    NodeSpec balancer = new NodeSpec("balancer", port, 0, mixed.directory());
     for (int i = 0; i < times; i++) {
-      try (Connection connection = cluster.database().node(balancer, "test");
+      try (Connection connection = connect(port);
           Statement statement = connection.createStatement();
           ResultSet row = statement.executeQuery("SELECT inet_server_port()")) {
         row.next();
