@@ -227,11 +227,11 @@ run_consumer() {
   fi
 }
 
-# boot_pom VERSION STORE: the service's libraries under another parent, with a data source and without tests.
+# boot_pom VERSION STORE: the service's libraries under another parent, without tests.
 boot_pom() {
-  sed -e "/<parent>/,/<.parent>/s|<version>.*<|<version>$1<|" -e '/<build>/,/<.build>/d' -e '/<scope>test/d' \
+  sed -e "/<parent>/,/<.parent>/s|<version>.*<|<version>$1<|" -e '/<build>/,/<.build>/d' \
     -e "s|report-service</artifactId>|boot-$1</artifactId><packaging>pom</packaging>|" -e "s/dcs-etcd/dcs-${2%3}/" \
-    -e 's/starter-test/starter-jdbc/; s/ha-testkit/ha-datasource/' examples/spring-service/pom.xml
+    -e '/<!-- Tests -->/,/<.dependencies>/{/<.dependencies>/!d;}' examples/spring-service/pom.xml
 }
 
 # Builds and tests the service with the packages alone, and resolves its class path under each other parent.
@@ -244,8 +244,21 @@ build_service() {
   done
   say "<project><modelVersion>4.0.0</modelVersion><groupId>com.example</groupId><artifactId>boots</artifactId>
     <version>1</version><packaging>pom</packaging><modules>$modules</modules></project>" >"$boot/pom.xml"
-  consumer_mvn -f "$boot/pom.xml" -DargLine="${brief_jvm[*]}" -DfailIfNoTests -Dmdep.outputFile=target/path \
-    package org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath
+  consumer_mvn -f "$boot/pom.xml" -DargLine="${brief_jvm[*]}" -DfailIfNoTests -Dtest=ReportServiceTest \
+    -Dmdep.outputFile=target/path package org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath
+}
+
+# The service's test with a cluster. It has deadlines, so it cannot run in a lane that gives way.
+service_through_failovers() {
+  local what="the Spring Boot service's own test through a switchover and a crash"
+  if [ -z "${MATRIARCH_POSTGRES_BIN:-}" ]; then
+    skip "$what" "$postgres_missing"
+  elif [ ! -e "$consumer/boot/service/target/path" ]; then
+    skip "$what" "the service was not built"
+  else
+    step "$what" quietly "$logs/spring-service-failover.log" "Testing examples/spring-service" consumer_mvn -nsu \
+      -f "$consumer/boot/service/pom.xml" -DargLine="${brief_jvm[*]}" -Dtest=OrdersTest surefire:test || true
+  fi
 }
 
 # actuator_shows LOG PATH PATTERN: asks the service that writes this log.
@@ -294,8 +307,7 @@ run_programs() (
   for row in "${spring_boots[@]}"; do
     # Spring Boot's own data source has no URL here, and would end the start if it came before ours.
     service_step "Spring Boot ${row%:*}" "${row%:*}" "${row#*:}" \
-      -cp "$service/target/classes:$(<"$consumer/boot/${row%:*}/target/path")" com.example.ReportService \
-      --matriarch.datasource.cluster=orders --matriarch.datasource.username=app
+      -cp "$service/target/classes:$(<"$consumer/boot/${row%:*}/target/path")" com.example.ReportService
   done
 )
 

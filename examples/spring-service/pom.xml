@@ -38,6 +38,14 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
+      <groupId>io.matriarch</groupId>
+      <artifactId>ha-datasource</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-jdbc</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-web</artifactId>
     </dependency>
@@ -46,6 +54,7 @@
       <artifactId>spring-boot-starter-actuator</artifactId>
     </dependency>
 
+    <!-- Tests -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-test</artifactId>
@@ -53,7 +62,7 @@
     </dependency>
     <dependency>
       <groupId>io.matriarch</groupId>
-      <artifactId>ha-testkit</artifactId>
+      <artifactId>ha-junit</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -6,6 +6,10 @@ matriarch:
   elections:
     report:
       ttl: 10s
+  datasource:
+    cluster: orders
+    database: orders
+    username: app
 
 management:
   endpoints.web.exposure.include: health,metrics

@@ -43,6 +43,6 @@ final class Programs {
                 .formatted(place, directory, program, INSTALL));
       }
     }
-    return directory.toAbsolutePath();
+    return directory.toAbsolutePath().normalize();
   }
 }

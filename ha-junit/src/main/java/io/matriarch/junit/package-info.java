@@ -1,2 +1,4 @@
-/** A real PostgreSQL cluster for an application's tests. */
+/**
+ * A real PostgreSQL cluster for an application's tests: {@link io.matriarch.junit.PostgresCluster}.
+ */
 package io.matriarch.junit;
