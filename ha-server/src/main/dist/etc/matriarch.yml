@@ -144,6 +144,11 @@ postgresql:
 #  device: /dev/watchdog
 #  safety_margin: 5         # seconds between the reset and the end of the lease; -1: half of ttl
 
+#pgbouncer:                 # points a PgBouncer at the primary, and pauses it during a switchover
+#  include_file: /etc/pgbouncer/matriarch.ini   # pgbouncer.ini ends with %include and this path
+#  host: /var/run/postgresql
+#  port: 6432
+
 #tags:
 #  nofailover: true         # never becomes leader
 #  noloadbalance: true      # /replica says no

@@ -57,7 +57,8 @@ final class Launch {
       LocalChecks.check(config.postgres());
       reloader.begin(config, stores);
       NodeProxy proxy = new NodeProxy(config.agent(), ticker, reloader);
-      try (RestServer rest = serve(config, proxy)) {
+      try (RestServer rest = serve(config, proxy);
+          PgBouncerPart pgbouncer = new PgBouncerPart(config.agent().cluster(), ticker)) {
         LOG.info(
             "matriarch {} starts, cluster {}, node {}",
             Versions.OURS,
@@ -66,7 +67,7 @@ final class Launch {
         reloader.handTo(fresh -> rest.reconfigure(fresh.agent().rest()));
         // Before the store answers: systemd would end an agent that waits for it.
         Systemd.ready();
-        return run(config, proxy, rest);
+        return run(config, proxy, rest, pgbouncer);
       }
     } finally {
       reloader.close();
@@ -74,7 +75,7 @@ final class Launch {
     }
   }
 
-  private int run(ServerConfig config, NodeProxy proxy, RestServer rest)
+  private int run(ServerConfig config, NodeProxy proxy, RestServer rest, PgBouncerPart pgbouncer)
       throws StartException, StartRefusedException, InterruptedException {
     PeerAccess access = peers(config);
     HttpPeerGateway peers = new HttpPeerGateway(access, rest);
@@ -87,6 +88,11 @@ final class Launch {
         });
     ClusterStore store = store(config);
     reloader.handTo(store, config.agent().store());
+    // Before the store answers: a former agent may have left PgBouncer paused.
+    if (signals.endBy(pgbouncer::end)) {
+      pgbouncer.take(config);
+      reloader.handTo(pgbouncer::take);
+    }
     Optional<ClusterView> view = new StoreGate(store, ticker, signals).firstView();
     if (view.isEmpty()) {
       store.close();
@@ -97,7 +103,7 @@ final class Launch {
             .store(store, ticker)
             .peers(peers)
             .buildChecked(view.get());
-    if (!signals.endBy(() -> end(node.ha()))) {
+    if (!signals.endBy(() -> end(node.ha(), pgbouncer))) {
       node.close();
       return 0;
     }
@@ -133,9 +139,10 @@ final class Launch {
   }
 
   /** On the shutdown thread. */
-  private static int end(HaNode node) {
+  private static int end(HaNode node, PgBouncerPart pgbouncer) {
     Systemd.stopping();
     node.close();
+    pgbouncer.close();
     ExitReason open = new ExitReason(1, "the node did not end in time");
     return node.ended().toCompletableFuture().getNow(open).code();
   }

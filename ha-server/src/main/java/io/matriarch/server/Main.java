@@ -56,19 +56,22 @@ public final class Main {
   private static int run(String[] arguments) {
     boolean plain = arguments.length == 0 || arguments.length == 1 && !arguments[0].startsWith("-");
     if (plain) {
-      return node(Arrays.stream(arguments).findFirst().map(Path::of));
+      return node(Arrays.stream(arguments).findFirst().map(Path::of), false);
     }
     Map<String, String> environment = System.getenv();
     OptionalInt code = Arguments.carryOut(arguments, environment, Stores.names());
-    return code.isPresent() ? code.getAsInt() : node(Arguments.config(arguments));
+    return code.isPresent()
+        ? code.getAsInt()
+        : node(Arguments.config(arguments), Arguments.followsOnly(arguments));
   }
 
-  private static int node(Optional<Path> config) {
+  private static int node(Optional<Path> config, boolean followsOnly) {
     Logger log = LoggerFactory.getLogger(Main.class);
     Thread.setDefaultUncaughtExceptionHandler(
         (thread, e) -> log.error("thread {} ended unexpectedly: {}", thread.getName(), line(e), e));
     try {
-      return new Launch(new ConfigSource(config, System.getenv())).run();
+      ConfigSource source = new ConfigSource(config, System.getenv());
+      return followsOnly ? FollowerLaunch.run(source) : new Launch(source).run();
     } catch (ConfigException | StartException | StartRefusedException e) {
       log.error(Severity.CRITICAL, "{}", e.getMessage());
     } catch (InvalidPathException e) {

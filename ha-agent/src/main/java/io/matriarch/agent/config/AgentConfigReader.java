@@ -14,7 +14,7 @@ import java.util.Set;
 public final class AgentConfigReader {
   /** Patroni's thread settings, and the sections that the program reads. */
   private static final Set<String> IGNORED =
-      Set.of("thread_pool_size", "thread_stack_size", "postgresql", "bootstrap");
+      Set.of("thread_pool_size", "thread_stack_size", "postgresql", "bootstrap", "pgbouncer");
 
   private static final Set<Object> EMPTY = Set.of("", List.of(), Map.of());
   private static final String PLACEHOLDER = "invalid";

@@ -14,7 +14,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Reads the section {@code log}. */
-final class LogReader {
+public final class LogReader {
   private static final String LEVELS = "use DEBUG, INFO, WARNING, ERROR or CRITICAL";
   private static final Pattern FIELD = Pattern.compile("%\\((\\w*)\\)");
   private static final int KEPT = 4;
@@ -27,7 +27,8 @@ final class LogReader {
     this.section = section;
   }
 
-  static LogSection read(Section section) {
+  /** A wrong value is added to the problems of the section. */
+  public static LogSection read(Section section) {
     return new LogReader(section).read();
   }
 

@@ -9,10 +9,11 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /** Finds the section of the store. */
-final class StoreSelection {
+public final class StoreSelection {
   private StoreSelection() {}
 
-  static StoreSection select(Section root, Set<String> available) {
+  /** The first section for which there is a store; a problem of the root if there is none. */
+  public static StoreSection select(Section root, Set<String> available) {
     Set<String> known = Stores.known().keySet();
     List<String> given =
         root.keys().stream().filter(key -> known.contains(key) || available.contains(key)).toList();

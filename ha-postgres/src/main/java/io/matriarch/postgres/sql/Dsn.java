@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -93,11 +94,22 @@ public record Dsn(String host, int port, String database, Credentials role) {
 
   /** Blocks for ten seconds at most, as does each statement on the connection. */
   Connection connect() throws SQLException {
+    return connect(Duration.ofSeconds(SECONDS_TO_ANSWER), Map.of());
+  }
+
+  /**
+   * Blocks for the given time at most. So does each statement, rounded up to whole seconds.
+   *
+   * @param driver more properties of the JDBC driver
+   */
+  public Connection connect(Duration within, Map<String, String> driver) throws SQLException {
+    long millis = Math.max(1, within.toMillis());
     Properties properties = new Properties();
     Connections.logIn(role, properties);
     properties.setProperty("ApplicationName", "matriarch");
-    properties.setProperty("loginTimeout", Integer.toString(SECONDS_TO_ANSWER));
-    properties.setProperty("socketTimeout", Integer.toString(SECONDS_TO_ANSWER));
+    properties.setProperty("loginTimeout", Double.toString(millis / 1000.0));
+    properties.setProperty("socketTimeout", Long.toString((millis + 999) / 1000));
+    properties.putAll(driver);
     if (isSocket()) {
       Connections.through(Path.of(host, ".s.PGSQL." + port), properties);
     }

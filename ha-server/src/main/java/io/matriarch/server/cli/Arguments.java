@@ -83,6 +83,11 @@ public final class Arguments {
         names = "--generate-config",
         description = "write a configuration for the running server")
     private boolean generate;
+
+    @Option(
+        names = "--pgbouncer",
+        description = "only keep a PgBouncer pointed at the primary, without being a member")
+    private boolean pgbouncer;
   }
 
   /**
@@ -110,6 +115,13 @@ public final class Arguments {
     Arguments parsed = new Arguments();
     new CommandLine(parsed).parseArgs(arguments);
     return Optional.ofNullable(parsed.path);
+  }
+
+  /** Whether only a PgBouncer is to be steered. */
+  public static boolean followsOnly(String[] arguments) {
+    Arguments parsed = new Arguments();
+    new CommandLine(parsed).parseArgs(arguments);
+    return parsed.mode.pgbouncer;
   }
 
   private OptionalInt carryOut(Map<String, String> environment, Set<String> stores) {

@@ -12,6 +12,7 @@ import io.matriarch.core.config.Json;
 import io.matriarch.core.settings.Problem;
 import io.matriarch.core.settings.Section;
 import io.matriarch.postgres.PostgresConfig;
+import io.matriarch.server.pgbouncer.PgBouncerSettings;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -25,6 +26,7 @@ import java.util.function.Supplier;
  * @param connect where clients and other members reach the server
  * @param proxy where clients reach a connection pool in front of it
  * @param dcs the dynamic configuration of a new cluster, a JSON object
+ * @param pgbouncer a PgBouncer that the agent points at the primary
  * @param warnings one line for each setting of any section that has no effect
  */
 public record ServerConfig(
@@ -33,6 +35,7 @@ public record ServerConfig(
     HostPort connect,
     Optional<HostPort> proxy,
     String dcs,
+    Optional<PgBouncerSettings> pgbouncer,
     List<String> warnings) {
   private static final int DEFAULT_PORT = 5432;
 
@@ -66,8 +69,11 @@ public record ServerConfig(
     Supplier<PostgresConfig> postgres =
         PostgresConfig.read(agent.name(), agent.cluster().scope(), hosts, listen.port(), root);
     String dcs = dcs(root.section("bootstrap").section("dcs"));
+    Optional<PgBouncerSettings> pgbouncer =
+        root.value("pgbouncer").map(any -> PgBouncerSettings.read(root.section("pgbouncer")));
     return () ->
-        new ServerConfig(agent, postgres.get(), connect, proxy, dcs, document.warnings(root));
+        new ServerConfig(
+            agent, postgres.get(), connect, proxy, dcs, pgbouncer, document.warnings(root));
   }
 
   /** Refuses values of the wrong type, which members would replace with defaults. */

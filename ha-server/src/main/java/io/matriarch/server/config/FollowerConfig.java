@@ -1,0 +1,48 @@
+package io.matriarch.server.config;
+
+import io.matriarch.agent.config.ConfigException;
+import io.matriarch.agent.config.Document;
+import io.matriarch.agent.config.LogReader;
+import io.matriarch.agent.config.LogSection;
+import io.matriarch.agent.config.StoreSection;
+import io.matriarch.agent.config.StoreSelection;
+import io.matriarch.core.model.ClusterId;
+import io.matriarch.core.settings.Section;
+import io.matriarch.server.pgbouncer.PgBouncerSettings;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The file of {@code matriarch --pgbouncer}, checked. Prints no secrets.
+ *
+ * @param warnings one line for each setting that has no effect
+ */
+public record FollowerConfig(
+    ClusterId cluster,
+    StoreSection store,
+    PgBouncerSettings pgbouncer,
+    LogSection log,
+    List<String> warnings) {
+
+  /**
+   * Reads the file for a start or a reload.
+   *
+   * @param stores sections for which there is a store
+   * @throws ConfigException the first problem
+   */
+  public static FollowerConfig read(Document document, Set<String> stores) throws ConfigException {
+    Section root = document.root();
+    String namespace = root.text("namespace").orElse("service");
+    String scope = root.required("scope", "name the cluster").orElse("");
+    StoreSection store = StoreSelection.select(root, stores);
+    Section section = root.section("pgbouncer", "add it with include_file and primary");
+    PgBouncerSettings pgbouncer = PgBouncerSettings.read(section);
+    if (pgbouncer.login().isEmpty()) {
+      section.refuseKey("primary", "is missing", "give username and password of any role");
+    }
+    LogSection log = LogReader.read(root.section("log"));
+    document.refuseProblems(root);
+    return new FollowerConfig(
+        new ClusterId(namespace, scope), store, pgbouncer, log, document.warnings(root));
+  }
+}

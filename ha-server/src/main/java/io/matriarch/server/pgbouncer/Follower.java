@@ -1,0 +1,316 @@
+package io.matriarch.server.pgbouncer;
+
+import io.matriarch.agent.client.ClusterState;
+import io.matriarch.agent.client.Member;
+import io.matriarch.agent.config.HostPort;
+import io.matriarch.core.model.Call;
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.model.Ticker;
+import io.matriarch.core.store.ClusterStore;
+import io.matriarch.core.store.StoreException;
+import io.matriarch.core.store.WatchHandle;
+import io.matriarch.postgres.datasource.PlannedChangeListener;
+import io.matriarch.postgres.sql.Dsn;
+import io.matriarch.postgres.sql.SqlFailure;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Follows the primary for one PgBouncer. The store names the leader, and a connection to the
+ * leader's server shows when that takes writes, announces a stop, or is lost. Thread safe.
+ */
+public final class Follower implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Follower.class);
+  private static final Duration READ_EVERY = Duration.ofSeconds(10);
+  private static final Duration READ_AGAIN = Duration.ofSeconds(1);
+  private static final Duration SESSION = Duration.ofSeconds(20);
+  private static final Duration ASK_EVERY = Duration.ofMillis(20);
+  private static final Duration CONNECT_EVERY = Duration.ofMillis(100);
+  private static final Duration CHANGE_ENDS_WITHIN = Duration.ofSeconds(10);
+  private static final String AWAY = "08001";
+
+  /**
+   * A leader's server.
+   *
+   * @param replaced completed when the store names another one
+   */
+  private record Leader(HostPort server, CompletableFuture<Void> replaced) {}
+
+  private final ClusterStore store;
+  private final PgBouncerSettings.Login login;
+  private final Ticker ticker;
+  private final Steering steering;
+  private final PlannedChangeListener listener;
+  private final Semaphore hints = new Semaphore(0);
+  private volatile Optional<Leader> leader = Optional.empty();
+  private volatile boolean standbyCluster;
+  private volatile boolean publishedAsPrimary;
+  private volatile boolean unreached = true;
+  private volatile CompletableFuture<Void> change = CompletableFuture.completedFuture(null);
+  private volatile boolean closed;
+
+  /**
+   * Starts to follow, and returns at once.
+   *
+   * @param store opened for this follower alone, so that it outlives a node; closed with it
+   */
+  public Follower(
+      PgBouncerSettings settings,
+      PgBouncerSettings.Login login,
+      ClusterStore store,
+      Ticker ticker) {
+    this.store = store;
+    this.login = login;
+    this.ticker = ticker;
+    this.steering = new Steering(settings, ticker);
+    steering.start();
+    this.listener =
+        PlannedChangeListener.start(
+            new Primary(), settings.pauseTimeout(), work -> thread("listener", work));
+    thread("pgbouncer-store", this::watch).start();
+  }
+
+  /**
+   * Leaves PgBouncer running. An announced change, such as this member's own stop, first gets 10 s
+   * to reach the next primary. Blocks for 20 s at most.
+   */
+  @Override
+  public void close() {
+    try {
+      await(change, CHANGE_ENDS_WITHIN);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    closed = true;
+    hints.release();
+    leader.ifPresent(last -> last.replaced().complete(null));
+    listener.close();
+    steering.close();
+    store.close();
+  }
+
+  private void watch() {
+    WatchHandle watch = store.watch(hints::release);
+    try {
+      while (!closed) {
+        hints.drainPermits();
+        Duration wait = read() ? READ_EVERY : READ_AGAIN;
+        hints.tryAcquire(wait.toMillis(), TimeUnit.MILLISECONDS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } finally {
+      watch.close();
+    }
+  }
+
+  /** Without a leader or a store, the last leader stays: a pause or failsafe mode may keep it. */
+  private boolean read() {
+    Optional<HostPort> server = Optional.empty();
+    boolean answered = true;
+    try {
+      ClusterState cluster =
+          ClusterState.of(store.read(new Call(ticker.now().plus(READ_EVERY), SESSION)));
+      server = cluster.leader().flatMap(Follower::server);
+      standbyCluster = cluster.config().standbyCluster().isPresent();
+      publishedAsPrimary =
+          server.isPresent()
+              && cluster
+                  .leader()
+                  .flatMap(Member::published)
+                  .filter(member -> member.role() == Role.PRIMARY || standbyCluster)
+                  .isPresent();
+    } catch (StoreException | RuntimeException e) {
+      LOG.debug("the store was not read for PgBouncer: {}", e.getMessage());
+      answered = false;
+    }
+    Optional<Leader> former = leader;
+    Optional<HostPort> known = former.map(Leader::server);
+    Optional<HostPort> now = server.or(() -> known).or(steering::primary);
+    if (!now.equals(known)) {
+      leader = now.map(at -> new Leader(at, new CompletableFuture<>()));
+      listener.reconnect();
+      former.ifPresent(old -> old.replaced().complete(null));
+    } else if (unreached && server.isPresent()) {
+      listener.reconnect();
+    }
+    return answered;
+  }
+
+  private static Optional<HostPort> server(Member member) {
+    return member
+        .server()
+        .filter(at -> IncludeFile.isHost(at.host()))
+        .map(at -> new HostPort(at.host(), at.port()));
+  }
+
+  /** The listener's side. Its thread calls all methods. */
+  private final class Primary implements PlannedChangeListener.Client {
+    private HostPort reached;
+    private HostPort reported;
+
+    @Override
+    public Connection connect(Duration within) throws SQLException {
+      unreached = false;
+      try {
+        Leader target = leader.orElseThrow(() -> new SQLException("no leader is known", AWAY));
+        return reach(target, ticker.now().plus(within));
+      } catch (SQLException e) {
+        unreached = true;
+        throw e;
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new SQLException("interrupted", AWAY, e);
+      }
+    }
+
+    private Connection reach(Leader target, MonoTime deadline)
+        throws SQLException, InterruptedException {
+      steering.expect(target.server());
+      SQLException first = null;
+      while (true) {
+        try {
+          Connection connection = awaitWritable(open(target, deadline), target, deadline);
+          found(target.server());
+          return connection;
+        } catch (SQLException e) {
+          first = first == null ? e : first; // The last attempt may only lack time.
+          if (closed || target.replaced().isDone()) {
+            throw e;
+          }
+          // A server that refuses this role may well admit PgBouncer's clients.
+          if (SqlFailure.of(e).keepsAgentOut() || "3D000".equals(e.getSQLState())) {
+            if (publishedAsPrimary) {
+              steering.serve(target.server());
+            }
+            throw e;
+          }
+          steering.pause();
+          if (await(target.replaced(), CONNECT_EVERY)) {
+            throw e;
+          }
+          if (ticker.now().hasReached(deadline)) {
+            report(target.server(), first);
+            throw e;
+          }
+        }
+      }
+    }
+
+    private void report(HostPort server, SQLException failure) {
+      if (!server.equals(reported)) {
+        LOG.warn("PgBouncer waits for the leader at {}: {}", server, failure.getMessage());
+      }
+      reported = server;
+    }
+
+    /** During an announced change the former primary still answers, so only release() serves. */
+    private void found(HostPort server) {
+      reached = server;
+      reported = null;
+      if (change.isDone() || standbyCluster) {
+        steering.serve(server);
+      }
+    }
+
+    @Override
+    public CompletionStage<?> hold() {
+      change = new CompletableFuture<>();
+      return steering.drain();
+    }
+
+    @Override
+    public void release(PlannedChangeListener.Outcome outcome) {
+      if (outcome != PlannedChangeListener.Outcome.UNKNOWN) {
+        steering.serve(reached);
+      }
+      change.complete(null);
+    }
+  }
+
+  /** Connects on another thread, so that a silent machine does not delay the next leader. */
+  private Connection open(Leader target, MonoTime deadline)
+      throws SQLException, InterruptedException {
+    Dsn dsn =
+        new Dsn(target.server().host(), target.server().port(), login.database(), login.role());
+    Duration within = new Call(deadline, SESSION).remaining(ticker.now());
+    CompletableFuture<Connection> opened = new CompletableFuture<>();
+    Runnable connect =
+        () -> {
+          try {
+            Connection connection =
+                dsn.connect(within, Map.of("ApplicationName", "matriarch pgbouncer"));
+            if (!opened.complete(connection)) {
+              Console.discard(connection);
+            }
+          } catch (SQLException | RuntimeException e) {
+            opened.completeExceptionally(e);
+          }
+        };
+    thread("pgbouncer-connect", connect).start();
+    await(CompletableFuture.anyOf(opened, target.replaced()), within);
+    opened.completeExceptionally(new SQLException(target.server() + " does not answer", AWAY));
+    try {
+      return opened.get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof SQLException sql ? sql : new SQLException(e.getCause());
+    }
+  }
+
+  /** A promotion ends no session, and nothing tells one of it. Closes the connection on failure. */
+  private Connection awaitWritable(Connection connection, Leader target, MonoTime deadline)
+      throws SQLException, InterruptedException {
+    try {
+      while (!standbyCluster && isInRecovery(connection)) {
+        steering.pause();
+        if (await(target.replaced(), ASK_EVERY) || ticker.now().hasReached(deadline)) {
+          throw new SQLException(target.server() + " is in recovery", AWAY);
+        }
+      }
+      return connection;
+    } catch (SQLException | InterruptedException e) {
+      Console.discard(connection);
+      throw e;
+    }
+  }
+
+  private static boolean isInRecovery(Connection connection) throws SQLException {
+    try (Statement statement = connection.createStatement();
+        ResultSet row = statement.executeQuery("SELECT pg_catalog.pg_is_in_recovery()")) {
+      return row.next() && row.getBoolean(1);
+    }
+  }
+
+  /** Returns whether the future is done. */
+  private static boolean await(Future<?> future, Duration longest) throws InterruptedException {
+    try {
+      future.get(longest.toMillis(), TimeUnit.MILLISECONDS);
+      return true;
+    } catch (ExecutionException | TimeoutException e) {
+      return future.isDone();
+    }
+  }
+
+  static Thread thread(String name, Runnable work) {
+    Thread thread = Executors.defaultThreadFactory().newThread(work);
+    thread.setName(name);
+    thread.setDaemon(true);
+    return thread;
+  }
+}

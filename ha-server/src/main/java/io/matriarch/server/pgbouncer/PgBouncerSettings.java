@@ -1,0 +1,108 @@
+package io.matriarch.server.pgbouncer;
+
+import io.matriarch.core.settings.Section;
+import io.matriarch.postgres.Credentials;
+import io.matriarch.postgres.sql.Dsn;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * The section {@code pgbouncer}. Prints no secrets.
+ *
+ * @param console PgBouncer's admin console
+ * @param includeFile written by this program, and included by {@code pgbouncer.ini}
+ * @param databases PgBouncer's options for each database, without host and port
+ * @param pauseTimeout the longest pause
+ * @param login at the primary; empty if the member's own is used
+ */
+public record PgBouncerSettings(
+    Dsn console,
+    Path includeFile,
+    Map<String, Map<String, String>> databases,
+    Duration pauseTimeout,
+    Optional<Login> login) {
+  private static final Set<String> RESERVED = Set.of("pgbouncer", IncludeFile.WITNESS);
+  private static final Duration PAUSE_TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration LONGEST_PAUSE = Duration.ofHours(1);
+
+  /** A role and a database in which to listen for planned changes. */
+  public record Login(Credentials role, String database) {}
+
+  /** Reads the section without IO. A wrong value is added to its problems. */
+  public static PgBouncerSettings read(Section section) {
+    String host = section.given("host").orElse("/var/run/postgresql");
+    if (!host.matches("/\\P{Cntrl}*") && !IncludeFile.isHost(host)) {
+      section.refuse("host", "is not one host", "name a host, or the directory of the socket");
+    }
+    long port = section.integer("port", "").orElse(6432);
+    if (port < 1 || port > 65_535) {
+      section.refuse("port", "is not between 1 and 65535", "give PgBouncer's listen_port");
+    }
+    Credentials admin =
+        new Credentials(section.given("username").orElse("pgbouncer"), section.text("password"));
+    String file =
+        section.required("include_file", "name a file that pgbouncer.ini includes").orElse("/a");
+    if (!file.matches("/\\P{Cntrl}*[^/\\p{Cntrl}]")) {
+      section.refuse("include_file", "is not the full path of a file", "begin it with /");
+      file = "/a";
+    }
+    Duration timeout = section.duration("pause_timeout").orElse(PAUSE_TIMEOUT);
+    if (timeout.toSeconds() < 1 || timeout.compareTo(LONGEST_PAUSE) > 0) {
+      section.refuse("pause_timeout", "is out of range", "use 1 to 3600 seconds");
+    }
+    return new PgBouncerSettings(
+        new Dsn(host, (int) port, "pgbouncer", admin),
+        Path.of(file),
+        databases(section.section("databases")),
+        timeout,
+        section.has("primary") ? Optional.of(login(section.section("primary"))) : Optional.empty());
+  }
+
+  private static Login login(Section section) {
+    Map<String, String> security = new TreeMap<>();
+    for (String key : Credentials.CONNECTION_KEYS) {
+      section.given(key).ifPresent(text -> security.put(key, text));
+    }
+    String user = section.required("username", "name a role that may log in").orElse("");
+    return new Login(
+        new Credentials(user, section.text("password"), security),
+        section.given("database").orElse("postgres"));
+  }
+
+  private static Map<String, Map<String, String>> databases(Section section) {
+    Map<String, Map<String, String>> databases = new TreeMap<>();
+    for (String name : section.keys()) {
+      // PgBouncer 1.18 cannot quote a name.
+      if (!name.matches("\\*|[\\w.-]{1,60}") || RESERVED.contains(name)) {
+        section.refuseKey(
+            name,
+            "cannot name a database in PgBouncer's file",
+            "choose a name of letters, digits and _.-, and give the real one as dbname");
+      }
+      databases.put(name, options(section.section(name)));
+    }
+    return databases.isEmpty() ? Map.of("*", Map.of()) : databases;
+  }
+
+  private static Map<String, String> options(Section section) {
+    Map<String, String> options = new TreeMap<>();
+    for (String key : section.keys()) {
+      String value = section.text(key).orElse("");
+      if (key.equals("host") || key.equals("port")) {
+        section.refuseKey(key, "is set by the agent", "remove it");
+      } else if (key.equals("password")) {
+        section.refuseKey(key, "would be readable by everybody", "put it into auth_file");
+      } else if (!key.matches("[a-z_]+")) {
+        section.refuseKey(key, "is no option of PgBouncer", "use one such as pool_size");
+      } else if (!value.matches("\\P{Cntrl}+")) {
+        section.refuseKey(key, "is not one line of text", "write one, or remove the key");
+      }
+      options.put(key, value);
+    }
+    return options;
+  }
+}

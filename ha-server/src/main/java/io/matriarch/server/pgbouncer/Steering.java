@@ -1,0 +1,300 @@
+package io.matriarch.server.pgbouncer;
+
+import io.matriarch.agent.config.HostPort;
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.Ticker;
+import io.matriarch.server.pgbouncer.IncludeFile.State;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Brings PgBouncer to the latest goal, on a thread of its own, and tries again until it is there.
+ * Thread safe; only {@link #close} blocks.
+ */
+final class Steering implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Steering.class);
+  private static final Duration LOOK_EVERY = Duration.ofMillis(20);
+  private static final Duration LOGINS_END_WITHIN = Duration.ofMillis(500);
+  private static final Duration FIRST_RETRY = Duration.ofMillis(100);
+  private static final Duration LAST_RETRY = Duration.ofSeconds(2);
+  private static final Duration IDLE = Duration.ofDays(1);
+  private static final Duration CLOSE_WITHIN = Duration.ofSeconds(5);
+
+  /**
+   * @param primary where PgBouncer is to point when it runs
+   * @param pauseEnd present from a pause until the next {@link #serve}, also once it has passed
+   * @param drained completed when no transaction runs; complete already if nobody waits for that
+   */
+  private record Goal(
+      Optional<HostPort> primary, Optional<MonoTime> pauseEnd, CompletableFuture<Void> drained) {}
+
+  private final Console console;
+  private final IncludeFile file;
+  private final Duration pauseTimeout;
+  private final Ticker ticker;
+  private final Semaphore wake = new Semaphore(0);
+  private final Thread thread = Follower.thread("pgbouncer", this::run);
+  private volatile Goal goal;
+  private volatile boolean closed;
+
+  // Only the thread uses these.
+  private Optional<HostPort> loaded = Optional.empty();
+  private boolean pauseSent;
+
+  /** Reads the file. A pause that it records goes on until {@link #serve} or the timeout. */
+  Steering(PgBouncerSettings settings, Ticker ticker) {
+    this.console = new Console(settings.console());
+    this.file = new IncludeFile(settings.includeFile(), settings.databases());
+    this.pauseTimeout = settings.pauseTimeout();
+    this.ticker = ticker;
+    this.goal = running(file.primary());
+    if (file.state() == State.PAUSED) {
+      pause();
+    }
+  }
+
+  void start() {
+    thread.start();
+  }
+
+  Optional<HostPort> primary() {
+    return goal.primary();
+  }
+
+  /** Points PgBouncer at a server that takes writes, and ends a pause. */
+  synchronized void serve(HostPort primary) {
+    aim(running(Optional.of(primary)));
+  }
+
+  /** Makes clients wait. Calling it again does not prolong the pause. */
+  synchronized void pause() {
+    if (goal.pauseEnd().isEmpty()) {
+      aim(new Goal(goal.primary(), Optional.of(ticker.now().plus(pauseTimeout)), goal.drained()));
+    }
+  }
+
+  /** Pauses if this is another server. The timeout leaves PgBouncer there, not at the former. */
+  synchronized void expect(HostPort leader) {
+    if (!goal.primary().equals(Optional.of(leader))) {
+      pause();
+      aim(new Goal(Optional.of(leader), goal.pauseEnd(), goal.drained()));
+    }
+  }
+
+  /** Pauses. The stage completes when no transaction runs, or when PgBouncer cannot be paused. */
+  synchronized CompletionStage<Void> drain() {
+    pause();
+    aim(new Goal(goal.primary(), goal.pauseEnd(), new CompletableFuture<>()));
+    return goal.drained();
+  }
+
+  /** Resumes PgBouncer if it answers. Blocks for 5 s at most. */
+  @Override
+  public void close() {
+    closed = true;
+    wake.release();
+    try {
+      thread.join(CLOSE_WITHIN.toMillis());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private static Goal running(Optional<HostPort> primary) {
+    return new Goal(primary, Optional.empty(), CompletableFuture.completedFuture(null));
+  }
+
+  private void aim(Goal next) {
+    goal = next;
+    wake.release();
+  }
+
+  private void run() {
+    String failure = "";
+    Duration retry = FIRST_RETRY;
+    try (console) {
+      for (boolean last = false; !last; ) {
+        wake.drainPermits();
+        last = closed;
+        Goal now = last ? running(goal.primary()) : goal;
+        Duration wait;
+        try {
+          wait = step(now);
+          failure = "";
+          retry = FIRST_RETRY;
+        } catch (SQLException | IOException | RuntimeException e) {
+          now.drained().complete(null);
+          String text =
+              e.getCause() instanceof SocketTimeoutException
+                  ? "it does not answer"
+                  : String.valueOf(e.getMessage()).replaceAll("\\s+", " ");
+          if (!text.equals(failure)) {
+            LOG.warn("{} is not steered: {}", console, text);
+          }
+          failure = text;
+          wait = retry;
+          retry = retry.compareTo(LAST_RETRY) < 0 ? retry.multipliedBy(2) : retry;
+        }
+        if (!last) {
+          wake.tryAcquire(wait.toMillis() + 1, TimeUnit.MILLISECONDS);
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Returns the time until the next step is due. */
+  private Duration step(Goal now) throws SQLException, IOException, InterruptedException {
+    if (file.state() == State.KILLING) {
+      resumeKilled();
+    }
+    Optional<MonoTime> pauseEnd = now.pauseEnd().filter(ticker.now()::isBefore);
+    if (pauseEnd.isEmpty()) {
+      if (pauseSent && now.pauseEnd().isPresent()) {
+        LOG.warn("no primary within pgbouncer.pause_timeout of {} s", pauseTimeout.toSeconds());
+      }
+      pauseSent = false;
+      now.drained().complete(null);
+      runAt(now.primary());
+      return IDLE;
+    }
+    if (!pauseSent) {
+      sendPause(!now.drained().isDone());
+      pauseSent = true;
+    }
+    if (!now.drained().isDone() && hasServer("active")) {
+      return LOOK_EVERY;
+    }
+    now.drained().complete(null);
+    return pauseEnd.get().since(ticker.now());
+  }
+
+  private void sendPause(boolean planned) throws SQLException, IOException, InterruptedException {
+    // PAUSE ends a login that is under way. PgBouncer takes that for a failure of the server, and
+    // after RESUME it turns new queries away until the next login has succeeded.
+    MonoTime end = ticker.now().plus(LOGINS_END_WITHIN);
+    while (hasServer("new") && planned && ticker.now().isBefore(end)) {
+      TimeUnit.MILLISECONDS.sleep(LOOK_EVERY.toMillis());
+    }
+    State before = file.state();
+    file.write(State.PAUSED);
+    if (console.pause()) {
+      LOG.info("{} is paused", console);
+    } else {
+      file.write(before);
+    }
+  }
+
+  private boolean hasServer(String state) throws SQLException {
+    return console.servers().stream().anyMatch(server -> server.state().equals(state));
+  }
+
+  private void runAt(Optional<HostPort> primary) throws SQLException, IOException {
+    boolean moves = primary.isPresent() && !primary.equals(loaded);
+    if (moves) {
+      loaded =
+          Optional.empty(); // If the reload fails, a restart of PgBouncer still reads the file.
+    }
+    try {
+      // PgBouncer does not start without the file, so it is written without a primary too.
+      file.write(primary, file.state());
+      if (moves) {
+        reload(primary.get());
+      }
+    } finally {
+      if (file.state() == State.PAUSED) {
+        resume();
+      }
+    }
+    if (moves) {
+      killStragglers(primary.get());
+      loaded = primary;
+      LOG.info("{} points at {}", console, primary.get());
+    }
+  }
+
+  private void reload(HostPort primary) throws SQLException, IOException {
+    console.send("RELOAD");
+    retryLoginsSoon();
+    if (!databasesAt(primary).contains(IncludeFile.WITNESS)) {
+      throw new IOException(
+          "it has not read %s; end pgbouncer.ini with '%%include %1$s', or see PgBouncer's log"
+              .formatted(file));
+    }
+  }
+
+  private void resume() throws SQLException, IOException {
+    retryLoginsSoon();
+    console.resume();
+    LOG.info("{} is resumed", console);
+    file.write(State.RUNNING);
+  }
+
+  /** After one failed login PgBouncer would not try the next primary for 15 s. RELOAD resets it. */
+  private void retryLoginsSoon() throws SQLException {
+    console.send("SET server_login_retry = '0.1'");
+  }
+
+  /**
+   * A reload closes only idle connections. One in a transaction would stay on a silent machine
+   * until TCP gives up, or go on writing to a former primary.
+   */
+  private void killStragglers(HostPort primary) throws SQLException, IOException {
+    List<String> ours = databasesAt(primary);
+    List<String> straggling =
+        console.servers().stream()
+            .filter(server -> server.state().equals("active") && server.outdated())
+            .filter(server -> ours.contains(server.database()) && !isAt(server.address(), primary))
+            .map(Console.Server::database)
+            .distinct()
+            .toList();
+    for (String database : straggling) {
+      file.write(State.KILLING);
+      console.kill(database);
+      console.resume(database);
+      LOG.warn("{} has disconnected a database that was still on a former primary", console);
+    }
+    file.write(State.RUNNING);
+  }
+
+  /** The file does not say which database was killed. */
+  private void resumeKilled() throws SQLException, IOException {
+    for (Console.Database database : console.databases()) {
+      if (database.paused()) {
+        console.resume(database.name());
+      }
+    }
+    file.write(State.RUNNING);
+  }
+
+  private List<String> databasesAt(HostPort server) throws SQLException {
+    return console.databases().stream()
+        .filter(database -> database.server().equals(server))
+        .map(Console.Database::name)
+        .toList();
+  }
+
+  /** With TLS any reload outdates all connections, so their addresses decide. */
+  private static boolean isAt(HostPort address, HostPort server) {
+    try {
+      return address.port() == server.port()
+          && List.of(InetAddress.getAllByName(server.host()))
+              .contains(InetAddress.getAllByName(address.host())[0]);
+    } catch (UnknownHostException e) {
+      return false;
+    }
+  }
+}
