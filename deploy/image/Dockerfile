@@ -1,4 +1,4 @@
-# PostgreSQL, pgBackRest and the agent. In the project's directory:
+# PostgreSQL, pgBackRest, PgBouncer and the agent. In the project's directory:
 #   docker build -f deploy/image/Dockerfile --build-arg POSTGRES=18 -t matriarch:0.1.0 .
 # POSTGRES is the major version, by default Debian's (bookworm: 15). DEBIAN decides how text is sorted. Keep both for existing data.
 # system-tests/chart/chart-image.sh reads the lines ARG, ENV, USER and ENTRYPOINT to build the same without Docker.
@@ -27,5 +27,5 @@ ENV PGUSER=postgres
 COPY --from=build /opt/matriarch /opt/matriarch
 RUN /opt/matriarch/install
 USER 999:999
-EXPOSE 5432 8008
+EXPOSE 5432 6432 8008
 ENTRYPOINT ["/opt/matriarch/bin/entrypoint"]

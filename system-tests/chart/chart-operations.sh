@@ -150,6 +150,7 @@ trial_of_operations() {
     under_writes "an upgrade right after that" upgrade_image &&
     trial_step "writes did not wait for the removed pods" awk 'END { exit $(NF - 3) >= 5 }' "$trial_dir/table" &&
     under_writes "the primary is drained from its node" drain_primary &&
+    trial_of_pgbouncer &&
     under_writes "uninstall, and install again" reinstall --set "service.primary.spec.clusterIP=$(service_address "$trial_release")" &&
     under_writes "an upgrade switches TLS and backup to S3 on" switch_on_tls_and_backup &&
     trial_step "a new cluster is restored from S3 to a point in time" restore_to_a_time &&

@@ -3,7 +3,7 @@
 # Every optional object that needs no other software in the cluster.
 chart_options=store.useEndpoints=true,networkPolicy.enabled=true,tls.enabled=true,tls.existingSecret=tls
 chart_options+=,backup.enabled=true,backup.s3.bucket=b,backup.s3.endpoint=s3.example,backup.s3.region=r,backup.existingSecret=s3
-chart_options+=,restore.from=old,service.primary.type=LoadBalancer,service.primary.spec.externalTrafficPolicy=Local
+chart_options+=,pgbouncer.enabled=true,restore.from=old,service.primary.type=LoadBalancer,service.primary.spec.externalTrafficPolicy=Local
 
 # chart_does ACTION WANTED-STATUS TEXT HELM-ARGUMENT...
 chart_does() {
@@ -47,6 +47,8 @@ fullnameOverride fullnameOverride=My.DB
 synchronous.enabled synchronous.quorum=true
 synchronous.strict synchronous.enabled=true,synchronous.strict=true,replicaCount=1
 tls.existingSecret tls.enabled=true
+pgbouncer.settings.listen_port pgbouncer.enabled=true,pgbouncer.settings.listen_port=1
+password pgbouncer.databases.shop.password=x
 backup.s3.bucket restore.from=old
 service.primary.nodePort service.primary.nodePort=30432
 backup.options.recovery-option backup.enabled=true,backup.options.repo1-type=posix,backup.options.recovery-option.a=b
@@ -86,7 +88,8 @@ empty_keys() {
 chart_takes_empty_keys() {
   local depth options wanted
   for options in '{}' '{"backup": {"enabled": true, "s3": {"bucket": "b", "endpoint": "e", "region": "r"}}, "synchronous": {"enabled": true},
-    "tls": {"enabled": true, "existingSecret": "tls"}, "networkPolicy": {"enabled": true}, "serviceMonitor": {"enabled": true}}'; do
+    "tls": {"enabled": true, "existingSecret": "tls"}, "networkPolicy": {"enabled": true}, "serviceMonitor": {"enabled": true},
+    "pgbouncer": {"enabled": true}}'; do
     wanted=$(render "$options") || return 1
     for depth in 1 2 3; do
       diff <(say "$wanted") <(render "$(empty_keys "$depth" "$options")") || return 1
@@ -117,6 +120,15 @@ chart_writes_pgbackrest_options() {
     log-level-console: off, repo1-bundle: off, archive-async: y, start-fast: null, exclude: [a, b]}}' \
     $'archive-push-queue-max=1073741824\n' db-timeout=0.5 log-level-console=off repo1-bundle=n archive-async=y '!start-fast' \
     $'exclude=a\n    exclude=b'
+}
+
+chart_has_pgbouncer() {
+  renders '{}' '!pgbouncer' &&
+    renders 'pgbouncer: {enabled: true}' 'kind: Deployment' 'name: "db-pgbouncer"' 'targetPort: 6432' 'pool_mode = transaction' '!_tls_' &&
+    renders '{tls: {enabled: true, issuerRef: {name: ca}}, pgbouncer: {enabled: true, databases: {shop: {pool_size: 5}},
+      settings: {max_client_conn: 1000000, log_connections: true, pool_mode: null}}}' 'client_tls_sslmode = require' \
+      $'max_client_conn = 1000000\n' 'log_connections = 1' 'pool_mode = transaction' 'pool_size: 5' '- "db-pgbouncer"' &&
+    renders 'pgbouncer: {enabled: true, settings: {auth_type: "md5\n[users]"}}' auth_type '!kind:'
 }
 
 chart_lets_pg_hba_count() {

@@ -65,6 +65,20 @@ service:
     annotations: {}
     spec: {} # e.g. clusterIP: None, externalTrafficPolicy, loadBalancerSourceRanges, ipFamilyPolicy
   replica: *service
+  pgbouncer: *service
+
+# PgBouncer in transaction mode behind the service NAME-pgbouncer. Its clients wait during a switchover and see no error.
+# Every role with a SCRAM password may log in: PgBouncer looks it up as the superuser, and pg_hba sees only PgBouncer's pods.
+# A new image, a change below or the drain of its node replaces a PgBouncer's pod, and its clients must connect again.
+# PgBouncer before 1.21, as in Debian 12, has no prepared statements in this mode: give JDBC prepareThreshold=0.
+pgbouncer:
+  enabled: false
+  replicaCount: 2 # each opens up to 20 connections for a role and database; mind max_connections
+  settings: {} # of pgbouncer.ini, e.g. default_pool_size: 40
+  databases: {} # by default all; e.g. shop: {pool_size: 30}
+  podAnnotations: {} # change one after a new password or certificate
+  resources: {}
+  followerResources: {} # of the container that points it at the primary; allow 192Mi
 
 tls: # of PostgreSQL, which then refuses connections without it
   enabled: false

@@ -128,3 +128,31 @@ pg1-user={{ $.Values.auth.superuser }}
 {{- else }}{{ toJson $value }}
 {{- end -}}
 {{- end }}
+
+{{/* The query runs as superuser in the client's database, whose owner may have changed the search_path. */}}
+{{- define "matriarch.pgbouncerIni" -}}
+{{- $query := "SELECT rolname, rolpassword FROM pg_catalog.pg_authid WHERE rolname OPERATOR(pg_catalog.=) $1 AND rolcanlogin AND (rolvaliduntil IS NULL OR rolvaliduntil OPERATOR(pg_catalog.>) pg_catalog.now())" -}}
+{{- $settings := dict "listen_addr" "*" "pool_mode" "transaction" "max_client_conn" 1000 "auth_type" "scram-sha-256" "auth_file" "/tmp/users.txt" "auth_user" .Values.auth.superuser "auth_query" $query "ignore_startup_parameters" "extra_float_digits" "log_connections" 0 "log_disconnections" 0 -}}
+{{- if .Values.tls.enabled -}}
+{{- $_ := merge $settings (dict "client_tls_sslmode" "require" "client_tls_cert_file" "/etc/tls/tls.crt" "client_tls_key_file" "/etc/tls/tls.key" "server_tls_sslmode" "require") -}}
+{{- end -}}
+{{- range $key, $value := .Values.pgbouncer.settings -}}
+{{- if has $key (list "listen_port" "unix_socket_dir") }}{{ fail (printf "pgbouncer.settings.%s: is set by the chart; remove it" $key) }}{{ end -}}
+{{- if not (kindIs "invalid" $value) }}{{ $_ := set $settings $key $value }}{{ end -}}
+{{- end -}}
+[pgbouncer]
+listen_port = 6432
+unix_socket_dir = /tmp
+{{- range $key, $value := $settings }}
+{{ $key }} = {{ if kindIs "string" $value }}{{ $value }}{{ else if kindIs "bool" $value }}{{ ternary 1 0 $value }}{{ else }}{{ toJson $value }}{{ end }}
+{{- end }}
+%include /tmp/databases.ini
+{{ end }}
+
+{{- define "matriarch.pgbouncerFollower" -}}
+{{- $member := mergeOverwrite (include "matriarch.localConfiguration" . | fromYaml) (deepCopy .Values.localConfiguration) -}}
+{{- $own := dict "host" "/tmp" "include_file" "/tmp/databases.ini" "databases" .Values.pgbouncer.databases -}}
+{{- $file := pick $member "scope" "namespace" "kubernetes" -}}
+{{- with $member.log }}{{ $_ := set $file "log" (omit . "dir") }}{{ end -}}
+{{ set $file "pgbouncer" $own | toYaml }}
+{{ end }}

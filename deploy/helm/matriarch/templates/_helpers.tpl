@@ -74,3 +74,8 @@ securityContext: {{ toJson .Values.containerSecurityContext }}
 - name: PATRONI_RESTAPI_PASSWORD
   valueFrom: {secretKeyRef: {name: {{ include "matriarch.secret" . | quote }}, key: restapi-password}}
 {{- end }}
+
+{{/* Without the members' labels, or the agents would take these pods for members. */}}
+{{- define "matriarch.pgbouncerSelector" -}}
+{{ dict "app.kubernetes.io/name" "pgbouncer" "app.kubernetes.io/instance" .Release.Name "app.kubernetes.io/part-of" (include "matriarch.name" .) | toJson }}
+{{- end }}

@@ -33,6 +33,8 @@ persistence: {enabled: true, size: 8Gi, name: data, mountPath: /var/lib/postgres
 service:
   primary: &service {type: ClusterIP, port: 5432, annotations: {}, spec: {}}
   replica: *service
+  pgbouncer: *service
+pgbouncer: {enabled: false, replicaCount: 2, settings: {}, databases: {}, podAnnotations: {}, resources: {}, followerResources: {}}
 tls: {enabled: false, issuerRef: {}}
 backup: {s3: {bucket: "", endpoint: "", region: ""}, fullEveryHours: 168, incrementalEveryHours: 24, keepFull: 2, options: {}, resources: {}}
 restore: {from: ""}

@@ -14,7 +14,7 @@ spec:
   secretName: {{ $name }}-tls
   issuerRef: {{ toJson .Values.tls.issuerRef }}
   dnsNames:
-    {{- range list $name (print $name "-replicas") }}
+    {{- range list $name (print $name "-replicas") (ternary (print $name "-pgbouncer") "" .Values.pgbouncer.enabled) | compact }}
     - {{ quote . }}
     - {{ . }}.{{ $.Release.Namespace }}
     - {{ . }}.{{ $.Release.Namespace }}.svc

@@ -26,6 +26,9 @@ spec:
         - podSelector: {matchLabels: {{ $selector }}}
         - podSelector: {matchLabels: {job-name: {{ $name }}-rollout}}
     - {ports: [{port: 5432}], from: {{ toJson .Values.networkPolicy.clients }}}
+    {{- if .Values.pgbouncer.enabled }}
+    - {ports: [{port: 5432}], from: [{podSelector: {matchLabels: {{ include "matriarch.pgbouncerSelector" . }}}}]}
+    {{- end }}
     {{- with .Values.networkPolicy.operators }}
     - {ports: [{port: 8008}], from: {{ toJson . }}}
     {{- end }}

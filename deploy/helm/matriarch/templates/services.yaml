@@ -13,13 +13,13 @@ spec:
   ports:
     - {name: postgresql, port: 5432, appProtocol: tcp}
     - {name: restapi, port: 8008, appProtocol: tcp}
-{{- range $role, $service := .Values.service }}
+{{- range $role, $service := omit .Values.service (ternary "" "pgbouncer" .Values.pgbouncer.enabled) }}
 {{- $primary := eq $role "primary" }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  name: "{{ $name }}{{ ternary "" "-replicas" $primary }}"
+  name: "{{ $name }}{{ get (dict "replica" "-replicas" "pgbouncer" "-pgbouncer") $role }}"
   labels: {{ include "matriarch.labels" $ }}
   {{- /* Kubernetes deletes Endpoints with their service, and the primary's are part of the store. */}}
   {{- $keep := ternary (dict "helm.sh/resource-policy" "keep") (dict) (and $primary $store.useEndpoints) }}
@@ -27,7 +27,10 @@ metadata:
 {{- $port := dict "name" "postgresql" "port" .port "targetPort" 5432 "appProtocol" "tcp" }}
 {{- $spec := dict "type" .type "ports" (list $port) }}
 {{- /* With Endpoints as the store, the leader lock itself holds the primary's address. */}}
-{{- if not (and $primary $store.useEndpoints) }}
+{{- if eq $role "pgbouncer" }}
+{{- $_ := set $port "targetPort" 6432 }}
+{{- $_ := set $spec "selector" (include "matriarch.pgbouncerSelector" $ | fromJson) }}
+{{- else if not (and $primary $store.useEndpoints) }}
 {{- $_ := set $spec "selector" (set (include "matriarch.selector" $ | fromJson) $store.roleLabel (ternary $store.primaryLabelValue "replica" $primary)) }}
 {{- end }}
 {{- range $key, $value := .spec }}{{ $_ := set $spec $key $value }}{{ end }}
