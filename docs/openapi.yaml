@@ -319,6 +319,22 @@ paths:
       tags: [explanation]
       summary: Why the node does what it does
       responses: {"200": {description: "Rule, facts, what is awaited, and how long the lease holds.", content: {application/json: {schema: {$ref: "#/components/schemas/Explanation"}}}}}
+  /ha/check:
+    get:
+      tags: [explanation]
+      summary: Whether the cluster would survive the loss of its primary now
+      description: The node asks the store and all members, for 8 s at most, and keeps the result for 2 s. Null means not known.
+      responses: {"200": {description: "Verdict and findings, whatever the status.", content: {application/json: {schema: {$ref: "#/components/schemas/Check"}}}}, "503": {description: "Too many requests wait."}}
+  /ha/metrics:
+    get:
+      tags: [explanation]
+      summary: The same check for Prometheus
+      responses: {"200": {description: "patroni_check_status, _candidates, _loses_commits, _lag_bytes and _finding; what is not known is left out."}, "503": {description: "Too many requests wait."}}
+  /ha/facts:
+    get:
+      tags: [explanation]
+      summary: What this member tells another one for a check
+      responses: {"200": {description: "Leash, certificates' times, slots, archiving and some settings, up to 5 s old. The fields may change."}, "503": {description: "Too many requests wait."}}
   /ha/rules:
     get:
       tags: [explanation]
@@ -592,6 +608,21 @@ components:
         lease_valid_for_ms: {type: integer, format: int64, nullable: true}
         next_wake_ms: {type: integer, format: int64, nullable: true}
         decided_ms_ago: {type: integer, format: int64}
+    Check:
+      type: object
+      properties:
+        cluster: {type: string}
+        node: {type: string, description: The member that made the check.}
+        status: {type: string, enum: [CRITICAL, WARNING, UNKNOWN, OK], description: "The worst finding's, in this order."}
+        verdict: {type: string, description: One sentence for people.}
+        leader: {type: string, nullable: true}
+        survives: {type: boolean, nullable: true}
+        candidates: {type: array, items: {type: string}, description: "Who could take over now, the likeliest first."}
+        loses_commits: {type: boolean, nullable: true, description: A failover can lose acknowledged commits.}
+        lag_bytes: {type: integer, nullable: true, description: WAL that the first candidate lacks.}
+        members: {type: array, items: {type: object, properties: {name: {type: string}, can_take_over: {type: boolean, nullable: true}, reason: {type: string, nullable: true}}}}
+        findings: {type: array, items: {type: object, properties: {id: {type: string}, status: {type: string}, members: {type: array, items: {type: string}}, text: {type: string}, remedy: {type: string}}}}
+        not_checked: {type: array, items: {type: string}, description: What this kind of store never tells.}
     Rules:
       type: object
       properties:

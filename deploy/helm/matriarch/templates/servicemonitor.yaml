@@ -7,5 +7,11 @@ metadata:
   labels: {{ merge (include "matriarch.labels" . | fromJson) .Values.serviceMonitor.labels | toJson }}
 spec:
   selector: {matchLabels: {{ include "matriarch.labels" . }}}
-  endpoints: [{port: restapi, path: /metrics, interval: {{ quote .Values.serviceMonitor.interval }}}]
+  endpoints:
+    - {port: restapi, path: /metrics, interval: {{ quote .Values.serviceMonitor.interval }}}
+    - port: restapi
+      path: /ha/metrics
+      interval: {{ quote .Values.serviceMonitor.interval }}
+      # Under one job, the two targets of a pod would write the same series "up".
+      relabelings: [{targetLabel: job, replacement: matriarch-check}]
 {{- end }}

@@ -317,6 +317,11 @@ public final class PostgresResource
   }
 
   @Override
+  public Map<String, Object> inspect(Call call) throws ResourceException {
+    return new Inspection(instance, slots).ask(call.deadline());
+  }
+
+  @Override
   public void close() {
     slots.logical().close();
     exitWatch.close();

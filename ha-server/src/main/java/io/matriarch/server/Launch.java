@@ -64,6 +64,7 @@ final class Launch {
             Versions.OURS,
             config.agent().cluster(),
             config.agent().name());
+        reloader.handTo(fresh -> proxy.reconfigure(fresh.agent()));
         reloader.handTo(fresh -> rest.reconfigure(fresh.agent().rest()));
         // Before the store answers: systemd would end an agent that waits for it.
         Systemd.ready();

@@ -16,10 +16,13 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.store.StoreServers;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -34,9 +37,11 @@ final class NodeProxy implements NodeView {
   private final Reloader reloader;
   private final CompletableFuture<Void> attached = new CompletableFuture<>();
   private volatile Optional<HaNode> node = Optional.empty();
+  private volatile AgentConfig reloaded;
 
   NodeProxy(AgentConfig config, Ticker ticker, Reloader reloader) {
     this.config = config;
+    this.reloaded = config;
     this.ticker = ticker;
     this.reloader = reloader;
   }
@@ -103,6 +108,31 @@ final class NodeProxy implements NodeView {
   @Override
   public ConfigHistory configHistory() {
     return node.map(HaNode::configHistory).orElse(ConfigHistory.empty());
+  }
+
+  @Override
+  public Map<String, Object> inspect(Duration within) {
+    return node.map(running -> running.inspect(within)).orElse(Map.of());
+  }
+
+  @Override
+  public Optional<StoreServers> storeServers(Duration within) {
+    return node.flatMap(running -> running.storeServers(within));
+  }
+
+  void reconfigure(AgentConfig fresh) {
+    reloaded = fresh;
+  }
+
+  @Override
+  public Map<String, Path> clientCertificates() {
+    AgentConfig now = reloaded;
+    Map<String, Path> files = new TreeMap<>();
+    now.ctl().certfile().ifPresent(file -> files.put("ctl.certfile", file));
+    if (now.store().settings().get("cert") instanceof String file && !file.isBlank()) {
+      files.put(now.store().name() + ".cert", Path.of(file));
+    }
+    return files;
   }
 
   @Override

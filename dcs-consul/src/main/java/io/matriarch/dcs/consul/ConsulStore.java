@@ -1,5 +1,6 @@
 package io.matriarch.dcs.consul;
 
+import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Values;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ClusterId;
@@ -15,6 +16,7 @@ import io.matriarch.core.store.LeaseResult;
 import io.matriarch.core.store.LeaseToken;
 import io.matriarch.core.store.PeerLeaseStore;
 import io.matriarch.core.store.StoreException;
+import io.matriarch.core.store.StoreServers;
 import io.matriarch.core.store.StoreTraits;
 import io.matriarch.core.store.WriteResult;
 import io.matriarch.core.wire.KeyLayout;
@@ -290,6 +292,13 @@ final class ConsulStore extends RequestStore implements PeerLeaseStore {
   /** Patroni locks a key without a session in place: the create index stays, the mark goes. */
   private static boolean isOfTerm(Entry leader, long term) {
     return leader.createIndex() == term && leader.mark().isPresent();
+  }
+
+  @Override
+  public StoreServers servers(Call call) throws StoreException {
+    checkOpen();
+    return StoreServers.of(
+        Json.array(client.get("/v1/status/peers", call).body()).map(List::size).orElse(0));
   }
 
   @Override

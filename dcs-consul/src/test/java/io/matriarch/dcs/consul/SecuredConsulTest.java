@@ -108,6 +108,7 @@ class SecuredConsulTest {
       store.announce(member("primary"), call());
       assertThat(services()).contains("[\"zone-a\",\"primary\",\"master\"]");
       assertThat(store.read(call()).members()).containsOnlyKeys(NODE);
+      assertThat(store.servers(call()).count()).isOne();
     }
     assertThat(services()).isEqualTo("{}");
   }

@@ -15,6 +15,7 @@ import io.matriarch.core.store.LeaseToken;
 import io.matriarch.core.store.PeerLeaseStore;
 import io.matriarch.core.store.StoreDocument;
 import io.matriarch.core.store.StoreException;
+import io.matriarch.core.store.StoreServers;
 import io.matriarch.core.store.StoreSettings;
 import io.matriarch.core.store.StoreTraits;
 import io.matriarch.core.store.StoreTraits.ExpirySide;
@@ -158,6 +159,12 @@ public final class EtcdStore implements SynchronousStore, PeerLeaseStore, Cluste
   public WriteResult takeOver(String version, String text, Call call) throws StoreException {
     checkOpen();
     return documents.takeOver(Long.parseLong(version), text, call);
+  }
+
+  @Override
+  public StoreServers servers(Call call) throws StoreException {
+    checkOpen();
+    return ServerStates.ask(connection, call);
   }
 
   @Override

@@ -19,6 +19,7 @@ import io.matriarch.core.store.Expected;
 import io.matriarch.core.store.LeaseResult;
 import io.matriarch.core.store.StoreDocument;
 import io.matriarch.core.store.StoreRejectedException;
+import io.matriarch.core.store.StoreServers;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -88,6 +89,16 @@ class AuthenticationTest {
       await().atMost(Duration.ofSeconds(10)).until(() -> hints.get() > 0);
       assertThat(held(store.renew(held.token(), BEACON, patient())).token())
           .isEqualTo(held.token());
+    }
+  }
+
+  @Test
+  void a_user_with_rights_on_its_keys_alone_learns_of_the_servers() throws Exception {
+    try (EtcdStore store = store("patroni", "secret")) {
+      StoreServers servers = store.servers(patient());
+
+      assertThat(servers.count()).isOne();
+      assertThat(servers.silent()).isEmpty();
     }
   }
 

@@ -16,6 +16,7 @@ import io.matriarch.core.api.RevocationReason;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.store.LeaseResult;
 import io.matriarch.core.store.StoreRejectedException;
+import io.matriarch.core.store.StoreServers;
 import io.matriarch.core.store.WriteResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +39,15 @@ class NoSpaceTest {
     try (EtcdStore store = Given.store("batman", "a", List.of(server.address()))) {
       LeaseResult.Held held = held(store.acquire(claim("a"), lasting()));
       store.announce(member("a", 1), lasting());
+      StoreServers before = store.servers(lasting());
+      assertThat(before.count()).isOne();
+      assertThat(before.silent()).isEmpty();
+      assertThat(before.full()).isFalse();
+      if (program.equals(EtcdBinary.older())) {
+        assertThat(before.faulty()).singleElement().asString().startsWith("etcd 3.4.");
+      }
       fill(server);
+      assertThat(store.servers(lasting()).full()).isTrue();
 
       for (int position = 1; position <= 3; position++) {
         LeaderBeacon news = LeaderBeacon.EMPTY.withPosition(position);

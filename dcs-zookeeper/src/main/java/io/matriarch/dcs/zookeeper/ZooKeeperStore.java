@@ -15,6 +15,7 @@ import io.matriarch.core.store.LeaseToken;
 import io.matriarch.core.store.PeerLeaseStore;
 import io.matriarch.core.store.StoreDocument;
 import io.matriarch.core.store.StoreException;
+import io.matriarch.core.store.StoreServers;
 import io.matriarch.core.store.StoreSettings;
 import io.matriarch.core.store.StoreTraits;
 import io.matriarch.core.store.StoreTraits.ExpirySide;
@@ -31,6 +32,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.zookeeper.KeeperException.Code;
+import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.common.PathUtils;
 
 /**
@@ -199,6 +202,23 @@ public final class ZooKeeperStore implements SynchronousStore, PeerLeaseStore, C
     } finally {
       known.disturbed();
     }
+  }
+
+  @Override
+  public StoreServers servers(Call call) throws StoreException {
+    checkOpen();
+    ZooKeeperSession session = connection.shared().connected(call);
+    Reply<Node> config = session.await(session.get(ZooDefs.CONFIG_NODE), call);
+    if (config.is(Code.NONODE) || config.is(Code.NOAUTH)) {
+      return StoreServers.UNTOLD;
+    }
+    if (!config.ok()) {
+      throw ZooKeeperFailures.ofRead(config.code(), ZooDefs.CONFIG_NODE);
+    }
+    // A standalone server lists nobody.
+    long voters =
+        config.body().text().lines().filter(line -> line.contains(":participant")).count();
+    return StoreServers.of((int) Math.max(1, voters));
   }
 
   @Override

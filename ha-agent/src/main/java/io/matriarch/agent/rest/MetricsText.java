@@ -1,5 +1,7 @@
 package io.matriarch.agent.rest;
 
+import java.util.Collection;
+
 /** Prometheus' text format. Every metric carries the same two labels. */
 final class MetricsText {
   private static final String PREFIX = "patroni_";
@@ -29,6 +31,17 @@ final class MetricsText {
 
   void counter(String name, String help, Object value) {
     metric(name, help, "", "counter", value);
+  }
+
+  /** A one for each of these values of a third label. */
+  void flags(String name, String help, String label, Collection<String> values) {
+    String full = PREFIX + name;
+    text.append("# HELP ").append(full).append(' ').append(help).append('\n');
+    text.append("# TYPE ").append(full).append(" gauge\n");
+    for (String value : values) {
+      text.append(full).append('{').append(label).append("=\"").append(escaped(value));
+      text.append("\",").append(labels, 1, labels.length()).append("1\n");
+    }
   }
 
   private void metric(String name, String help, String comment, String type, Object value) {

@@ -8,6 +8,8 @@ import io.matriarch.core.api.HaNode;
 import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.store.StoreServers;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +18,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 
-/** The node as the REST API sees it. Called by several threads; must not block. */
+/**
+ * The node as the REST API sees it. Called by several threads; must not block unless a method says
+ * so.
+ */
 public interface NodeView {
 
   /**
@@ -76,6 +81,16 @@ public interface NodeView {
       @Override
       public ConfigHistory configHistory() {
         return node.configHistory();
+      }
+
+      @Override
+      public Map<String, Object> inspect(Duration within) {
+        return node.inspect(within);
+      }
+
+      @Override
+      public Optional<StoreServers> storeServers(Duration within) {
+        return node.storeServers(within);
       }
 
       @Override
@@ -198,5 +213,30 @@ public interface NodeView {
    */
   default CompletionStage<String> answerPeerLease(String message) {
     return CompletableFuture.completedStage("{}");
+  }
+
+  /**
+   * See {@link io.matriarch.core.api.HaNode#inspect}. May block.
+   *
+   * @param within how long at most
+   * @return the node's facts; by default none
+   */
+  default Map<String, Object> inspect(Duration within) {
+    return Map.of();
+  }
+
+  /**
+   * See {@link io.matriarch.core.api.HaNode#storeServers}. May block.
+   *
+   * @param within how long at most
+   * @return empty if the store did not answer; by default {@link StoreServers#UNTOLD}
+   */
+  default Optional<StoreServers> storeServers(Duration within) {
+    return Optional.of(StoreServers.UNTOLD);
+  }
+
+  /** {@return the certificates that the node shows as a client, by setting; by default none} */
+  default Map<String, Path> clientCertificates() {
+    return Map.of();
   }
 }

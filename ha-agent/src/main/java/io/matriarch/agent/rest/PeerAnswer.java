@@ -29,7 +29,7 @@ final class PeerAnswer {
   }
 
   /** Addresses are used again: a server of another name says nothing about this one. */
-  private static boolean isOf(NodeName name, Map<String, Object> answer) {
+  static boolean isOf(NodeName name, Map<String, Object> answer) {
     Object told = agent(answer).get("name");
     return told == null || told.equals(name.value());
   }

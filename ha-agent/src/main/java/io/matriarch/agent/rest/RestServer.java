@@ -22,6 +22,7 @@ public final class RestServer implements AutoCloseable {
   private final RestThreads threads;
   private final ExchangeHandler exchanges;
   private final RollingDriver rolling;
+  private final CheckRoutes check;
   private volatile Listener listener;
   private RestSection section;
   private boolean closed;
@@ -31,6 +32,8 @@ public final class RestServer implements AutoCloseable {
     Router router = new Router(node, ticker, instance);
     this.exchanges = new ExchangeHandler(router, threads, section);
     this.rolling = router.rolling();
+    this.check = router.check();
+    check.served(section, listener.tls());
     this.listener = listener;
     this.section = section;
   }
@@ -145,6 +148,7 @@ public final class RestServer implements AutoCloseable {
       }
       threads.resize(next.threadPoolSize());
       exchanges.reconfigure(next);
+      check.served(next, listener.tls());
       section = next;
     } catch (TlsFileException e) {
       LOG.error("the REST API keeps all of its settings: {}", e.getMessage());
@@ -159,8 +163,8 @@ public final class RestServer implements AutoCloseable {
   }
 
   /**
-   * Sets how a rolling restart calls the members. By default it sends this API's own credentials,
-   * and neither shows nor verifies a certificate. Does not block.
+   * Sets how a rolling restart and a check call the members. By default it sends this API's own
+   * credentials, and neither shows nor verifies a certificate. Does not block.
    *
    * @param access what to say of oneself, and whom to trust
    */
@@ -187,6 +191,7 @@ public final class RestServer implements AutoCloseable {
   public synchronized void close() {
     closed = true;
     rolling.close();
+    check.close();
     listener.stop();
     threads.close();
   }

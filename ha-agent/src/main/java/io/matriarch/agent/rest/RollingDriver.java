@@ -91,6 +91,11 @@ final class RollingDriver implements AutoCloseable {
     access = next;
   }
 
+  /** How members are called; another supplier after each change. */
+  Supplier<PeerAccess> access() {
+    return access;
+  }
+
   /** Follows the stored configuration until {@link #close}. */
   synchronized void watch() {
     if (!closed) {

@@ -19,6 +19,7 @@ final class Router {
   private final NodeView node;
   private final StatusRoutes status;
   private final RollingDriver rolling;
+  private final CheckRoutes check;
   private final Map<String, Route> table = new LinkedHashMap<>();
   private volatile Optional<ClusterView> lastView = Optional.empty();
 
@@ -29,6 +30,7 @@ final class Router {
     this.node = node;
     this.status = new StatusRoutes(node, this::lastView, ticker, instance);
     this.rolling = new RollingDriver(node, ticker);
+    this.check = new CheckRoutes(node, this::lastView, ticker, rolling::access);
     Stream.of(
             status.routes(),
             new ClusterRoutes(node, this::lastView).routes(),
@@ -37,6 +39,7 @@ final class Router {
             new PeerLeaseRoute(node).routes(),
             new CommandRoutes(node).routes(),
             new RollingRoutes(node, rolling).routes(),
+            check.routes(),
             new HaRoutes(node, status::now).routes())
         .flatMap(List::stream)
         .forEach(route -> table.put(key(route.method(), route.path()), route));
@@ -44,6 +47,10 @@ final class Router {
 
   RollingDriver rolling() {
     return rolling;
+  }
+
+  CheckRoutes check() {
+    return check;
   }
 
   /** Every line; health checks, which answer whatever else is read, are not in it. */

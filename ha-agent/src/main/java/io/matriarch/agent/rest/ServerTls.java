@@ -11,6 +11,7 @@ import io.matriarch.core.tls.Identity;
 import io.matriarch.core.tls.PemException;
 import io.matriarch.core.tls.PemFile;
 import io.matriarch.core.tls.TlsContexts;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
@@ -24,8 +25,9 @@ final class ServerTls extends HttpsConfigurator {
    *
    * @param context keys and trust
    * @param parameters protocols, cipher suites, and what is asked of clients
+   * @param chain the certificates that are shown
    */
-  record Settings(SSLContext context, SSLParameters parameters) {
+  record Settings(SSLContext context, SSLParameters parameters, List<X509Certificate> chain) {
 
     /** Blocks for as long as reading files takes. */
     static Settings read(RestSection section, TlsSection tls) throws TlsFileException {
@@ -38,7 +40,7 @@ final class ServerTls extends HttpsConfigurator {
         SSLContext context =
             TlsContexts.server(
                 self, section.cafile().map(path -> new PemFile("restapi.cafile", path)));
-        return new Settings(context, parameters(context, tls));
+        return new Settings(context, parameters(context, tls), self.chain());
       } catch (PemException e) {
         throw new TlsFileException(e.getMessage(), e);
       }
@@ -82,6 +84,11 @@ final class ServerTls extends HttpsConfigurator {
 
   static ServerTls of(Settings settings) {
     return new ServerTls(ReloadableContext.of(settings.context()), settings);
+  }
+
+  /** The certificates that are shown now, which a newer file does not change before a reload. */
+  List<X509Certificate> chain() {
+    return settings.chain();
   }
 
   void replace(Settings next) {

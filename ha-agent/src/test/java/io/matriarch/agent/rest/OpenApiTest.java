@@ -132,6 +132,9 @@ class OpenApiTest {
     assertThat(fields("Explanation")).isEqualTo(HaRoutes.explanation(at).keySet());
     assertThat(fields("ConfigHistory"))
         .isEqualTo(ConfigHistoryRoutes.document(new FixedNode(at.status())).keySet());
+    Map<String, Object> check = HaRoutes.nodeDocument(at.status());
+    check.putAll(new CheckedCluster().report().document());
+    assertThat(fields("Check")).isEqualTo(check.keySet());
     assertThat(fields("Rules")).isEqualTo(HaRoutes.rules().keySet());
     assertThat(fields("Journal")).isEqualTo(HaRoutes.journal(at.status(), List.of()).keySet());
     assertThat(fields("FailoverReport"))

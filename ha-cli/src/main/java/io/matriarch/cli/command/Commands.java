@@ -30,6 +30,7 @@ final class Commands {
     ALL.put("flush", FlushCommand::new);
     ALL.put("version", VersionCommand::new);
     ALL.put("history", HistoryCommand::new);
+    ALL.put(CheckCommand.NAME, CheckCommand::new);
     ALL.put("why", WhyCommand::new);
     ALL.put("recording", RecordingCommand::new);
     ALL.put("demote-cluster", DemoteClusterCommand::new);
@@ -48,5 +49,10 @@ final class Commands {
       names.retainAll(Arrays.asList(arguments));
     }
     return names.stream().map(name -> ALL.get(name).apply(session)).toList();
+  }
+
+  /** Whether the first argument that is a command's name is this one. */
+  static boolean asksFor(String name, String[] arguments) {
+    return Arrays.stream(arguments).filter(ALL::containsKey).limit(1).anyMatch(name::equals);
   }
 }

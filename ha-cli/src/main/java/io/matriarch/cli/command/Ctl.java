@@ -45,7 +45,7 @@ public final class Ctl {
    * Carries a command out. Blocks for as long as that takes.
    *
    * @return exit code: 1 for errors and for a restart or switchover that is not done, 2 for wrong
-   *     usage; else 0, also if a member refused
+   *     usage; else 0, also if a member refused. {@code check} has the codes of a monitoring plugin
    */
   public int run(String... arguments) {
     GlobalOptions options = new GlobalOptions();
@@ -63,8 +63,14 @@ public final class Ctl {
     line.setCaseInsensitiveEnumValuesAllowed(true);
     // An argument that begins with @ is what it is.
     line.setExpandAtFiles(false);
-    line.setParameterExceptionHandler((wrong, given) -> usage(wrong));
-    line.setExecutionExceptionHandler((failure, where, result) -> failed(failure));
+    // To a monitoring system, 1 and 2 would say WARNING and CRITICAL.
+    boolean plugin = Commands.asksFor(CheckCommand.NAME, arguments);
+    line.setParameterExceptionHandler(
+        (wrong, given) ->
+            plugin ? CheckCommand.notMade(terminal, wrong.getMessage()) : usage(wrong));
+    line.setExecutionExceptionHandler(
+        (failure, where, result) ->
+            plugin ? CheckCommand.notMade(terminal, defect(failure)) : failed(failure));
     return line;
   }
 
@@ -86,11 +92,14 @@ public final class Ctl {
     } else if (failure instanceof CtlException) {
       terminal.error("Error: " + oneLine(failure.getMessage()));
     } else {
-      // A defect of ours; its text may quote anything, so only its kind is shown.
-      terminal.error(
-          "Error: unexpected " + failure.getClass().getSimpleName() + "; please report it");
+      terminal.error("Error: " + defect(failure));
     }
     return FAILED;
+  }
+
+  /** A defect of ours; its text may quote anything, so only its kind is shown. */
+  private static String defect(Exception failure) {
+    return "unexpected " + failure.getClass().getSimpleName() + "; please report it";
   }
 
   private static String oneLine(String message) {

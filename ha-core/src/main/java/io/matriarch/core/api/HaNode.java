@@ -2,6 +2,7 @@ package io.matriarch.core.api;
 
 import io.matriarch.core.internal.runtime.NodeRuntime;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.store.StoreServers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -82,6 +83,28 @@ public interface HaNode extends AutoCloseable {
    */
   default ConfigHistory configHistory() {
     return ConfigHistory.empty();
+  }
+
+  /**
+   * Gathers this node's facts for {@code matriarchctl check}. Blocks the calling thread, and none
+   * of the node's. Never fails: what cannot be found out is left out. By default there are none.
+   *
+   * @param within how long to block at most
+   * @return under {@code guarded} whether a watchdog would fence the resource, and under {@code
+   *     resource} the answer of {@link io.matriarch.core.resource.ManagedResource#inspect}
+   */
+  default Map<String, Object> inspect(Duration within) {
+    return Map.of();
+  }
+
+  /**
+   * Asks the store about its own servers. Blocks the calling thread, and none of the node's.
+   *
+   * @param within how long to block at most
+   * @return empty if the store did not answer; by default {@link StoreServers#UNTOLD}
+   */
+  default Optional<StoreServers> storeServers(Duration within) {
+    return Optional.of(StoreServers.UNTOLD);
   }
 
   /** {@return what this node has counted so far; never null, cheap} */

@@ -2,6 +2,7 @@ package io.matriarch.core.resource;
 
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.Permit;
+import java.util.Map;
 
 /**
  * Anything with a writable role that at most one node of a cluster may have.
@@ -90,6 +91,19 @@ public interface ManagedResource extends AutoCloseable {
    */
   default Registration listen(ResourceListener listener) {
     return () -> {};
+  }
+
+  /**
+   * Gathers facts for {@code matriarchctl check} that are too costly for each look. No decision
+   * rests on them. Any thread, concurrently with everything else; blocks until the deadline at
+   * most. By default there are none.
+   *
+   * @param call until when
+   * @return text, numbers, booleans, lists and maps by name; no secrets, since anybody may ask
+   * @throws ResourceException the resource cannot be asked
+   */
+  default Map<String, Object> inspect(Call call) throws ResourceException {
+    return Map.of();
   }
 
   /** Releases connections and threads in bounded time; does not stop the resource itself. */

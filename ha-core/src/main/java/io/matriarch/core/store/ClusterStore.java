@@ -153,6 +153,18 @@ public interface ClusterStore extends AutoCloseable {
     return Set.of();
   }
 
+  /**
+   * Asks the store about its own servers, for {@code matriarchctl check}. Changes nothing, and no
+   * decision rests on it. By default it answers {@link StoreServers#UNTOLD}.
+   *
+   * @param call until when
+   * @return what the store says of them
+   * @throws StoreException the store did not answer
+   */
+  default StoreServers servers(Call call) throws StoreException {
+    return StoreServers.UNTOLD;
+  }
+
   /** Ends all sessions of this node in bounded time (5 s); what could not be ended expires. */
   @Override
   void close();

@@ -145,6 +145,20 @@ class MonitoringEndToEnd {
     return cluster.database().node(new NodeSpec("balancer", port, 0, mixed.directory()), "test");
   }
 
+  @Test
+  void checkFindsThatZooKeeperHasOneServer() throws Exception {
+    Wait.until(
+        "a finding on the store",
+        SOON,
+        () ->
+            mixed
+                .node(0)
+                .rest()
+                .send("GET", "/ha/check", "")
+                .body()
+                .contains("The store has one server"));
+  }
+
   private void routes(Haproxy haproxy, DemoNode primary) throws Exception {
     Wait.until(
         "connections end at " + primary.name(),

@@ -21,7 +21,7 @@ import java.util.Optional;
  */
 public final class SyncMembers {
   /** How long a member that is not listed leaves the election to those that are. */
-  private static final Duration LISTED_FIRST = Duration.ofSeconds(5);
+  static final Duration LISTED_FIRST = Duration.ofSeconds(5);
 
   private static final String MAY_LACK = "I may lack acknowledged commits: ";
 

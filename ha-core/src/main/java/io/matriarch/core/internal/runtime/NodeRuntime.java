@@ -25,6 +25,8 @@ import io.matriarch.core.internal.state.ElectionPolicy;
 import io.matriarch.core.internal.state.GuardOrders;
 import io.matriarch.core.internal.state.LeadershipState;
 import io.matriarch.core.internal.state.NodeState;
+import io.matriarch.core.internal.state.WatchdogState;
+import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
@@ -35,6 +37,8 @@ import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.Watchdog;
 import io.matriarch.core.store.ClusterStore;
 import io.matriarch.core.store.Expected;
+import io.matriarch.core.store.StoreException;
+import io.matriarch.core.store.StoreServers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -323,6 +327,32 @@ public final class NodeRuntime implements HaNode {
         && !stored.equals(before.store().view().flatMap(ClusterView::config))) {
       configHistory = configHistory.seen(stored.get().value(), after.wallClock());
     }
+  }
+
+  @Override
+  public Map<String, Object> inspect(Duration within) {
+    WatchdogState watchdog = state.watchdog();
+    boolean guarded = watchdog.need() != WatchdogState.Need.NONE && watchdog.problem().isEmpty();
+    try {
+      return Map.of("guarded", guarded, "resource", plugins.resource().inspect(call(within)));
+    } catch (ResourceException e) {
+      LOG.debug("the resource cannot be inspected: {}", e.getMessage());
+      return Map.of("guarded", guarded);
+    }
+  }
+
+  @Override
+  public Optional<StoreServers> storeServers(Duration within) {
+    try {
+      return Optional.of(plugins.store().servers(call(within)));
+    } catch (StoreException e) {
+      LOG.debug("the store does not tell of its servers: {}", e.getMessage());
+      return Optional.empty();
+    }
+  }
+
+  private Call call(Duration within) {
+    return new Call(ticker.now().plus(within), state.config().timing().ttl());
   }
 
   @Override

@@ -1,0 +1,193 @@
+package io.matriarch.agent.check;
+
+import io.matriarch.core.api.Succession;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Position;
+import io.matriarch.core.peer.PeerStatus;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** What the loss of the leader would lead to. An empty answer means that it is not known. */
+public final class Forecast {
+  /**
+   * Whether one member could take over.
+   *
+   * @param reason follows the member's name; empty if it can
+   */
+  record Chance(MemberFacts member, Optional<Boolean> can, String reason) {
+    boolean is(boolean wanted) {
+      return can.equals(Optional.of(wanted));
+    }
+  }
+
+  private final Observations seen;
+  private final List<Chance> chances;
+  private final List<MemberFacts> candidates;
+
+  Forecast(Observations seen) {
+    this.seen = seen;
+    List<PeerStatus> answers = seen.members().stream().map(MemberFacts::peer).toList();
+    Optional<Succession> election =
+        seen.view().map(view -> Succession.of(view, seen.config(), answers));
+    List<NodeName> winners = election.map(Succession::winners).orElse(List.of());
+    chances =
+        seen.replicas().stream()
+            .map(
+                member ->
+                    election
+                        .map(held -> chance(member, held))
+                        .orElseGet(() -> unknown(member, "cannot be judged without the store")))
+            .toList();
+    candidates =
+        chances.stream()
+            .filter(chance -> chance.is(true))
+            .map(Chance::member)
+            .sorted(Comparator.comparing(member -> !winners.contains(member.name())))
+            .toList();
+  }
+
+  private Chance chance(MemberFacts member, Succession election) {
+    Optional<String> objection = Optional.ofNullable(election.objections().get(member.name()));
+    if (seen.config().paused()) {
+      return cannot(member, "is paused");
+    }
+    if (seen.storeFull()) {
+      return cannot(member, "cannot write to the store, which is full");
+    }
+    if (!member.answers()) {
+      return member.mayLead()
+          ? unknown(member, "does not answer")
+          : cannot(member, "has the tag nofailover");
+    }
+    if (!member.serverRuns()) {
+      return cannot(member, "has no PostgreSQL that answers");
+    }
+    if (member.runsPatroni() && !member.peer().tags().nofailover()) {
+      return unknown(member, "runs Patroni, which decides by its own rules");
+    }
+    if (member.lacksStore()) {
+      return cannot(member, "cannot read the store");
+    }
+    return objection.map(why -> cannot(member, why)).orElseGet(() -> fit(member, election));
+  }
+
+  /** A fit member waits for the winners, also for one that never claims the lock. */
+  private Chance fit(MemberFacts member, Succession election) {
+    List<MemberFacts> winners =
+        seen.replicas().stream().filter(one -> election.winners().contains(one.name())).toList();
+    if (winners.stream().anyMatch(one -> !one.lacksStore() && !one.runsPatroni())) {
+      return new Chance(member, Optional.of(true), "");
+    }
+    String yields = "yields to " + Words.names(winners, "and");
+    return winners.stream().anyMatch(MemberFacts::runsPatroni)
+        ? unknown(member, yields)
+        : cannot(member, yields);
+  }
+
+  private static Chance cannot(MemberFacts member, String reason) {
+    return new Chance(member, Optional.of(false), reason);
+  }
+
+  private static Chance unknown(MemberFacts member, String reason) {
+    return new Chance(member, Optional.empty(), reason);
+  }
+
+  List<Chance> chances() {
+    return chances;
+  }
+
+  /** The members that could take over, the likeliest first. */
+  List<MemberFacts> candidates() {
+    return candidates;
+  }
+
+  /** {@return how many members could take over} */
+  public int candidateCount() {
+    return candidates.size();
+  }
+
+  /** {@return whether a member would take over} */
+  public Optional<Boolean> survives() {
+    if (!candidates.isEmpty()) {
+      return Optional.of(true);
+    }
+    boolean open =
+        chances.stream().anyMatch(chance -> chance.can().isEmpty()) || mayLackOnlyAVote();
+    return seen.view().isEmpty() || open ? Optional.empty() : Optional.of(false);
+  }
+
+  private boolean mayLackOnlyAVote() {
+    return seen.synchronous()
+        && !seen.config().paused()
+        && !seen.storeFull()
+        && seen.replicas().stream().anyMatch(member -> member.mayLead() && member.serverRuns())
+        && seen.replicas().stream().anyMatch(member -> !member.answers() || member.answersLate());
+  }
+
+  /** {@return whether that member may lack commits that were acknowledged} */
+  public Optional<Boolean> losesCommits() {
+    if (candidates.isEmpty()) {
+      return Optional.empty();
+    }
+    return seen.synchronous()
+        ? seen.leader().flatMap(Forecast::commitsAlone)
+        : Optional.of(seen.config().standbyCluster().isEmpty());
+  }
+
+  /** The member's commits wait for no standby, whatever the synchronous mode says. */
+  static Optional<Boolean> commitsAlone(MemberFacts member) {
+    return member.setting("synchronous_commit").map(Set.of("off", "local")::contains);
+  }
+
+  /** {@return the bytes of the leader's WAL that the likeliest candidate lacks} */
+  public Optional<Long> lagBytes() {
+    Optional<Position> best = candidates.stream().findFirst().flatMap(one -> one.peer().position());
+    return seen.leader()
+        .flatMap(leader -> leader.peer().position())
+        .flatMap(end -> best.map(own -> Math.max(0, end.offset() - own.offset())));
+  }
+
+  /** The forecast in one sentence. */
+  String verdict() {
+    if (seen.view().isEmpty()) {
+      return "The store does not answer %s, so it is not known who leads or could take over."
+          .formatted(seen.node());
+    }
+    String premise =
+        seen.leaderName().map(name -> "If " + name + " is lost now, ").orElse("Nobody leads, and ");
+    if (candidates.isEmpty()) {
+      String outcome =
+          survives().isPresent() ? "no member takes over" : "it is not known who takes over";
+      return premise + outcome + ": " + obstacles() + ".";
+    }
+    return premise + Words.names(candidates, "or") + " takes over" + loss() + ".";
+  }
+
+  /** Why nobody is a candidate. */
+  String obstacles() {
+    if (seen.config().paused()) {
+      return "the cluster is paused";
+    }
+    return chances.isEmpty()
+        ? "there is no replica"
+        : chances.stream()
+            .map(chance -> chance.member().name() + " " + chance.reason())
+            .collect(Collectors.joining("; "));
+  }
+
+  private String loss() {
+    if (seen.config().standbyCluster().isPresent()) {
+      return " as standby leader";
+    }
+    if (losesCommits().isEmpty()) {
+      return "; whether commits are lost is not known";
+    }
+    return losesCommits().orElseThrow()
+        ? ", and commits that it has not received are lost"
+            + lagBytes().map(lag -> " (" + Words.bytes(lag) + " of WAL at present)").orElse("")
+        : ", and no acknowledged commit is lost";
+  }
+}

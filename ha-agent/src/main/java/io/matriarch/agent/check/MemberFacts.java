@@ -1,0 +1,179 @@
+package io.matriarch.agent.check;
+
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.peer.PeerStatus;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * One member's answers, read as named facts. A fact that a member did not tell is never a risk; the
+ * silence itself is a finding.
+ *
+ * @param published its record in the store
+ * @param peer its answer as an election reads it
+ * @param status its answer to {@code GET /patroni}; empty without one
+ * @param facts its answer to {@code GET /ha/facts}; empty without one
+ */
+public record MemberFacts(
+    MemberRecord published,
+    PeerStatus peer,
+    Map<String, Object> status,
+    Map<String, Object> facts) {
+
+  /**
+   * A replication slot.
+   *
+   * @param managed the agent keeps it on every member that may lead
+   * @param ignored {@code ignore_slots} names it
+   * @param lost WAL that it needs is gone
+   */
+  record Slot(
+      String name,
+      boolean logical,
+      boolean managed,
+      boolean ignored,
+      boolean abandoned,
+      boolean lost,
+      long walBytes) {}
+
+  /** The time in which the certificate under this setting is valid. */
+  record Validity(String setting, Instant from, Instant until) {}
+
+  NodeName name() {
+    return published.name();
+  }
+
+  boolean answers() {
+    return !status.isEmpty();
+  }
+
+  boolean runsPatroni() {
+    return !published.native_();
+  }
+
+  boolean serverRuns() {
+    return peer.reachable();
+  }
+
+  boolean streams() {
+    return serverRuns() && peer.streaming().orElse(true);
+  }
+
+  /** Its LSN is older than the question, so an election would ask again. */
+  boolean answersLate() {
+    return peer.tags().values().containsKey("stale");
+  }
+
+  boolean mayLead() {
+    return !published.tags().nofailover();
+  }
+
+  /** It told of its agent, and of its server if that runs. */
+  boolean inspected() {
+    return facts.containsKey("guarded") && (!serverRuns() || facts.containsKey("resource"));
+  }
+
+  boolean unguarded() {
+    return Boolean.FALSE.equals(facts.get("guarded"));
+  }
+
+  boolean lacksStore() {
+    return Boolean.FALSE.equals(facts.get("reads_store"));
+  }
+
+  boolean apiOpen() {
+    return Boolean.TRUE.equals(facts.get("api_open"));
+  }
+
+  boolean archivingFails() {
+    return Boolean.TRUE.equals(server().get("archiving_fails"));
+  }
+
+  Optional<String> agentVersion() {
+    return Optional.ofNullable(facts.get("version")).map(String::valueOf);
+  }
+
+  Set<String> settingNames() {
+    return object(server().get("settings")).keySet();
+  }
+
+  Optional<String> setting(String name) {
+    return Optional.ofNullable(object(server().get("settings")).get(name)).map(String::valueOf);
+  }
+
+  boolean toldSlots() {
+    return server().containsKey("slots");
+  }
+
+  List<Slot> slots() {
+    return Json.asArray(server().get("slots")).orElse(List.of()).stream()
+        .map(MemberFacts::object)
+        .map(
+            slot ->
+                new Slot(
+                    String.valueOf(slot.get("name")),
+                    flag(slot, "logical"),
+                    flag(slot, "managed"),
+                    flag(slot, "ignored"),
+                    flag(slot, "abandoned"),
+                    flag(slot, "lost"),
+                    number(slot, "wal_bytes")))
+        .toList();
+  }
+
+  /** A consumer could go on with this slot here after a failover. */
+  boolean hasCopyOf(Slot slot) {
+    return slot.logical()
+        ? Json.asArray(status.get("logical_slots")).orElse(List.of()).contains(slot.name())
+        : slots().stream().anyMatch(own -> own.name().equals(slot.name()) && !own.lost());
+  }
+
+  long maxWalBytes() {
+    return number(server(), "max_wal_bytes");
+  }
+
+  List<Validity> certificates() {
+    List<Validity> read = new ArrayList<>();
+    object(facts.get("certificates"))
+        .forEach(
+            (setting, times) -> {
+              if (!object(times).isEmpty()) {
+                read.add(new Validity(setting, instant(times, "from"), instant(times, "until")));
+              }
+            });
+    return read;
+  }
+
+  List<String> unreadableCertificates() {
+    return object(facts.get("certificates")).entrySet().stream()
+        .filter(certificate -> object(certificate.getValue()).isEmpty())
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  private Map<String, Object> server() {
+    return object(facts.get("resource"));
+  }
+
+  private static Instant instant(Object times, String field) {
+    return Instant.ofEpochMilli(number(object(times), field));
+  }
+
+  private static Map<String, Object> object(Object value) {
+    return Json.asObject(value).orElse(Map.of());
+  }
+
+  private static boolean flag(Map<String, Object> object, String field) {
+    return Boolean.TRUE.equals(object.get(field));
+  }
+
+  private static long number(Map<String, Object> object, String field) {
+    return object.get(field) instanceof Number number ? number.longValue() : 0;
+  }
+}

@@ -1,0 +1,54 @@
+package io.matriarch.agent.check;
+
+import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.SynchronousReplication;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.LeaderRecord;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.store.StoreServers;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Everything that a check is judged by.
+ *
+ * @param node the member that gathered it
+ * @param view the store's keys; empty if the store did not answer
+ * @param members all that the store lists, or listed last
+ * @param store the store's servers; empty if it did not answer about them
+ * @param now wall-clock time, for certificates
+ */
+public record Observations(
+    NodeName node,
+    Optional<ClusterView> view,
+    ClusterConfig config,
+    List<MemberFacts> members,
+    Optional<StoreServers> store,
+    Instant now) {
+
+  Optional<NodeName> leaderName() {
+    return view.flatMap(ClusterView::leader).map(LeaderRecord::holder);
+  }
+
+  Optional<MemberFacts> leader() {
+    return members.stream().filter(this::leads).findFirst();
+  }
+
+  boolean leads(MemberFacts member) {
+    return leaderName().filter(member.name()::equals).isPresent();
+  }
+
+  List<MemberFacts> replicas() {
+    return members.stream().filter(member -> !leads(member)).toList();
+  }
+
+  boolean synchronous() {
+    return config.synchronous().mode() != SynchronousReplication.Mode.OFF
+        && config.standbyCluster().isEmpty();
+  }
+
+  boolean storeFull() {
+    return store.filter(StoreServers::full).isPresent();
+  }
+}

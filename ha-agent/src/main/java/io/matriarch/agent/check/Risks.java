@@ -1,0 +1,415 @@
+package io.matriarch.agent.check;
+
+import static io.matriarch.agent.check.Finding.Status.CRITICAL;
+import static io.matriarch.agent.check.Finding.Status.UNKNOWN;
+import static io.matriarch.agent.check.Finding.Status.WARNING;
+
+import io.matriarch.agent.check.Finding.Status;
+import io.matriarch.agent.check.MemberFacts.Slot;
+import io.matriarch.agent.check.MemberFacts.Validity;
+import io.matriarch.core.api.FastFailover;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.store.StoreServers;
+import io.matriarch.core.wire.SyncCodec;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The table of risks. Each row has an id, a status, a condition, a text and a remedy. */
+final class Risks {
+  private static final int FEWEST_STORE_SERVERS = 3;
+  private static final Duration CERTIFICATE_NOTICE = Duration.ofDays(30);
+  private static final String SERVER_VERSION = "server_version";
+  private static final String RENEW = "Replace the file, and reload the agent.";
+
+  private final Observations seen;
+  private final Forecast forecast;
+  private final List<Finding> findings = new ArrayList<>();
+
+  private Risks(Observations seen, Forecast forecast) {
+    this.seen = seen;
+    this.forecast = forecast;
+  }
+
+  /** The rows that hold, the worst first. */
+  static List<Finding> find(Observations seen, Forecast forecast) {
+    Risks risks = new Risks(seen, forecast);
+    risks.takeOver();
+    risks.replicas();
+    risks.store();
+    risks.agents();
+    risks.wal();
+    risks.certificates();
+    risks.differences();
+    risks.unknowns();
+    return risks.findings.stream().sorted(Comparator.comparing(Finding::status)).toList();
+  }
+
+  private void takeOver() {
+    boolean known = seen.view().isPresent();
+    boolean paused = known && seen.config().paused();
+    cluster(
+        "no-leader",
+        CRITICAL,
+        known && seen.leaderName().isEmpty(),
+        "No member holds the leader lock.",
+        "Run matriarchctl why, which shows what each member waits for.");
+    members(
+        "leader-down",
+        CRITICAL,
+        m -> seen.leads(m) && m.answers() && !m.serverRuns(),
+        "PostgreSQL does not answer on the leader %s.",
+        "Run matriarchctl why, and read the server's log.");
+    members(
+        "second-primary",
+        CRITICAL,
+        m -> seen.leaderName().isPresent() && !seen.leads(m) && m.peer().primary(),
+        "PostgreSQL runs as a primary without the leader lock on %s.",
+        "Keep clients away from it, and run matriarchctl why.");
+    cluster(
+        "paused",
+        CRITICAL,
+        paused,
+        "The cluster is paused, so no member takes over.",
+        "Run matriarchctl resume when the maintenance is over.");
+    cluster(
+        "no-candidate",
+        CRITICAL,
+        forecast.survives().equals(Optional.of(false)) && !paused && !seen.storeFull(),
+        "No member can take over: " + forecast.obstacles() + ".",
+        "Add a replica, or mend one; matriarchctl why shows what it waits for.");
+    members(
+        "commits-do-not-wait",
+        WARNING,
+        m -> seen.synchronous() && seen.leads(m) && Forecast.commitsAlone(m).orElse(false),
+        "Commits on %s wait for no standby in spite of synchronous_mode.",
+        "Set synchronous_commit to on.");
+    FastFailover fast = FastFailover.of(seen.view(), seen.config());
+    cluster(
+        "fast-failover-off",
+        WARNING,
+        seen.leaderName().isPresent() && !paused && fast.wanted() && !fast.inForce(),
+        "Fast failover is not in force: " + fast.reason() + ".",
+        "Remove that cause; until then a failover takes up to ttl.");
+  }
+
+  private void replicas() {
+    Predicate<MemberFacts> follows =
+        m -> seen.leaderName().isPresent() && !seen.leads(m) && m.answers() && !m.peer().primary();
+    members(
+        "not-streaming",
+        WARNING,
+        follows.and(m -> !m.serverRuns() || (!m.streams() && !m.published().tags().nostream())),
+        "No WAL streams to %s.",
+        "Run matriarchctl why, which names the cause.");
+    for (Forecast.Chance chance : forecast.chances()) {
+      MemberFacts member = chance.member();
+      boolean meantTo = member.mayLead() && (!seen.synchronous() || isListed(member));
+      if (chance.is(false)
+          && meantTo
+          && member.streams()
+          && !member.lacksStore()
+          && !forecast.candidates().isEmpty()) {
+        add(
+            "unfit-replica",
+            WARNING,
+            List.of(member),
+            "%s cannot take over: it %s.".formatted(member.name(), chance.reason()),
+            "Mend it, or give it the tag nofailover if it is not meant to lead.");
+      }
+    }
+  }
+
+  private boolean isListed(MemberFacts member) {
+    return seen.view()
+        .flatMap(ClusterView::sync)
+        .flatMap(stored -> SyncCodec.decode(stored.value()))
+        .filter(sync -> sync.lists(member.name()))
+        .isPresent();
+  }
+
+  private void store() {
+    StoreServers servers = seen.store().orElse(StoreServers.UNTOLD);
+    cluster(
+        "store-full",
+        CRITICAL,
+        servers.full(),
+        "The store is full, so no member can take the leader lock.",
+        "Compact and defragment etcd, then run etcdctl alarm disarm.");
+    cluster(
+        "store-not-redundant",
+        WARNING,
+        servers.count() > 0 && servers.count() < FEWEST_STORE_SERVERS,
+        "The store has %s: the loss of one stops every failover."
+            .formatted(servers.count() == 1 ? "one server" : "two servers"),
+        "Run three servers of the store, on three machines.");
+    cluster(
+        "store-server-silent",
+        WARNING,
+        !servers.silent().isEmpty(),
+        "The store does not answer at " + String.join(", ", servers.silent()) + ".",
+        "Bring that server back before another one fails.");
+    cluster(
+        "store-version",
+        WARNING,
+        !servers.faulty().isEmpty(),
+        "The store may end a healthy leader's lease after a disk stall: "
+            + String.join(", ", servers.faulty())
+            + ".",
+        "Update etcd to 3.4.31, 3.5.13 or newer.");
+    members(
+        "store-cut-off",
+        WARNING,
+        m -> seen.view().isPresent() && m.lacksStore(),
+        "The store cannot be read from %s.",
+        "Check the network, and the store's section in that member's file.");
+  }
+
+  private void agents() {
+    members(
+        "no-leash",
+        WARNING,
+        m -> m.unguarded() && (m.mayLead() || seen.leads(m)),
+        "No leash guards %s: if the agent dies or freezes, its primary stays writable beside the next one.",
+        "Set leash to on and restart the agent; if it is on, the agent's log names the cause.");
+    members(
+        "open-api",
+        WARNING,
+        MemberFacts::apiOpen,
+        "Anybody who reaches the REST API of %s can reconfigure the cluster.",
+        "Set restapi.authentication, allowlist or verify_client, and reload.");
+  }
+
+  private void wal() {
+    members(
+        "archiving-fails",
+        WARNING,
+        MemberFacts::archivingFails,
+        "Archiving fails or stands still on %s: WAL piles up, and the archive falls behind.",
+        "Read the server's log, and mend archive_command or its destination.");
+    each(
+        "slot-holds-wal",
+        WARNING,
+        m -> m.slots().stream().filter(slot -> holdsWal(m, slot)).map(Slot::name),
+        (slot, on) ->
+            "The slot %s holds %s of WAL on %s."
+                .formatted(slot, Words.bytes(walBytes(slot, on)), Words.names(on, "and")),
+        "Let its consumer catch up, or drop the slot; max_slot_wal_keep_size sets a limit.");
+    each(
+        "slot-lost",
+        WARNING,
+        m -> m.slots().stream().filter(slot -> slot.lost() && seen.leads(m)).map(Slot::name),
+        (slot, on) -> "The slot " + slot + " has lost WAL that its consumer needs.",
+        "Drop the slot, create it again and resynchronize its consumer.");
+    List<Slot> needed =
+        seen.leader().map(MemberFacts::slots).orElse(List.of()).stream()
+            .filter(slot -> !slot.ignored() && !slot.abandoned() && !slot.lost())
+            .filter(slot -> slot.logical() || !slot.managed())
+            .toList();
+    each(
+        "slot-would-not-survive",
+        WARNING,
+        m ->
+            needed.stream()
+                .filter(
+                    slot ->
+                        forecast.candidates().contains(m) && m.toldSlots() && !m.hasCopyOf(slot))
+                .map(Slot::name),
+        (slot, on) ->
+            "The slot %s would not survive a failover to %s."
+                .formatted(slot, Words.names(on, "or")),
+        "Name it under slots in the dynamic configuration, or under ignore_slots.");
+  }
+
+  private static boolean holdsWal(MemberFacts member, Slot slot) {
+    return !slot.lost() && (slot.abandoned() || slot.walBytes() > member.maxWalBytes());
+  }
+
+  private static long walBytes(String slot, List<MemberFacts> members) {
+    return members.stream()
+        .flatMap(member -> member.slots().stream())
+        .filter(one -> one.name().equals(slot))
+        .mapToLong(Slot::walBytes)
+        .max()
+        .orElse(0);
+  }
+
+  private void certificates() {
+    each(
+        "certificate-expired",
+        CRITICAL,
+        m -> m.certificates().stream().filter(this::expired).map(Validity::setting),
+        (setting, on) ->
+            "The certificate in %s has expired on %s.".formatted(setting, Words.names(on, "and")),
+        RENEW);
+    each(
+        "certificate-expires",
+        WARNING,
+        m ->
+            m.certificates().stream()
+                .filter(one -> !expired(one) && nearItsEnd(one))
+                .map(
+                    one ->
+                        one.setting()
+                            + " expires at "
+                            + one.until().truncatedTo(ChronoUnit.SECONDS)),
+        (end, on) -> "The certificate in %s on %s.".formatted(end, Words.names(on, "and")),
+        RENEW);
+  }
+
+  private boolean expired(Validity certificate) {
+    return seen.now().isAfter(certificate.until());
+  }
+
+  /**
+   * Short-lived certificates are renewed with a third of their life left, and are no risk before.
+   */
+  private boolean nearItsEnd(Validity certificate) {
+    Duration left = Duration.between(seen.now(), certificate.until());
+    Duration quarter = Duration.between(certificate.from(), certificate.until()).dividedBy(4);
+    return left.compareTo(CERTIFICATE_NOTICE) < 0 && left.compareTo(quarter) < 0;
+  }
+
+  private void differences() {
+    differ(
+        "versions-differ",
+        "Matriarch",
+        MemberFacts::agentVersion,
+        "Finish the upgrade of the agents.");
+    differ(
+        "versions-differ",
+        "PostgreSQL",
+        m -> m.setting(SERVER_VERSION),
+        "Install one version everywhere, and run matriarchctl restart --rolling --pending.");
+    seen.members().stream()
+        .flatMap(member -> member.settingNames().stream())
+        .filter(name -> !name.equals(SERVER_VERSION))
+        .distinct()
+        .forEach(
+            name ->
+                differ(
+                    "settings-differ",
+                    name,
+                    m -> m.setting(name),
+                    "Set it with edit-config alone, not in a member's file or by ALTER SYSTEM, and restart members that wait for it."));
+  }
+
+  /** Members that never lead may differ: no failover brings their values into force. */
+  private void differ(
+      String id, String subject, Function<MemberFacts, Optional<String>> value, String remedy) {
+    Map<String, List<MemberFacts>> byValue =
+        grouped(m -> value.apply(m).filter(any -> m.mayLead() || seen.leads(m)).stream());
+    if (byValue.size() > 1) {
+      String values =
+          byValue.entrySet().stream()
+              .map(one -> "'" + one.getKey() + "' on " + Words.names(one.getValue(), "and"))
+              .collect(Collectors.joining(", "));
+      List<MemberFacts> all = byValue.values().stream().flatMap(List::stream).toList();
+      add(id, WARNING, all, subject + " is " + values + ".", remedy);
+    }
+  }
+
+  private void unknowns() {
+    cluster(
+        "store-away",
+        UNKNOWN,
+        seen.view().isEmpty(),
+        "The store does not answer " + seen.node() + ". No member can take over while it is away.",
+        "Restore the store's majority, or this member's way to it.");
+    cluster(
+        "store-unchecked",
+        UNKNOWN,
+        seen.view().isPresent() && seen.store().isEmpty(),
+        "The store did not tell of its servers in time.",
+        "Check the store with its own tools.");
+    cluster(
+        "leader-unlisted",
+        UNKNOWN,
+        seen.leaderName().isPresent() && seen.leader().isEmpty(),
+        "The leader has no member record, so it cannot be asked.",
+        "Check that its agent runs; if not, its lock expires within ttl.");
+    members(
+        "member-silent",
+        UNKNOWN,
+        m -> !m.answers(),
+        "No answer came from %s.",
+        "Check that the agent runs, and that the others reach its restapi.connect_address.");
+    members(
+        "member-late",
+        UNKNOWN,
+        m -> forecast.survives().isEmpty() && m.answersLate(),
+        "PostgreSQL did not tell its LSN in time on %s.",
+        "Check that machine's load, and ask again.");
+    members(
+        "member-patroni",
+        UNKNOWN,
+        m -> m.answers() && m.runsPatroni(),
+        "Patroni runs on %s, and tells nothing of watchdog, slots, archiving or certificates.",
+        "Check these by hand, or finish the migration.");
+    members(
+        "member-unchecked",
+        UNKNOWN,
+        m -> m.answers() && !m.runsPatroni() && !m.inspected(),
+        "Leash, slots, archiving or certificates are not known for %s.",
+        "Upgrade an older agent; otherwise check that it can connect to PostgreSQL.");
+    each(
+        "certificate-unreadable",
+        UNKNOWN,
+        m -> m.unreadableCertificates().stream(),
+        (setting, on) ->
+            "The certificate in %s cannot be read on %s."
+                .formatted(setting, Words.names(on, "and")),
+        "Name a PEM file that the agent's user can read.");
+  }
+
+  /** A row about the whole cluster. */
+  private void cluster(String id, Status status, boolean holds, String text, String remedy) {
+    if (holds) {
+      add(id, status, List.of(), text, remedy);
+    }
+  }
+
+  /** A row about members, whose names take the place of {@code %s} in one finding. */
+  private void members(
+      String id, Status status, Predicate<MemberFacts> holds, String text, String remedy) {
+    List<MemberFacts> members = seen.members().stream().filter(holds).toList();
+    if (!members.isEmpty()) {
+      add(id, status, members, text.replace("%s", Words.names(members, "and")), remedy);
+    }
+  }
+
+  /** A row about slots or certificates, with one finding for each name. */
+  private void each(
+      String id,
+      Status status,
+      Function<MemberFacts, Stream<String>> names,
+      BiFunction<String, List<MemberFacts>, String> text,
+      String remedy) {
+    grouped(names).forEach((name, on) -> add(id, status, on, text.apply(name, on), remedy));
+  }
+
+  private Map<String, List<MemberFacts>> grouped(Function<MemberFacts, Stream<String>> keys) {
+    Map<String, List<MemberFacts>> groups = new TreeMap<>();
+    for (MemberFacts member : seen.members()) {
+      keys.apply(member)
+          .forEach(key -> groups.computeIfAbsent(key, any -> new ArrayList<>()).add(member));
+    }
+    return groups;
+  }
+
+  private void add(
+      String id, Status status, List<MemberFacts> members, String text, String remedy) {
+    List<String> names = members.stream().map(member -> member.name().value()).sorted().toList();
+    findings.add(new Finding(id, status, names, text, remedy));
+  }
+}

@@ -1,0 +1,334 @@
+package io.matriarch.agent.rest;
+
+import io.matriarch.agent.check.Finding;
+import io.matriarch.agent.check.Forecast;
+import io.matriarch.agent.check.MemberFacts;
+import io.matriarch.agent.check.Observations;
+import io.matriarch.agent.check.Report;
+import io.matriarch.agent.config.RestSection;
+import io.matriarch.agent.config.TlsSection;
+import io.matriarch.core.api.NodeStatus;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.Ticker;
+import io.matriarch.core.store.StoreServers;
+import io.matriarch.core.tls.PemException;
+import io.matriarch.core.tls.PemFile;
+import io.matriarch.core.wire.Versions;
+import java.net.URI;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Gathers the facts of a check and serves its result. However many clients ask, the members are
+ * asked once in two seconds at most, and PostgreSQL and the store's servers once in five.
+ */
+final class CheckRoutes implements AutoCloseable {
+  private static final int WAITING_AT_MOST = 64;
+  private static final Duration REPORT_LIFE = Duration.ofSeconds(2);
+  private static final Duration FACTS_LIFE = Duration.ofSeconds(5);
+
+  /** For the store and for PostgreSQL. */
+  private static final Duration INSPECTION = Duration.ofSeconds(2);
+
+  /** For a member, and for a thread that inspects. */
+  private static final Duration ANSWER = Duration.ofSeconds(3);
+
+  private static final Duration WHOLE = Duration.ofSeconds(8);
+
+  private final NodeView node;
+  private final Supplier<Optional<ClusterView>> lastView;
+  private final Ticker ticker;
+  private final Supplier<Supplier<PeerAccess>> access;
+  private final BoundedWaits waits = new BoundedWaits(WAITING_AT_MOST);
+  private final Shared<Report> report = new Shared<>(REPORT_LIFE, this::check);
+  private final Shared<Map<String, Object>> inspection =
+      new Shared<>(FACTS_LIFE, () -> blocking(this::inspect, Map.of()));
+  private final Shared<Optional<StoreServers>> storeServers;
+
+  /** No queue: a thread that hangs on a stalled disk must not let work pile up. */
+  private final ThreadPoolExecutor threads =
+      new ThreadPoolExecutor(
+          0, 6, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), CheckRoutes::thread);
+
+  private volatile boolean apiOpen;
+  private volatile List<X509Certificate> shown = List.of();
+  private Optional<Map.Entry<Supplier<PeerAccess>, PeerClient>> client = Optional.empty();
+
+  /**
+   * @param access gives another supplier whenever the certificates for calling members change
+   */
+  CheckRoutes(
+      NodeView node,
+      Supplier<Optional<ClusterView>> lastView,
+      Ticker ticker,
+      Supplier<Supplier<PeerAccess>> access) {
+    this.node = node;
+    this.lastView = lastView;
+    this.ticker = ticker;
+    this.access = access;
+    this.storeServers =
+        new Shared<>(
+            FACTS_LIFE, () -> blocking(() -> node.storeServers(INSPECTION), Optional.empty()));
+  }
+
+  List<Route> routes() {
+    return List.of(
+        Route.open("GET", "ha/check", request -> answer(report, this::document)),
+        Route.open("GET", "ha/metrics", request -> answer(report, this::metrics)),
+        Route.open("GET", "ha/facts", request -> answer(inspection, this::facts)));
+  }
+
+  /** Takes note of how the API is served from now on. */
+  void served(RestSection section, Optional<ServerTls> tls) {
+    shown = tls.map(ServerTls::chain).orElse(List.of());
+    apiOpen =
+        section.authentication().isEmpty()
+            && section.allowlist().isEmpty()
+            && !section.allowlistIncludeMembers()
+            && section
+                .tls()
+                .filter(one -> one.verifyClient() != TlsSection.VerifyClient.NONE)
+                .isEmpty();
+  }
+
+  private <T> CompletionStage<Answer> answer(Shared<T> result, Function<T, Answer> form) {
+    return waits
+        .await(WHOLE, result::get)
+        .orElseThrow(() -> new RefusedRequest(Answer.text(503, "too many requests are waiting")))
+        .thenApply(
+            done -> done.map(form).orElseGet(() -> Answer.text(503, "the check did not end")));
+  }
+
+  private Answer document(Report checked) {
+    Map<String, Object> json = HaRoutes.nodeDocument(node.status());
+    json.putAll(checked.document());
+    return Answer.json(json);
+  }
+
+  private Answer metrics(Report checked) {
+    NodeStatus status = node.status();
+    MetricsText text = new MetricsText(status.cluster().scope(), status.name().value());
+    Forecast forecast = checked.forecast();
+    text.gauge(
+        "check_status", "0: OK, 1: WARNING, 2: CRITICAL, 3: UNKNOWN.", checked.status().code());
+    if (forecast.survives().isPresent()) {
+      text.gauge(
+          "check_candidates", "Members that could take over now.", forecast.candidateCount());
+    }
+    forecast
+        .losesCommits()
+        .ifPresent(
+            loses ->
+                text.flag(
+                    "check_loses_commits",
+                    "1 if a failover can lose acknowledged commits.",
+                    loses));
+    forecast
+        .lagBytes()
+        .ifPresent(
+            lag -> text.gauge("check_lag_bytes", "WAL that the likeliest candidate lacks.", lag));
+    text.flags(
+        "check_finding",
+        "1 for each kind of finding.",
+        "finding",
+        checked.findings().stream().map(Finding::id).distinct().toList());
+    return Answer.plain(200, text.toString());
+  }
+
+  private Answer facts(Map<String, Object> inspected) {
+    NodeStatus status = node.status();
+    Map<String, Object> json = HaRoutes.nodeDocument(status);
+    json.put("version", Versions.OURS);
+    json.put("reads_store", status.view().isPresent());
+    json.put("api_open", apiOpen);
+    json.putAll(inspected);
+    return Answer.json(json);
+  }
+
+  /** Blocks. The paths of certificates are replaced by their times. */
+  private Map<String, Object> inspect() {
+    Map<String, Object> facts = new TreeMap<>(node.inspect(INSPECTION));
+    Map<String, Path> files = new TreeMap<>(node.clientCertificates());
+    Json.asObject(facts.get("resource"))
+        .map(TreeMap::new)
+        .ifPresent(
+            resource -> {
+              if (resource.remove("ssl_cert_file") instanceof String file) {
+                files.put("ssl_cert_file", Path.of(file));
+              }
+              facts.put("resource", resource);
+            });
+    Map<String, Object> certificates = new TreeMap<>();
+    files.forEach(
+        (setting, file) -> certificates.put(setting, validity(new PemFile(setting, file))));
+    List<X509Certificate> own = shown;
+    if (!own.isEmpty()) {
+      certificates.put("restapi.certfile", validity(own));
+    }
+    facts.put("certificates", certificates);
+    return facts;
+  }
+
+  private static Map<String, Object> validity(PemFile file) {
+    try {
+      return validity(file.certificates());
+    } catch (PemException unreadable) {
+      return Map.of();
+    }
+  }
+
+  /** A chain ends with the first of its certificates that does. */
+  private static Map<String, Object> validity(List<X509Certificate> chain) {
+    X509Certificate first =
+        Collections.min(chain, Comparator.comparing(X509Certificate::getNotAfter));
+    return Map.of(
+        "from", first.getNotBefore().toInstant().toEpochMilli(),
+        "until", first.getNotAfter().toInstant().toEpochMilli());
+  }
+
+  /** The store is read first, as in an election: no member then seems behind what it publishes. */
+  private CompletableFuture<Report> check() {
+    CompletableFuture<Optional<StoreServers>> servers = storeServers.get();
+    return node.reread()
+        .thenApply(NodeStatus::view)
+        .toCompletableFuture()
+        .exceptionally(failure -> Optional.empty())
+        .completeOnTimeout(Optional.empty(), ANSWER.toMillis(), TimeUnit.MILLISECONDS)
+        .thenComposeAsync(
+            view ->
+                members(view.or(lastView))
+                    .thenCombine(servers, (members, store) -> judge(view, members, store)),
+            threads);
+  }
+
+  private Report judge(
+      Optional<ClusterView> view, List<MemberFacts> members, Optional<StoreServers> store) {
+    NodeStatus status = node.status();
+    return Report.of(
+        new Observations(status.name(), view, status.config(), members, store, ticker.wallClock()));
+  }
+
+  private CompletableFuture<List<MemberFacts>> members(Optional<ClusterView> view) {
+    List<CompletableFuture<MemberFacts>> asked =
+        view.stream()
+            .flatMap(known -> known.members().values().stream())
+            .map(this::member)
+            .toList();
+    return CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new))
+        .thenApply(all -> asked.stream().map(CompletableFuture::join).toList());
+  }
+
+  private CompletableFuture<MemberFacts> member(MemberRecord member) {
+    CompletableFuture<byte[]> facts =
+        member.native_()
+            ? get(() -> URI.create(member.apiUrl()).resolve("/ha/facts"))
+            : CompletableFuture.completedFuture(new byte[0]);
+    return get(() -> URI.create(member.apiUrl()))
+        .thenCombine(facts, (status, told) -> read(member, status, told));
+  }
+
+  /** An answer under another name is none: addresses are used again. */
+  static MemberFacts read(MemberRecord member, byte[] status, byte[] facts) {
+    String name = member.name().value();
+    return new MemberFacts(
+        member,
+        PeerAnswer.parse(member.name(), status),
+        object(status)
+            .filter(json -> json.containsKey("state") && PeerAnswer.isOf(member.name(), json))
+            .orElse(Map.of()),
+        object(facts).filter(json -> name.equals(json.get("node"))).orElse(Map.of()));
+  }
+
+  private static Optional<Map<String, Object>> object(byte[] body) {
+    return Json.object(new String(body, StandardCharsets.UTF_8));
+  }
+
+  /** The body of any answer; an empty one if none comes in time. */
+  private CompletableFuture<byte[]> get(Supplier<URI> address) {
+    try {
+      CompletableFuture<HttpResponse<byte[]>> request = client().get(address.get(), ANSWER);
+      return request
+          .handle((response, failure) -> failure == null ? response.body() : new byte[0])
+          .completeOnTimeout(new byte[0], ANSWER.toMillis(), TimeUnit.MILLISECONDS)
+          .whenComplete((body, failure) -> request.cancel(true));
+    } catch (IllegalArgumentException noUsableAddress) {
+      return CompletableFuture.completedFuture(new byte[0]);
+    }
+  }
+
+  /** Made when first needed, and not shared with elections, whose questions must never wait. */
+  private synchronized PeerClient client() {
+    Supplier<PeerAccess> now = access.get();
+    if (client.filter(made -> made.getKey().equals(now)).isEmpty()) {
+      PeerAccess fresh = now.get();
+      PeerClient kept = client.map(Map.Entry::getValue).orElseGet(() -> new PeerClient(fresh));
+      kept.reconfigure(fresh);
+      client = Optional.of(Map.entry(now, kept));
+    }
+    return client.orElseThrow().getValue();
+  }
+
+  private <T> CompletableFuture<T> blocking(Supplier<T> work, T unknown) {
+    try {
+      return CompletableFuture.supplyAsync(work, threads)
+          .exceptionally(failure -> unknown)
+          .completeOnTimeout(unknown, ANSWER.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (RejectedExecutionException allHang) {
+      return CompletableFuture.completedFuture(unknown);
+    }
+  }
+
+  private static Thread thread(Runnable work) {
+    Thread thread = new Thread(work, "check");
+    thread.setDaemon(true);
+    return thread;
+  }
+
+  @Override
+  public synchronized void close() {
+    threads.shutdownNow();
+    client.ifPresent(made -> made.getValue().close());
+  }
+
+  /** One result for all who ask while it is being made, and for a while after that. */
+  private final class Shared<T> {
+    private final Duration life;
+    private final Supplier<CompletableFuture<T>> make;
+    private Optional<CompletableFuture<T>> last = Optional.empty();
+    private volatile MonoTime until = MonoTime.MIN;
+
+    Shared(Duration life, Supplier<CompletableFuture<T>> make) {
+      this.life = life;
+      this.make = make;
+    }
+
+    synchronized CompletableFuture<T> get() {
+      if (last.filter(result -> !result.isDone() || ticker.now().isBefore(until)).isEmpty()) {
+        last =
+            Optional.of(
+                make.get().whenComplete((result, failure) -> until = ticker.now().plus(life)));
+      }
+      return last.orElseThrow();
+    }
+  }
+}

@@ -1,0 +1,332 @@
+package io.matriarch.agent.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.DynamicTest.dynamicTest;
+
+import io.matriarch.agent.check.Finding;
+import io.matriarch.agent.check.Report;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.store.StoreServers;
+import io.matriarch.core.wire.MemberCodec;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+
+/** What a check makes of the members' answers. */
+class CheckTest {
+  private static final long MB = 1 << 20;
+  private static final String ASYNC =
+      ", and commits that it has not received are lost (0 bytes of WAL at present).";
+  private static final String NO_LOSS = " takes over, and no acknowledged commit is lost.";
+
+  @TestFactory
+  Stream<DynamicTest> findings() {
+    return Stream.of(
+        row("", c -> {}),
+        row("", c -> c.synchronous("on", 0, "b")),
+        row("", c -> c.synchronous("quorum", 1, "b,c").b.behind(50)),
+        row("", c -> c.store = Optional.of(StoreServers.UNTOLD)),
+        row(
+            "CRITICAL no-leader []",
+            c -> {
+              c.keys.leader = "";
+              c.nodes.remove("a");
+            }),
+        row("CRITICAL leader-down [a]", c -> c.a.stopped()),
+        row("CRITICAL second-primary [c], CRITICAL no-candidate []", c -> c.c.primary()),
+        row("CRITICAL paused []", c -> c.keys.config = "{\"pause\": true}"),
+        row("CRITICAL no-candidate []", c -> c.nodes.keySet().retainAll(Set.of("a"))),
+        row(
+            "WARNING commits-do-not-wait [a]",
+            c ->
+                c.synchronous("on", 0, "b")
+                    .nodes
+                    .values()
+                    .forEach(n -> n.settings.put("synchronous_commit", "local"))),
+        row("WARNING fast-failover-off []", c -> c.keys.config = "{\"fast_failover\": true}"),
+        row("WARNING not-streaming [b]", c -> c.b.status.remove("replication_state")),
+        row("WARNING not-streaming [b]", c -> c.b.stopped()),
+        row(
+            "",
+            c -> {
+              c.b.status.remove("replication_state");
+              c.b.tags.put("nostream", true);
+            }),
+        row("WARNING unfit-replica [b]", c -> c.b.behind(2 * MB)),
+        row("WARNING unfit-replica [b]", c -> c.b.status.put("watchdog_failed", true)),
+        row(
+            "CRITICAL store-full []",
+            c -> c.store = Optional.of(new StoreServers(3, List.of(), List.of(), true))),
+        row("WARNING store-not-redundant []", c -> c.store = Optional.of(StoreServers.of(1))),
+        row("WARNING store-not-redundant []", c -> c.store = Optional.of(StoreServers.of(2))),
+        row(
+            "WARNING store-server-silent []",
+            c -> c.store = Optional.of(new StoreServers(3, List.of("e1"), List.of(), false))),
+        row(
+            "WARNING store-version []",
+            c -> c.store = Optional.of(new StoreServers(3, List.of(), List.of("3.4.23"), false))),
+        row("WARNING store-cut-off [b]", c -> c.b.facts.put("reads_store", false)),
+        row("WARNING no-leash [b]", c -> c.b.facts.put("guarded", false)),
+        row(
+            "",
+            c -> {
+              c.b.tags.put("nofailover", true);
+              c.b.facts.put("guarded", false);
+              c.b.settings.put("server_version", "18.0");
+            }),
+        row("WARNING open-api [c]", c -> c.c.facts.put("api_open", true)),
+        row("WARNING archiving-fails [a]", c -> c.a.server.put("archiving_fails", true)),
+        row("WARNING slot-holds-wal [a]", c -> c.a.slot("gone", 2048 * MB, "managed")),
+        row("WARNING slot-holds-wal [b]", c -> c.b.slot("old", MB, "abandoned")),
+        row("WARNING slot-lost [a]", c -> c.a.slot("feed", 0, "logical", "lost")),
+        row("WARNING slot-would-not-survive [b, c]", c -> c.a.slot("by_hand", MB)),
+        row(
+            "WARNING slot-would-not-survive [c]",
+            c -> {
+              c.a.slot("feed", MB, "logical", "managed");
+              c.b.status.put("logical_slots", List.of("feed"));
+            }),
+        row(
+            "",
+            c -> {
+              c.a.slot("b", MB, "managed");
+              c.a.slot("backup", MB, "ignored");
+            }),
+        row(
+            "CRITICAL certificate-expired [b]",
+            c -> c.b.certificate(Duration.ofDays(90), Duration.ofDays(-1))),
+        row(
+            "WARNING certificate-expires [b]",
+            c -> c.b.certificate(Duration.ofDays(336), Duration.ofDays(29))),
+        row("", c -> c.b.certificate(Duration.ofDays(334), Duration.ofDays(31))),
+        row("", c -> c.b.certificate(Duration.ofHours(16), Duration.ofHours(8))),
+        row(
+            "UNKNOWN certificate-unreadable [b]",
+            c -> c.b.facts.put("certificates", Map.of("ssl_cert_file", Map.of()))),
+        row("WARNING versions-differ [a, b, c]", c -> c.b.facts.put("version", "0.2.0")),
+        row("WARNING versions-differ [a, b, c]", c -> c.b.settings.put("server_version", "18.0")),
+        row(
+            "WARNING settings-differ [a, b, c]",
+            c -> c.b.settings.put("synchronous_commit", "off")),
+        row(
+            "UNKNOWN store-away []",
+            c -> {
+              c.keys.inView = false;
+              c.store = Optional.empty();
+            }),
+        row("UNKNOWN store-unchecked []", c -> c.store = Optional.empty()),
+        row("UNKNOWN leader-unlisted []", c -> c.nodes.remove("a")),
+        row("UNKNOWN member-silent [b]", c -> c.b.silent()),
+        row("UNKNOWN member-silent [b]", c -> c.b.status.put("patroni", Map.of("name", "other"))),
+        row(
+            "UNKNOWN member-late [b, c]",
+            c -> {
+              c.synchronous("quorum", 1, "b,c").b.tags.put("stale", true);
+              c.c.tags.put("stale", true);
+            }),
+        row(
+            "UNKNOWN member-patroni [b]",
+            c -> {
+              c.b.patroni = true;
+              c.b.facts.clear();
+            }),
+        row("UNKNOWN member-unchecked [b]", c -> c.b.facts.clear()),
+        row("UNKNOWN member-unchecked [b]", c -> c.b.facts.remove("resource")),
+        row(
+            "WARNING open-api [a], UNKNOWN member-silent [b]",
+            c -> {
+              c.b.silent();
+              c.a.facts.put("api_open", true);
+            }));
+  }
+
+  @TestFactory
+  Stream<DynamicTest> verdicts() {
+    return Stream.of(
+        verdict(true, "If a is lost now, b or c takes over" + ASYNC, c -> {}),
+        verdict(true, "c or b takes over" + ASYNC, c -> c.b.behind(10)),
+        verdict(true, "c or b takes over" + ASYNC, c -> c.c.tags.put("failover_priority", 2)),
+        verdict(
+            true,
+            "now, c takes over, and commits that it has not received are lost (1024 kB",
+            c -> {
+              c.b.behind(MB + 1);
+              c.c.behind(MB);
+            }),
+        verdict(
+            true,
+            "now, c takes over",
+            c -> {
+              c.b.tags.put("nofailover", true);
+              c.c.behind(10);
+            }),
+        verdict(
+            true,
+            "now, c takes over",
+            c -> {
+              c.keys.config = "{\"failsafe_mode\": true}";
+              c.keys.failsafe = "{\"a\": \"x\", \"c\": \"y\"}";
+            }),
+        verdict(true, "now, b" + NO_LOSS, c -> c.synchronous("on", 0, "b")),
+        verdict(
+            true,
+            "now, c" + NO_LOSS,
+            c -> c.synchronous("on", 0, "b").b.tags.put("nofailover", true)),
+        verdict(true, "now, c or b" + NO_LOSS, c -> c.synchronous("quorum", 1, "b,c").b.behind(50)),
+        verdict(
+            true,
+            "b takes over" + ASYNC,
+            c -> c.synchronous("on", 0, "b").a.settings.put("synchronous_commit", "off")),
+        verdict(
+            true,
+            "whether commits are lost is not known",
+            c -> c.synchronous("on", 0, "b").a.silent()),
+        verdict(
+            true,
+            "takes over as standby leader.",
+            c -> c.keys.config = "{\"standby_cluster\": {\"host\": \"far\"}}"),
+        verdict(
+            true,
+            "Nobody leads, and b or c takes over",
+            c -> {
+              c.keys.leader = "";
+              c.nodes.remove("a");
+            }),
+        verdict(
+            false,
+            "no member takes over: the cluster is paused.",
+            c -> c.keys.config = "{\"pause\": true}"),
+        verdict(
+            false,
+            "b would log \"my wal position exceeds maximum replication lag",
+            c -> {
+              c.b.behind(2 * MB);
+              c.nodes.remove("c");
+            }),
+        verdict(
+            false,
+            "b would log \"I lack acknowledged commits",
+            c -> {
+              c.synchronous("on", 0, "b").b.behind(200);
+              c.nodes.remove("c");
+            }),
+        verdict(
+            false,
+            "c would log \"I may lack acknowledged commits",
+            c -> c.synchronous("on", 0, "b").nodes.remove("b")),
+        verdict(
+            false,
+            "b would log \"I may lack acknowledged commits",
+            c -> c.synchronous("quorum", 1, "b,c").c.stopped()),
+        verdict(
+            false,
+            "b cannot read the store; c yields to b.",
+            c -> {
+              c.b.facts.put("reads_store", false);
+              c.c.behind(10);
+            }),
+        verdict(false, "b finds no system identifier", c -> c.keys.systemId = ""),
+        verdict(
+            null,
+            "it is not known who takes over: b does not answer",
+            c -> {
+              c.b.silent();
+              c.nodes.remove("c");
+            }),
+        verdict(
+            null,
+            "it is not known",
+            c -> {
+              c.synchronous("quorum", 1, "b,c").c.tags.put("nofailover", true);
+              c.c.silent();
+            }),
+        verdict(
+            null,
+            "b runs Patroni, which decides by its own rules; c yields to b.",
+            c -> {
+              c.b.patroni = true;
+              c.c.behind(10);
+            }),
+        verdict(null, "The store does not answer b", c -> c.keys.inView = false));
+  }
+
+  @Test
+  void clientsShareOneCheck() throws Exception {
+    FixedNode node = new FixedNode(Statuses.primary().build());
+    AtomicInteger reads = new AtomicInteger();
+    TestTicker ticker = new TestTicker();
+    try (RestServer server = RestServer.start(Loopback.section(), node, ticker)) {
+      NodeName name = node.status.name();
+      String key = "{\"matriarch\": \"0.1.0\", \"api_url\": \"http://127.0.0.1:%d/patroni\"}";
+      node.status =
+          Statuses.primary()
+              .with(
+                  s -> s.members.put(name, MemberCodec.decode(name, key.formatted(server.port()))))
+              .build();
+      node.reread =
+          () -> {
+            reads.incrementAndGet();
+            return CompletableFuture.completedFuture(node.status);
+          };
+      Http http = Http.to(server);
+
+      assertThat(http.get("/ha/check").body()).contains("\"CRITICAL\"", "there is no replica");
+      assertThat(http.get("/ha/metrics").body())
+          .contains(
+              "patroni_check_finding{finding=\"no-candidate\",scope=\"batman\",name=\"b\"} 1\n")
+          .contains("patroni_check_candidates{scope=\"batman\",name=\"b\"} 0\n");
+      assertThat(reads).hasValue(1);
+
+      node.reread = () -> CompletableFuture.failedFuture(new IllegalStateException("away"));
+      ticker.advance(Duration.ofSeconds(2));
+      assertThat(http.get("/ha/check").body()).contains("store-away", "\"survives\": null");
+      assertThat(http.get("/ha/metrics").body()).doesNotContain("patroni_check_candidates");
+      assertThat(http.get("/ha/facts").body()).contains("\"api_open\": true");
+    }
+  }
+
+  private static DynamicTest row(String expected, Consumer<CheckedCluster> change) {
+    return dynamicTest(
+        expected.isEmpty() ? "OK" : expected,
+        () -> {
+          Report report = changed(change);
+          assertThat(
+                  report.findings().stream()
+                      .map(one -> one.status() + " " + one.id() + " " + one.members())
+                      .collect(Collectors.joining(", ")))
+              .isEqualTo(expected);
+          assertThat(report.status().name())
+              .isEqualTo(expected.isEmpty() ? "OK" : expected.split(" ", 2)[0]);
+          assertThat(report.findings())
+              .extracting(Finding::text)
+              .allMatch(text -> text.endsWith("."));
+        });
+  }
+
+  private static DynamicTest verdict(
+      Boolean survives, String words, Consumer<CheckedCluster> change) {
+    return dynamicTest(
+        words,
+        () -> {
+          Map<String, Object> document = changed(change).document();
+          assertThat(document.get("verdict")).asString().contains(words);
+          assertThat(document).containsEntry("survives", survives);
+        });
+  }
+
+  private static Report changed(Consumer<CheckedCluster> change) {
+    CheckedCluster cluster = new CheckedCluster();
+    change.accept(cluster);
+    return cluster.report();
+  }
+}

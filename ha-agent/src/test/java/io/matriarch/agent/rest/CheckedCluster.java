@@ -1,0 +1,133 @@
+package io.matriarch.agent.rest;
+
+import io.matriarch.agent.check.MemberFacts;
+import io.matriarch.agent.check.Observations;
+import io.matriarch.agent.check.Report;
+import io.matriarch.core.api.NodeStatus;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.LeaderBeacon;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Position;
+import io.matriarch.core.store.StoreServers;
+import io.matriarch.core.wire.MemberCodec;
+import io.matriarch.core.wire.SyncCodec;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** The answers of a healthy cluster, for tests to spoil: a leads, b and c stream. */
+final class CheckedCluster {
+  static final Instant NOW = Instant.parse("2030-01-01T00:00:00Z");
+  static final long END = 100_000_000;
+
+  /** One member's answers. */
+  static final class Node {
+    final Map<String, Object> tags = new LinkedHashMap<>();
+    final Map<String, Object> status = new LinkedHashMap<>();
+    final Map<String, Object> facts = new LinkedHashMap<>();
+    final Map<String, Object> server = new LinkedHashMap<>();
+    final Map<String, Object> settings = new LinkedHashMap<>();
+    final List<Object> slots = new ArrayList<>();
+    boolean patroni;
+
+    private Node(String name) {
+      status.putAll(Map.of("state", "running", "role", "replica", "timeline", 1, "tags", tags));
+      status.put("replication_state", "streaming");
+      status.put("patroni", Map.of("name", name, "version", "4.1.4"));
+      behind(0);
+      settings.putAll(Map.of("server_version", "18.1", "synchronous_commit", "on"));
+      server.putAll(Map.of("settings", settings, "slots", slots, "max_wal_bytes", 1L << 30));
+      facts.putAll(Map.of("node", name, "version", "0.1.0", "guarded", true, "resource", server));
+    }
+
+    Node behind(long bytes) {
+      status.put("xlog", Map.of("received_location", END - bytes));
+      return this;
+    }
+
+    Node primary() {
+      status.putAll(Map.of("role", "primary", "xlog", Map.of("location", END)));
+      return this;
+    }
+
+    void silent() {
+      status.clear();
+      facts.clear();
+    }
+
+    void stopped() {
+      status.remove("xlog");
+      facts.remove("resource");
+    }
+
+    void slot(String name, long walBytes, String... flags) {
+      Map<String, Object> slot = new LinkedHashMap<>(Map.of("name", name, "wal_bytes", walBytes));
+      Arrays.stream(flags).forEach(flag -> slot.put(flag, true));
+      slots.add(slot);
+    }
+
+    void certificate(Duration age, Duration left) {
+      Map<String, Long> times =
+          Map.of("from", NOW.minus(age).toEpochMilli(), "until", NOW.plus(left).toEpochMilli());
+      facts.put("certificates", Map.of("restapi.certfile", times));
+    }
+  }
+
+  final Node a = new Node("a").primary();
+  final Node b = new Node("b");
+  final Node c = new Node("c");
+  final Map<String, Node> nodes = new TreeMap<>(Map.of("a", a, "b", b, "c", c));
+  final Statuses keys = Statuses.primary().with(s -> s.leader = "a").with(s -> s.optime = END);
+  Optional<StoreServers> store = Optional.of(StoreServers.of(3));
+  LeaderBeacon beacon = LeaderBeacon.EMPTY.withPosition(END);
+
+  /** With everything confirmed up to 100 bytes before the end. */
+  CheckedCluster synchronous(String mode, int quorum, String standbys) {
+    keys.config = "{\"synchronous_mode\": \"" + mode + "\"}";
+    keys.sync = SyncCodec.encode(new SyncCodec.Sync("a", List.of(standbys.split(",", -1)), quorum));
+    beacon = beacon.withRequired(Optional.of(new Position(1, END - 100)), List.of("b", "c"));
+    return this;
+  }
+
+  Report report() {
+    List<MemberFacts> members = new ArrayList<>();
+    nodes.forEach(
+        (name, node) -> {
+          Map<String, Object> key = new LinkedHashMap<>(Map.of("tags", node.tags));
+          if (!node.patroni) {
+            key.put("matriarch", "0.1.0");
+          }
+          MemberRecord member = MemberCodec.decode(NodeName.of(name), Json.compact(key));
+          keys.members.put(member.name(), member);
+          members.add(
+              CheckRoutes.read(
+                  member, SpacedJson.bytes(node.status), SpacedJson.bytes(node.facts)));
+        });
+    NodeStatus status = keys.build();
+    Optional<ClusterView> view =
+        status
+            .view()
+            .map(
+                v ->
+                    new ClusterView(
+                        v.sentAt(),
+                        v.leader(),
+                        v.members(),
+                        v.config(),
+                        v.initialize(),
+                        v.failover(),
+                        v.history(),
+                        v.sync(),
+                        v.failsafe(),
+                        beacon));
+    return Report.of(new Observations(status.name(), view, status.config(), members, store, NOW));
+  }
+}

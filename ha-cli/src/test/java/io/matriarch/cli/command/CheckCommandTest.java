@@ -1,0 +1,94 @@
+package io.matriarch.cli.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.matriarch.core.config.Json;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class CheckCommandTest {
+  private static final String ROUTE = "GET /ha/check";
+
+  private final RecordedMembers batman = new RecordedMembers();
+  private final FakeTerminal terminal = new FakeTerminal();
+
+  @BeforeEach
+  void configure(@TempDir Path home) throws IOException {
+    batman.configure(home, "scope: batman\n");
+  }
+
+  @AfterEach
+  void close() {
+    batman.close();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"OK, 0", "WARNING, 1", "CRITICAL, 2", "UNKNOWN, 3"})
+  void statusIsFirstLineAndExitCode(String status, int code) {
+    batman.api(0).answers(ROUTE, 200, report(status, "no-leash"));
+
+    assertThat(batman.run(terminal, "check")).isEqualTo(code);
+    assertThat(terminal.printed().lines())
+        .containsExactly(
+            "MATRIARCH "
+                + status
+                + " - batman: a/b takes over. Findings: no-leash. | candidates=1 lag=16B",
+            status + " no-leash: Two lines.",
+            "  Mend it.",
+            "Not checked: the store.");
+  }
+
+  @Test
+  void memberThatHasTheStoreIsPreferred() {
+    batman.api(0).answers(ROUTE, 200, report("UNKNOWN", "store-away"));
+    batman.api(1).close();
+    batman.api(2).answers(ROUTE, 200, report("WARNING", "store-cut-off"));
+
+    assertThat(batman.run(terminal, "check", "-f", "json")).isEqualTo(1);
+    assertThat(Json.object(terminal.printed()))
+        .isEqualTo(Json.object(report("WARNING", "store-cut-off")));
+  }
+
+  @Test
+  void membersWithoutTheRouteGiveUnknown() {
+    batman.allAnswer(ROUTE, 200, "{\"state\": \"running\"}");
+
+    assertThat(batman.run(terminal, "check", "--format", "json")).isEqualTo(3);
+    assertThat(Json.object(terminal.printed()).orElseThrow())
+        .containsEntry("status", "UNKNOWN")
+        .extractingByKey("verdict")
+        .asString()
+        .contains("pg2 gives no report");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "check --nonsense",
+        "--nonsense check",
+        "check -f xml",
+        "check a b",
+        "check other",
+        "-c /no/such.yml check"
+      })
+  void wrongUsageIsUnknown(String arguments) {
+    assertThat(batman.run(terminal, arguments.split(" ", -1))).isEqualTo(3);
+    assertThat(terminal.printed()).startsWith("MATRIARCH UNKNOWN - ").hasLineCount(1);
+  }
+
+  private static String report(String status, String id) {
+    return """
+        {"cluster": "batman", "status": "%1$s", "verdict": "a|b takes over.", "survives": true,
+         "candidates": ["a|b"], "lag_bytes": 16, "not_checked": ["the store"],
+         "findings": [{"id": "%2$s", "status": "%1$s", "text": "Two\\nlines.", "remedy": "Mend it."}]}
+        """
+        .formatted(status, id);
+  }
+}

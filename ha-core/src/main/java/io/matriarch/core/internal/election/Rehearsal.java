@@ -1,0 +1,166 @@
+package io.matriarch.core.internal.election;
+
+import io.matriarch.core.api.NodeSettings;
+import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.internal.state.Capabilities;
+import io.matriarch.core.internal.state.Continuity;
+import io.matriarch.core.internal.state.NodeState;
+import io.matriarch.core.internal.state.SurveyState;
+import io.matriarch.core.model.ClusterId;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.LeaderRecord;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.model.Tags;
+import io.matriarch.core.peer.PeerStatus;
+import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.ResourceReportBuilder;
+import io.matriarch.core.store.StoreTraits;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Holds the election that would follow the loss of the leader, without any effect. Each member's
+ * knowledge is put together from its answer, and judged by the code of the real election.
+ */
+public final class Rehearsal {
+  private static final StoreTraits ANY_STORE =
+      new StoreTraits("any", StoreTraits.ExpirySide.SERVER, Duration.ofHours(1));
+
+  private final ClusterView view;
+  private final ClusterConfig config;
+  private final List<PeerStatus> members;
+  private final Duration leaderless;
+
+  private Rehearsal(
+      ClusterView view, ClusterConfig config, List<PeerStatus> members, Duration leaderless) {
+    this.view = view;
+    this.config = config;
+    this.members = members;
+    this.leaderless = leaderless;
+  }
+
+  /** The election at once, or if nobody wins that, when unlisted members may stand as well. */
+  public static Rehearsal of(
+      ClusterView view, ClusterConfig config, Collection<PeerStatus> answers) {
+    Optional<NodeName> leader = view.leader().map(LeaderRecord::holder);
+    List<PeerStatus> others =
+        answers.stream()
+            .filter(peer -> !leader.equals(Optional.of(peer.name())))
+            .map(peer -> voting(view, peer))
+            .toList();
+    ClusterView vacant = view.withLeader(Optional.empty());
+    Rehearsal first = new Rehearsal(vacant, config, others, Duration.ZERO);
+    return first.winners().isEmpty()
+        ? new Rehearsal(vacant, config, others, SyncMembers.LISTED_FIRST)
+        : first;
+  }
+
+  /** Our members add this tag to their answers once nobody leads. */
+  private static PeerStatus voting(ClusterView view, PeerStatus peer) {
+    if (view.member(peer.name()).filter(MemberRecord::native_).isEmpty()) {
+      return peer;
+    }
+    Map<String, Object> tags = new LinkedHashMap<>(peer.tags().values());
+    tags.put(Candidacy.VOTING, true);
+    return new PeerStatus(
+        peer.name(),
+        peer.reachable(),
+        peer.primary(),
+        peer.position(),
+        new Tags(tags),
+        peer.watchdogFailed(),
+        peer.streaming());
+  }
+
+  /** The members that would claim the lock. */
+  public List<NodeName> winners() {
+    return members.stream()
+        .filter(member -> unfit(member).isEmpty() && situation(member).candidacy().yes())
+        .map(PeerStatus::name)
+        .sorted()
+        .toList();
+  }
+
+  /**
+   * Why members cannot take over. One that only yields to a winner is not named: under load the
+   * order of replicas changes from moment to moment.
+   */
+  public SortedMap<NodeName, String> objections() {
+    boolean won = !winners().isEmpty();
+    SortedMap<NodeName, String> objections = new TreeMap<>();
+    for (PeerStatus member : members) {
+      unfit(member)
+          .or(() -> won ? Optional.empty() : quoted(situation(member).candidacy()))
+          .ifPresent(why -> objections.put(member.name(), why));
+    }
+    return objections;
+  }
+
+  private Optional<String> unfit(PeerStatus member) {
+    Situation s = situation(member);
+    return SwitchoverPreflight.objection(s, member, false)
+        .or(() -> when(member.primary(), "runs as a primary without the leader lock"))
+        .or(() -> when(config.paused(), "is paused"))
+        .or(
+            () ->
+                when(
+                    !s.initialized() && !s.state().inStandbyCluster(),
+                    "finds no system identifier in the store"))
+        .or(
+            () ->
+                when(
+                    s.sync().isPresent() && SyncMembers.objection(s).isPresent(),
+                    "is no synchronous standby"))
+        .or(() -> quoted(s.eligibility()));
+  }
+
+  private static Optional<String> when(boolean holds, String reason) {
+    return holds ? Optional.of(reason) : Optional.empty();
+  }
+
+  private static Optional<String> quoted(Verdict verdict) {
+    return verdict.reasons().stream().findFirst().map(reason -> "would log \"" + reason + "\"");
+  }
+
+  private Situation situation(PeerStatus self) {
+    MonoTime lost = view.sentAt();
+    MonoTime now = lost.plus(leaderless);
+    NodeSettings settings =
+        NodeSettings.of(new ClusterId("any", "any"), self.name(), "", "", "{}")
+            .withTags(self.tags());
+    NodeState empty =
+        NodeState.initial(settings, ANY_STORE, config, now).capableOf(new Capabilities(true, true));
+    ResourceReportBuilder report =
+        ResourceReport.builder(
+            ResourceReport.DataState.PRESENT, ResourceReport.RunPhase.RUNNING, Role.REPLICA);
+    self.position().ifPresent(report::position);
+    SurveyState survey = SurveyState.begun(1, new TreeSet<>(), now, now);
+    for (PeerStatus peer : members) {
+      survey = peer.name().equals(self.name()) ? survey : survey.answered(peer, now);
+    }
+    boolean intact = !self.tags().values().containsKey(Candidacy.RESTARTED);
+    Continuity continuity =
+        new Continuity(intact, 0, false, view.sync(), Optional.empty(), Optional.empty());
+    return new Situation(
+        empty
+            .with()
+            .store(empty.store().seen(view, now, Instant.EPOCH))
+            .resource(empty.resource().reported(report.build(), now, now))
+            .survey(survey)
+            .leadership(empty.leadership().withLeaderlessSince(Optional.of(lost)))
+            .sync(empty.sync().withContinuity(continuity))
+            .build(),
+        now);
+  }
+}

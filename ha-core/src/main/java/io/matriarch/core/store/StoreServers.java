@@ -1,0 +1,31 @@
+package io.matriarch.core.store;
+
+import java.util.List;
+
+/**
+ * The servers behind a store, as far as they bear on a failover. Immutable.
+ *
+ * @param count how many servers vote; 0 if the store does not tell
+ * @param silent addresses of servers that were asked and did not answer
+ * @param faulty servers whose version has a known fault, each with its version and address
+ * @param full the store refuses writes for lack of space, so that nobody can take the leader lock
+ */
+public record StoreServers(int count, List<String> silent, List<String> faulty, boolean full) {
+  /** The answer of a store that does not tell of its servers. */
+  public static final StoreServers UNTOLD = of(0);
+
+  /** Keeps copies. */
+  public StoreServers {
+    silent = List.copyOf(silent);
+    faulty = List.copyOf(faulty);
+  }
+
+  /**
+   * {@return servers of which only the number is known}
+   *
+   * @param count how many vote
+   */
+  public static StoreServers of(int count) {
+    return new StoreServers(count, List.of(), List.of(), false);
+  }
+}

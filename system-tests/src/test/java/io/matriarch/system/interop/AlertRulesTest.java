@@ -1,0 +1,58 @@
+package io.matriarch.system.interop;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The alert rules in {@code deploy/monitoring}. */
+@Timeout(120)
+class AlertRulesTest {
+  private static final Path ROOT = Path.of("..");
+  private static final Path RULES = Prometheus.FILES.resolve("alerts.yml");
+  private static final Path TESTS = Prometheus.FILES.resolve("alerts-test.yml");
+
+  @Test
+  void promtoolPassesATestOfEachAlert() throws Exception {
+    Process promtool =
+        new ProcessBuilder(Neighbours.promtool().toString(), "test", "rules", TESTS.toString())
+            .redirectErrorStream(true)
+            .start();
+    String said = new String(promtool.getInputStream().readAllBytes(), UTF_8);
+
+    assertThat(promtool.waitFor()).as(said).isZero();
+    assertThat(all("- alertname: (\\w+)", TESTS)).isEqualTo(all("- alert: (\\w+)", RULES));
+  }
+
+  @Test
+  void eachAlertLinksToItsRow() throws IOException {
+    List<String> alerts = all("- alert: (\\w+)", RULES);
+    List<String> links = all("runbook: (\\S+)", RULES);
+
+    assertThat(links).isNotEmpty().hasSameSizeAs(alerts);
+    for (int i = 0; i < links.size(); i++) {
+      String[] link = links.get(i).split("#", 2);
+      String heading = link[1].replace('-', ' ') + "\n";
+      assertThat(Files.readString(ROOT.resolve(link[0])).split("(?m)^#+ ", -1))
+          .filteredOn(section -> section.toLowerCase(Locale.ROOT).startsWith(heading))
+          .singleElement()
+          .asString()
+          .contains("\n| " + alerts.get(i) + " |");
+    }
+  }
+
+  private static List<String> all(String pattern, Path file) throws IOException {
+    return Pattern.compile(pattern)
+        .matcher(Files.readString(file))
+        .results()
+        .map(match -> match.group(1))
+        .toList();
+  }
+}
