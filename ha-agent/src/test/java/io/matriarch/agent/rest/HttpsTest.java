@@ -87,6 +87,14 @@ class HttpsTest {
   }
 
   @Test
+  void aCheckLearnsOfTheCertificateAndThatClientsAreVerified() throws Exception {
+    serve(section(VerifyClient.OPTIONAL));
+
+    assertThat(Http.to(server, trusting(Optional.empty())).get("/ha/facts").body())
+        .contains("\"restapi.certfile\": {", "\"until\": ", "\"api_open\": false");
+  }
+
+  @Test
   void aRequiredCertificateIsNeededForEverything() throws Exception {
     serve(section(VerifyClient.REQUIRED));
 
