@@ -27,8 +27,8 @@ pgbench_goes_on() {
   expect "the end of that wait, and pgbench's errors" 0 "$?$(kubectl exec writer -- grep -i error /tmp/pgbench.log 2>/dev/null)"
 }
 
-# unnoticed COMMAND...
-unnoticed() { measure_writes "$1, beside PgBouncer" "$@" && pgbench_goes_on; }
+# unnoticed WHAT COMMAND...: the table's figures are those of the writer, which does not use PgBouncer.
+unnoticed() { under_writes "$@" && trial_step "pgbench has seen no error" pgbench_goes_on; }
 
 replace_members() { upgrade_release --set-string podAnnotations.pooled=yes; }
 
@@ -37,7 +37,7 @@ disable_pgbouncer() { kubectl exec writer -- bash -c 'kill "$(</tmp/pgbench.pid)
 
 trial_of_pgbouncer() {
   trial_step "an upgrade adds PgBouncer" enable_pgbouncer && trial_step "pgbench writes through it" start_pgbench &&
-    trial_step "the primary's pod is deleted; pgbench sees no error" unnoticed delete_primary &&
-    trial_step "an upgrade replaces all members; pgbench sees no error" unnoticed replace_members &&
+    unnoticed "under pgbench, the primary's pod is deleted" delete_primary &&
+    unnoticed "under pgbench, an upgrade replaces all members" replace_members &&
     trial_step "an upgrade removes PgBouncer" disable_pgbouncer
 }
