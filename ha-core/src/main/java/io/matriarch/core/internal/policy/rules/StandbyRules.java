@@ -148,6 +148,10 @@ final class StandbyRules {
 
   static final List<Rule> PAUSED =
       List.of(
+          row("760.05", "A leader may go on in failsafe mode")
+              .when(Fact.FAILSAFE_STANDSTILL)
+              .unless(Fact.LEADER_KNOWN)
+              .then(s -> Plan.hold(NONE, "PAUSE: no action. A leader may go on in failsafe mode")),
           row("760.10", "The member that follows the remote cluster takes the free lock")
               .unless(Fact.LEADER_KNOWN)
               .then(s -> Plan.hold(CLAIM, "PAUSE: acquiring the leader lock as standby leader")),
