@@ -3,6 +3,7 @@ package io.matriarch.testkit.sim.check;
 import io.matriarch.core.model.Term;
 import io.matriarch.testkit.sim.fault.Fault;
 import io.matriarch.testkit.sim.node.SimNode;
+import io.matriarch.testkit.sim.node.SimSuspender;
 import io.matriarch.testkit.sim.world.World;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -62,8 +63,19 @@ public final class PeerLeaseChecker implements Checker {
 
   @Override
   public void thawing(SimNode node, Duration pause) {
-    excusedUntil[node.index()] = world.nanos() + node.untilSuspended().toNanos();
-    world.after(node.untilSuspended(), () -> writable(node));
+    excuse(node, node.untilSuspended());
+    if (node.untilSuspended().isZero()) {
+      // A peer lease that begins only now rests on grants from before the pause.
+      node.agent()
+          .flatMap(agent -> agent.state().config().failover().peerLease())
+          .map(length -> length.plus(SimSuspender.LATEST).plusMillis(20))
+          .ifPresent(time -> excuse(node, time));
+    }
+  }
+
+  private void excuse(SimNode node, Duration time) {
+    excusedUntil[node.index()] = world.nanos() + time.toNanos();
+    world.after(time, () -> writable(node));
   }
 
   @Override
