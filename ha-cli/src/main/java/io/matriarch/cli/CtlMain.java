@@ -22,6 +22,7 @@ public final class CtlMain {
     }
     int exit = new Ctl(terminal, System.getenv(), Clock.systemDefaultZone()).run(arguments);
     ended.set(true);
+    NetworkThreads.end();
     System.exit(exit);
   }
 

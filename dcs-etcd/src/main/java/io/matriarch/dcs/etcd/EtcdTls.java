@@ -39,7 +39,19 @@ final class EtcdTls extends SslContext {
   EtcdTls(String section, Map<String, Object> values) {
     this.section = section;
     this.values = values;
-    usable = read();
+    // Without files nothing can be wrong, and setting TLS up is a quarter of a short command's
+    // time.
+    ClientCertificates files = ClientCertificates.read(section, values);
+    if (!files.authorities().isEmpty() || files.identity().isPresent()) {
+      usable = read();
+    }
+  }
+
+  private synchronized JdkSslContext usable() {
+    if (usable == null) {
+      usable = read();
+    }
+    return usable;
   }
 
   /** Blocks for as long as reading the files takes. */
@@ -53,7 +65,7 @@ final class EtcdTls extends SslContext {
         LOG.warn("{}. What it held before is used until then", complaint);
       }
     }
-    return usable;
+    return usable();
   }
 
   private JdkSslContext read() {
@@ -93,17 +105,17 @@ final class EtcdTls extends SslContext {
 
   @Override
   public synchronized List<String> cipherSuites() {
-    return usable.cipherSuites();
+    return usable().cipherSuites();
   }
 
   @Override
   @SuppressWarnings("deprecation") // abstract there
   public synchronized ApplicationProtocolNegotiator applicationProtocolNegotiator() {
-    return usable.applicationProtocolNegotiator();
+    return usable().applicationProtocolNegotiator();
   }
 
   @Override
   public synchronized SSLSessionContext sessionContext() {
-    return usable.sessionContext();
+    return usable().sessionContext();
   }
 }
