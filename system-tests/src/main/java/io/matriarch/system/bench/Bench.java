@@ -1,5 +1,6 @@
 package io.matriarch.system.bench;
 
+import io.matriarch.system.cluster.AgentProgram;
 import io.matriarch.system.cluster.DemoCluster;
 import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.LogLine;
@@ -18,6 +19,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** Measures a cluster of three nodes on one store, and tells what it finds. For one thread. */
@@ -48,13 +51,23 @@ final class Bench {
 
   /** Blocks for minutes; works below that directory. */
   static List<Series> measure(
-      Path directory, ServerPrograms programs, Subject subject, boolean brief)
+      Path directory, ServerPrograms programs, Subject subject, BenchOptions options)
       throws IOException, InterruptedException, SQLException {
     DemoCluster cluster =
         DemoCluster.prepare(directory, programs, Timing.DEFAULT, NODES, subject.store());
     try {
-      subject.patroni().ifPresent(program -> cluster.nodes().forEach(node -> node.use(program)));
-      return new Bench(cluster, subject.patroni().isEmpty(), brief).measure();
+      Optional<AgentProgram> program =
+          subject.patroni().or(() -> options.release().map(Bench::agentIn));
+      program.ifPresent(other -> cluster.nodes().forEach(node -> node.use(other)));
+      Bench bench = new Bench(cluster, subject.patroni().isEmpty(), options.brief());
+      cluster.nodes().forEach(DemoNode::start);
+      cluster.awaitHealthy(LONGEST);
+      if (options.release().isPresent()) {
+        bench.footprint(program.orElseThrow());
+      } else {
+        bench.measure();
+      }
+      return Stream.concat(bench.results.values().stream(), Stream.of(bench.machineLoad)).toList();
     } catch (TrialException e) {
       for (DemoNode node : cluster.nodes()) { // Their logs go with the directory.
         List<LogLine> log = node.log();
@@ -68,9 +81,43 @@ final class Bench {
     }
   }
 
-  private List<Series> measure() throws InterruptedException, IOException, SQLException {
-    cluster.nodes().forEach(DemoNode::start);
-    cluster.awaitHealthy(LONGEST);
+  private static AgentProgram agentIn(Path release) {
+    return new AgentProgram(List.of(release.resolve("bin/matriarch").toString()));
+  }
+
+  /** Memory and start times alone. */
+  private void footprint(AgentProgram agent) throws InterruptedException, IOException {
+    Wait.pause(LOOP.multipliedBy(4));
+    for (ProcessUse use : use()) {
+      note(
+          Series.of("agent after 40 idle seconds: resident", "MiB"),
+          use.residentBytes() / MEBIBYTE);
+    }
+    String ctl = agent.command().get(agent.command().size() - 1) + "ctl";
+    String file = cluster.nodes().get(0).spec().configuration().toString();
+    note(seconds("first command, `--help`"), timeOf(ctl, "--help"));
+    for (int i = 0; i < 9; i++) {
+      note(seconds("`list`"), timeOf(ctl, "-c", file, "list"));
+    }
+    starts();
+  }
+
+  /** In seconds, from its start to its end. */
+  private static double timeOf(String... command) throws IOException, InterruptedException {
+    long begun = System.nanoTime();
+    Process process =
+        new ProcessBuilder(command)
+            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+            .redirectError(ProcessBuilder.Redirect.INHERIT)
+            .start();
+    if (!process.waitFor(LONGEST.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
+      process.destroyForcibly();
+      throw new TrialException(String.join(" ", command) + " failed");
+    }
+    return (System.nanoTime() - begun) / 1e9;
+  }
+
+  private void measure() throws InterruptedException, IOException, SQLException {
     if (ours && !brief) {
       makeClassArchive();
       cluster.nodes().forEach(this::restart);
@@ -86,7 +133,6 @@ final class Bench {
         requests(); // Patroni closes the connection after each answer.
       }
     }
-    return Stream.concat(results.values().stream(), Stream.of(machineLoad)).toList();
   }
 
   private void recoveries(Recoveries recoveries) throws InterruptedException {

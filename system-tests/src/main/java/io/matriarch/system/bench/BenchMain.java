@@ -61,8 +61,7 @@ public final class BenchMain {
         System.err.println(subject.title());
         Path directory = work.path().resolve("cluster" + results.size());
         try {
-          results.put(
-              subject.title(), Bench.measure(directory, programs, subject, options.brief()));
+          results.put(subject.title(), Bench.measure(directory, programs, subject, options));
         } catch (TrialException e) {
           if (Thread.interrupted()) {
             throw new InterruptedException();
@@ -75,7 +74,7 @@ public final class BenchMain {
           new ArrayList<>(
               new BenchReport(options, Machine.describe(programs))
                   .lines(LocalDate.now(ZoneId.systemDefault()), results));
-      if (!options.brief()) {
+      if (!options.brief() && options.release().isEmpty()) {
         lines.addAll(FleetMain.measure(work.path(), options.stores()));
       }
       lines.forEach(System.out::println);

@@ -5,6 +5,7 @@ import io.matriarch.system.cluster.TrialException;
 import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
@@ -13,8 +14,9 @@ import java.util.stream.Collectors;
  * @param stores what is measured, in the order of the report's columns
  * @param report where the tables are written
  * @param brief fewer rows and repetitions, and no fleets of elections
+ * @param release an unpacked release; of its programs only start times and memory are measured
  */
-record BenchOptions(List<StoreKind> stores, Path report, boolean brief) {
+record BenchOptions(List<StoreKind> stores, Path report, boolean brief, Optional<Path> release) {
   private static final List<StoreKind> ALL = List.of(StoreKind.values());
 
   /**
@@ -26,6 +28,7 @@ record BenchOptions(List<StoreKind> stores, Path report, boolean brief) {
     List<StoreKind> stores = ALL;
     Path report = Path.of("target", "verify", "bench.md");
     boolean brief = false;
+    Optional<Path> release = Optional.empty();
     Iterator<String> words = arguments.iterator();
     while (words.hasNext()) {
       String word = words.next();
@@ -33,15 +36,17 @@ record BenchOptions(List<StoreKind> stores, Path report, boolean brief) {
         case "--dcs" -> stores = stores(value(word, words));
         case "--report" -> report = Path.of(value(word, words));
         case "--short" -> brief = true;
+        case "--release" -> release = Optional.of(Path.of(value(word, words)));
         default -> throw new TrialException("unknown option '" + word + "'");
       }
     }
-    return new BenchOptions(stores, report, brief);
+    return new BenchOptions(stores, report, brief, release);
   }
 
   /** The command that measures the same. */
   String command() {
     return "./verify --bench"
+        + (release.isPresent() ? " --packaged" : "")
         + (brief ? " --short" : "")
         + (stores.equals(ALL) ? "" : " --dcs " + stores.get(0).option());
   }
