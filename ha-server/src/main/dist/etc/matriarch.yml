@@ -136,8 +136,8 @@ postgresql:
 
 #leash: on                  # on, off, or required: no leadership without it. A small program that
                             # ends the server if this agent dies or freezes while it is primary;
-                            # compiled at the first start, a script where there is no compiler,
-                            # which does it less well, and is not enough where it is required
+                            # a release brings it. Else it is compiled at the first start; without a
+                            # compiler it is a script, which is not enough where it is required
 
 #watchdog:                  # the machine's device, which resets it if this agent dies or freezes
 #  mode: automatic          # off, automatic, or required: no leadership without it

@@ -9,6 +9,7 @@ import io.matriarch.cli.terminal.Terminal;
 import java.time.Clock;
 import java.util.Map;
 import java.util.function.Function;
+import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
@@ -51,6 +52,14 @@ public final class Ctl {
     GlobalOptions options = new GlobalOptions();
     try (Session session = new Session(options, terminal, environment, clock, stores)) {
       return commandLine(options, session, arguments).execute(arguments);
+    }
+  }
+
+  /** {@return a script that completes all commands and options in bash} */
+  String completion() {
+    GlobalOptions options = new GlobalOptions();
+    try (Session session = new Session(options, terminal, environment, clock, stores)) {
+      return AutoComplete.bash("matriarchctl", commandLine(options, session, new String[0]));
     }
   }
 

@@ -86,7 +86,8 @@ public final class Leash implements Watchdog, Suspender {
    * The leash of a data directory, with its program in the user's cache and its socket beside the
    * data, which may be moved or replaced as a whole. Blocks while the program is compiled, at the
    * first time, a minute at most. For a node that goes by {@link SystemTicker}, as nodes do unless
-   * they are told otherwise.
+   * they are told otherwise. Nothing is compiled if the system property {@code matriarch.leash}
+   * names an executable file, which must be this version's {@code leash.c} compiled.
    *
    * <p>Where it cannot be compiled it is a script, and says in one line what that cannot do: good
    * enough to be used where it can be had, not for a node that must not lead without a leash.
@@ -97,7 +98,9 @@ public final class Leash implements Watchdog, Suspender {
    * @throws InterruptedException while compiling
    */
   public static Leash beside(Path dataDir) throws IOException, InterruptedException {
-    return at(dataDir, LeashProgram.compiledOrScript(cache(), System.getenv("CC")));
+    return installed().isPresent()
+        ? compiled(dataDir)
+        : at(dataDir, LeashProgram.compiledOrScript(cache(), System.getenv("CC")));
   }
 
   /**
@@ -109,7 +112,13 @@ public final class Leash implements Watchdog, Suspender {
    * @throws InterruptedException while compiling
    */
   public static Leash compiled(Path dataDir) throws IOException, InterruptedException {
-    return at(dataDir, LeashProgram.find(Optional.empty(), cache()));
+    return at(dataDir, LeashProgram.find(installed(), cache()));
+  }
+
+  private static Optional<Path> installed() {
+    return Optional.ofNullable(System.getProperty("matriarch.leash"))
+        .map(Path::of)
+        .filter(Files::isExecutable);
   }
 
   private static Leash at(Path dataDir, Path program) throws IOException {

@@ -1,0 +1,231 @@
+# The steps of ./release and deploy/deb/build. To be sourced in the project's directory, with $logs set.
+
+for script in scripts/{lib,setup,fetch,kubernetes,neighbours,build,consumer,released}.sh; do
+  # shellcheck disable=SC1090
+  . "$script"
+done
+
+# What the libraries need beside java.base: jdk.crypto.ec for TLS with elliptic curves, jdk.naming.dns for etcd's SRV
+# records, the security modules for Kerberos, jdk.unsupported for Netty and signals.
+runtime_modules=(java.logging java.management java.naming java.net.http java.security.jgss java.sql jdk.charsets
+  jdk.crypto.ec jdk.httpserver jdk.management jdk.naming.dns jdk.net jdk.security.auth jdk.security.jgss jdk.unsupported)
+
+# A step that fails ends the run, also inside of quietly.
+must() { quietly "$logs/$1.log" "$2" strictly "${@:3}" || die "see $logs/$1.log"; }
+strictly() { "$BASH" -euo pipefail -c "$(declare -p logs work home jdk version package_version epoch); . scripts/release.sh; \"\$@\"" "$0" "$@"; }
+
+# begin_release: builds, and sets the variables that the steps use. $home is the installation that they put together.
+begin_release() {
+  local program
+  umask 022
+  unset MATRIARCH_JAVA_HOME MATRIARCHCTL_CDS
+  [ "$(uname -s)" = Linux ] || die "a release is built on Linux, for the processor that builds it"
+  require_java_and_maven
+  jdk=$("${JAVA_HOME:+$JAVA_HOME/bin/}java" -XshowSettings:properties -version 2>&1 | sed -n 's/^ *java.home = //p')
+  [ -x "$jdk/bin/jlink" ] || die "no jlink in $jdk: install a JDK (Debian: apt-get install openjdk-17-jdk-headless)"
+  for program in cc objdump; do
+    command -v "$program" >/dev/null || die "no $program found: install a C compiler (Debian: apt-get install gcc libc6-dev)"
+  done
+  mkdir -p "$logs"
+  ensure_built "$logs/build.log"
+  version=$(project_version)
+  epoch=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || date +%s)}
+  # A later snapshot is an upgrade, and the release is one of all its snapshots.
+  package_version=$(tr - '~' <<<"$version")
+  [[ $version != *-SNAPSHOT ]] || package_version+=.$(date -u -d "@$epoch" +%Y%m%d%H%M%S)
+  work=$(mktemp -d)
+  trap 'rm -rf "$work"' EXIT
+  home=$work/matriarch-$version
+}
+
+jdk_tool() { "$jdk/bin/$1" -J-XX:+UseSerialGC -J-XX:TieredStopAtLevel=1 "${@:2}"; }
+
+# release_tool CLASS ARGUMENT...
+release_tool() {
+  "$jdk/bin/java" "${brief_jvm[@]}" -cp "system-tests/target/classes:system-tests/target/lib/*" "io.matriarch.system.release.$1" "${@:2}"
+}
+
+# jlink takes its files from the JDK's modules, so none is a link into /etc, and cacerts is not this machine's.
+link_runtime() {
+  local modules
+  modules=$("$jdk/bin/java" --list-modules | sed 's/@.*//' | grep -Fx "${runtime_modules[@]/#/-e}" | paste -s -d ,)
+  jdk_tool jlink --add-modules "$modules" --no-header-files --no-man-pages --output "$home/runtime"
+  grep -E '^(IMPLEMENTOR|JAVA_RUNTIME_VERSION)=' "$jdk/release" >>"$home/runtime/release" || true
+}
+
+add_native_programs() {
+  local library
+  cc -O2 -s -o "$home/libexec/leash" ha-postgres/src/main/resources/io/matriarch/postgres/leash/leash.c
+  library=com/sun/jna/linux-$(uname -m | tr _ -)/libjnidispatch.so
+  (cd "$work" && jdk_tool jar xf "$home"/lib/jna-*.jar "$library")
+  [ ! -e "$work/$library" ] || mv "$work/$library" "$home/libexec"
+}
+
+# One jar names all others, in the order that the class archive is made for.
+add_class_path() {
+  (cd "$home/lib" && printf '%s\n' *.jar | LC_ALL=C sort) >"$work/jars"
+  paste -s -d ' ' "$work/jars" >"$home/libexec/jars"
+  { say 'Class-Path: ' && sed 's|^|  ../lib/|' "$work/jars"; } >"$work/manifest"
+  jdk_tool jar --create --file "$home/libexec/matriarch.jar" --manifest "$work/manifest"
+}
+
+add_completion() {
+  local java=("$home/runtime/bin/java" "${brief_jvm[@]}" -cp "$home/libexec/matriarch.jar")
+  mkdir -p "$home/share/bash-completion/completions"
+  "${java[@]}" io.matriarch.cli.command.Completion >"$home/share/bash-completion/completions/matriarchctl"
+  "${java[@]}" picocli.AutoComplete -o "$home/share/bash-completion/completions/matriarch" io.matriarch.server.cli.Arguments
+}
+
+gather() {
+  mkdir -p "$home/libexec"
+  cp -r ha-server/target/matriarch/lib ha-server/src/main/dist/{bin,etc} LICENSE "$home"
+  link_runtime
+  add_native_programs
+  add_class_path
+  add_completion
+  chmod -R u=rwX,go=rX "$home"
+  # A class archive fits only jars of the time that it has noted. tar, dpkg and rpm keep whole seconds.
+  find "$home" -exec touch -h -d "@$epoch" {} +
+}
+
+add_bill_of_materials() {
+  local libraries=ha-server/target/libraries.json
+  if [ ! -e "$libraries" ] || [ -n "$(find pom.xml ./*/pom.xml -newer "$libraries")" ]; then
+    mvn -B -Pbill-of-materials -pl ha-server -am -Denforcer.skip validate
+  fi
+  release_tool BillOfMaterials "$libraries" "$home"
+}
+
+# dump_archive PROGRAM JAR: from the lists of its runs, for the class path that its script gives.
+dump_archive() {
+  cat "$home/runtime/lib/classlist" "$work/$1"-*.classes | sed '/ source: /d; s/ id: .*//' | awk '!seen[$0]++' >"$work/classes"
+  "$home/runtime/bin/java" -Xshare:dump -Xmx256m -XX:+UseSerialGC -XX:SharedClassListFile="$work/classes" \
+    -XX:SharedArchiveFile="$home/libexec/$1.jsa" -cp "/proc/self/fd/7/$2" 7<"$home"
+  chmod 644 "$home/libexec/$1.jsa"
+}
+
+# add_class_archives STORE...
+add_class_archives() {
+  MATRIARCH_JAVA_OPTS=-XX:DumpLoadedClassList=$work/matriarch-version.classes "$home/bin/matriarch" --version
+  MATRIARCHCTL_JAVA_OPTS=-XX:DumpLoadedClassList=$work/matriarchctl-help.classes "$home/bin/matriarchctl" --help
+  [ $# -eq 0 ] || release_tool Training "$home/bin" "$work" "$@"
+  dump_archive matriarch libexec/matriarch.jar
+  dump_archive matriarchctl "lib/ha-cli-$version.jar"
+  MATRIARCH_JAVA_OPTS=-Xshare:on "$home/bin/matriarch" --version
+  MATRIARCHCTL_JAVA_OPTS=-Xshare:on "$home/bin/matriarchctl" version
+}
+
+# find_stores STORE...: sets stores to those of them that clusters can run on here. Servers are at most unpacked into the cache.
+find_stores() {
+  local store
+  stores=()
+  export MATRIARCH_POSTGRES_BIN=${MATRIARCH_POSTGRES_BIN:-$(find_postgres || true)}
+  if [ -z "$MATRIARCH_POSTGRES_BIN" ] && ! postgres_in_cache "$logs/postgresql.log"; then
+    say "No PostgreSQL to train the class archives with: the programs will start more slowly"
+    return 0
+  fi
+  for store; do
+    ensure_store "$logs" --dcs "$store"
+    if case $store in etcd) etcd_program >/dev/null ;; consul | kubernetes) "usable_$store" ;; esac then
+      stores+=("$store")
+    else
+      say "No $store to train the class archives with: the programs will start more slowly on that store"
+    fi
+  done
+}
+
+# put_together STORE...: the installation, with class archives for these stores.
+put_together() {
+  find_stores "$@"
+  must runtime "Linking the Java runtime, compiling the leash" gather
+  must bill "Writing the bill of materials" add_bill_of_materials
+  must archives "Making the class archives${stores[*]:+, with clusters on: ${stores[*]}}" add_class_archives "${stores[@]}"
+}
+
+# make_archive FOLDER LEVEL
+make_archive() {
+  tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner -cf - "${home##*/}" |
+    gzip -n "-$2" >"$1/matriarch-$version-linux-$(uname -m).tar.gz"
+}
+
+native_files() { find "$home" -type f \( -name '*.so' -o -name java -o -name jspawnhelper -o -name leash \) -exec objdump -p {} +; }
+
+# The shared libraries that the system must have.
+needed_libraries() {
+  native_files | awk '$1 == "NEEDED" { print $2 }' | sort -u | grep -Fxv -f <(find "$home" -name '*.so' -printf '%f\n')
+}
+
+oldest_glibc() { native_files | grep -o 'GLIBC_[0-9][0-9.]*' | sort -V | sed '$!d; s/GLIBC_//'; }
+
+# package_root UNITS: the files of a package in $work/root, with the systemd unit in that folder.
+package_root() {
+  local root=$work/root
+  rm -rf "$root" && mkdir -p "$root"/{opt,usr/bin,usr/share}
+  cp -al "$home" "$root/opt/matriarch"
+  mv "$root/opt/matriarch/share/bash-completion" "$root/usr/share" && rmdir "$root/opt/matriarch/share"
+  ln -s ../../opt/matriarch/bin/matriarch{,ctl} "$root/usr/bin"
+  install -D -m 644 -t "$root/$1" "$home/etc/matriarch.service"
+}
+
+# maintainer_script FILE LAST-LINE
+maintainer_script() { { cat deploy/package/maintainer-script && say "$2"; } >"$1" && chmod 755 "$1"; }
+
+deb_architecture() { dpkg --print-architecture; }
+
+# make_deb FOLDER DPKG-DEB-OPTION...: the maintainer is named as by Debian's tools, with DEBFULLNAME and DEBEMAIL.
+# shellcheck disable=SC2016
+make_deb() {
+  local root=$work/root library needs control
+  needs="libc6 (>= $(oldest_glibc))"
+  for library in $(needed_libraries); do
+    case $library in
+      ld-linux* | libc.so.* | libdl.so.* | libm.so.* | libpthread.so.* | librt.so.*) ;;
+      libgcc_s.so.1) needs+=', libgcc-s1' ;;
+      libstdc++.so.6) needs+=', libstdc++6' ;;
+      libz.so.1) needs+=', zlib1g' ;;
+      *) die "the runtime of $jdk needs $library: name its Debian package in scripts/release.sh" ;;
+    esac
+  done
+  package_root lib/systemd/system
+  install -D -m 644 LICENSE "$root/usr/share/doc/matriarch/copyright"
+  ln -s /opt/matriarch/THIRD-PARTY.txt "$root/usr/share/doc/matriarch"
+  control=$(<deploy/package/control)
+  control=${control/@VERSION@/"$package_version"}
+  control=${control/@ARCHITECTURE@/"$(deb_architecture)"}
+  control=${control/@MAINTAINER@/"${DEBFULLNAME:-$(id -un)} <${DEBEMAIL:-$(id -un)@localhost}>"}
+  control=${control/@SIZE@/"$(du -sk "$root" | cut -f 1)"}
+  mkdir "$root/DEBIAN"
+  say "${control/@NEEDS@/"$needs"}" >"$root/DEBIAN/control"
+  maintainer_script "$root/DEBIAN/postinst" '[ "$1" != configure ] || installed'
+  maintainer_script "$root/DEBIAN/prerm" '[ "$1" != remove ] || to_be_removed'
+  maintainer_script "$root/DEBIAN/postrm" '[ "$1" != remove ] || removed'
+  dpkg-deb --root-owner-group "${@:2}" --build "$root" "$1/matriarch_${package_version}_$(deb_architecture).deb"
+}
+
+# make_rpm FOLDER COMPRESSION
+# shellcheck disable=SC2016
+make_rpm() {
+  local needs
+  needs="glibc >= $(oldest_glibc), $(needed_libraries | sed 's/$/()(64bit)/' | paste -s -d ,)"
+  package_root usr/lib/systemd/system
+  maintainer_script "$work/posttrans" installed
+  maintainer_script "$work/preun" '[ "$1" != 0 ] || to_be_removed'
+  maintainer_script "$work/postun" '[ "$1" != 0 ] || removed'
+  PATH=$PATH:$cache/rpm/bin rpmbuild -bb --define "_topdir $work/rpm" --define "_tmppath $work" --define "_dbpath $work/rpm/db" \
+    --define "_buildhost localhost" --define "package_version $package_version" --define "needs $needs" --define "work $work" \
+    --define "compression $2" deploy/package/matriarch.spec
+  mv "$work"/rpm/RPMS/*/*.rpm "$1"
+}
+
+# make_maven_repository FOLDER: from a clone, with a local repository of its own.
+make_maven_repository() {
+  consumer=target/release-maven published=$1/maven
+  publish
+  java=$jdk/bin/java check_publication
+}
+
+make_checksums() (
+  cd "$1"
+  find . -type f -printf '%P\0' | LC_ALL=C sort -z | xargs -0 sha256sum >"$work/sums"
+  mv "$work/sums" SHA256SUMS
+)

@@ -1,0 +1,2 @@
+/** The steps of {@code ./release} that a shell does badly. */
+package io.matriarch.system.release;
