@@ -209,6 +209,8 @@ final class CheckRoutes implements AutoCloseable {
   /** The store is read first, as in an election: no member then seems behind what it publishes. */
   private CompletableFuture<Report> check() {
     CompletableFuture<Optional<StoreServers>> servers = storeServers.get();
+    // Asked each time, which keeps the list of members for a check without the store.
+    Optional<ClusterView> before = lastView.get();
     return node.reread()
         .thenApply(NodeStatus::view)
         .toCompletableFuture()
@@ -216,7 +218,7 @@ final class CheckRoutes implements AutoCloseable {
         .completeOnTimeout(Optional.empty(), ANSWER.toMillis(), TimeUnit.MILLISECONDS)
         .thenComposeAsync(
             view ->
-                members(view.or(lastView))
+                members(view.or(() -> before))
                     .thenCombine(servers, (members, store) -> judge(view, members, store)),
             threads);
   }
