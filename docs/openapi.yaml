@@ -11,6 +11,11 @@ info:
     The API accepts 500 connections, 32 KiB of headers (431 beyond that; no answer beyond 128 KiB)
     and bodies of 256 KiB (413). It serves recordings and bodies above 16 KiB one at a time (503
     after a second). A stalled client is dropped within 15 s.
+
+
+    A change that a browser sends for a page of another origin is refused with 403, unless
+    Access-Control-Allow-Origin in restapi.http_extra_headers admits that origin. A star admits only
+    requests that need a preflight. A proxy without TLS must pass Host on, or set X-Forwarded-Host.
   license:
     name: Apache-2.0
     url: https://www.apache.org/licenses/LICENSE-2.0.txt
@@ -421,6 +426,35 @@ paths:
       summary: Cancel the rolling restart, or delete one that has failed
       security: *secured
       responses: *cancel
+  /ha/ui:
+    get:
+      tags: [explanation]
+      summary: The page for browsers
+      responses: {"200": {description: One document with its script and style., content: {text/html: {schema: {type: string}}}}}
+    post:
+      tags: [control]
+      summary: The page's actions; programs use the routes that these stand for
+      description: >
+        A further segment names the action: switchover, restart?member=NAME, rolling-restart,
+        cancel-rolling-restart, pause or resume. Bodies and answers are those of /switchover, /restart,
+        /ha/rolling-restart and /config. The agent passes the restart of another member on.
+      security: *secured
+      responses:
+        "403": {description: "Wrong credentials, an API without credentials, or another origin. No challenge is sent, so that browsers cache no password."}
+        default: {$ref: "#/components/responses/Text"}
+  /ha/overview:
+    get:
+      tags: [explanation]
+      summary: The page's data; its fields may change with the page
+      description: >
+        The agent asks every member for /ha/member and waits 2 s at most. It keeps the result for a
+        second, and does not read the store. A member whose record has expired is shown for 30 minutes.
+      responses: {"200": {description: "Also while the store or the leader is away.", content: {application/json: {schema: {type: object}}}}}
+  /ha/member:
+    get:
+      tags: [explanation]
+      summary: The status document, with the node's reason and its last changes of leader; for agents
+      responses: {"200": {description: After a new look at the server., content: {application/json: {schema: {type: object}}}}}
   /ha/review:
     post:
       tags: [control]

@@ -30,15 +30,27 @@ final class AccessControl {
     if (guard == Route.Guard.OPEN) {
       return Optional.empty();
     }
+    boolean page = guard == Route.Guard.PAGE;
+    if (!request.method().equals("GET")
+        && OtherSites.sent(request)
+        && (page || !OtherSites.admitted(request, section))) {
+      return Optional.of(Answer.text(403, "a page of another site may not change the cluster"));
+    }
     if (!isAllowed(request, guard)) {
       return Optional.of(Answer.text(403, "Access is denied"));
     }
     if (lacksCertificate(request)) {
       return Optional.of(Answer.text(403, "client certificate required"));
     }
-    return section
-        .authentication()
-        .flatMap(credentials -> refusal(request.header("Authorization"), credentials));
+    Optional<Answer> refusal =
+        section
+            .authentication()
+            .flatMap(credentials -> refusal(request.header("Authorization"), credentials));
+    if (page && section.authentication().isEmpty()) {
+      return Optional.of(Answer.text(403, "the page only shows; set restapi.authentication"));
+    }
+    // A challenge would make the browser ask for the password itself, and cache it.
+    return page ? refusal.map(any -> Answer.text(403, "wrong user name or password")) : refusal;
   }
 
   private boolean isAllowed(Request request, Route.Guard guard) {

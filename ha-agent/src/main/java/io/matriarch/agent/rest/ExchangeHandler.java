@@ -67,6 +67,7 @@ final class ExchangeHandler implements HttpHandler {
 
   void reconfigure(RestSection section) {
     rules = new Rules(new AccessControl(section, router::lastView), headers(section));
+    router.page().offerActions(section.authentication().isPresent());
   }
 
   private static Map<String, String> headers(RestSection section) {

@@ -31,6 +31,7 @@ final class FailoverReader {
   private final String self;
   private Optional<String> leader = Optional.empty();
   private Optional<Change> last = Optional.empty();
+  private final List<Change> all = new ArrayList<>();
 
   /** The end of a server matters if it was the leader's: it may be why another leads soon. */
   private Change preceding = new Change();
@@ -80,6 +81,11 @@ final class FailoverReader {
     return last.map(Change::report);
   }
 
+  /** All of them, the oldest first. */
+  List<FailoverReport> all() {
+    return all.stream().map(Change::report).toList();
+  }
+
   void read(JournalEntry entry) {
     entry.phase().ifPresent(phase -> read(phase, entry));
   }
@@ -97,6 +103,7 @@ final class FailoverReader {
     if (mayBegin && (OPENING.contains(phase) || another)) {
       preceding.oldLeader = leader;
       last = Optional.of(preceding);
+      all.add(preceding);
       preceding = new Change();
     }
     last.ifPresent(change -> change.add(phase, entry));

@@ -64,7 +64,7 @@ record FailoverReport(
     return json;
   }
 
-  private List<Map<String, Object>> phases() {
+  List<Map<String, Object>> phases() {
     List<Map<String, Object>> phases = new ArrayList<>();
     Duration before = Duration.ZERO;
     for (Step step : steps) {

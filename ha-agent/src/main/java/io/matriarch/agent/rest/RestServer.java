@@ -23,6 +23,7 @@ public final class RestServer implements AutoCloseable {
   private final ExchangeHandler exchanges;
   private final RollingDriver rolling;
   private final CheckRoutes check;
+  private final MemberSurvey survey;
   private volatile Listener listener;
   private RestSection section;
   private boolean closed;
@@ -34,6 +35,7 @@ public final class RestServer implements AutoCloseable {
     this.rolling = router.rolling();
     this.check = router.check();
     check.served(section, listener.tls());
+    this.survey = router.survey();
     this.listener = listener;
     this.section = section;
   }
@@ -124,6 +126,7 @@ public final class RestServer implements AutoCloseable {
     rest.rolling.callMembersAs(rest::ownAccess);
     rest.serve(rest.listener);
     rest.rolling.watch();
+    rest.survey.watch();
     return rest;
   }
 
@@ -192,6 +195,7 @@ public final class RestServer implements AutoCloseable {
     closed = true;
     rolling.close();
     check.close();
+    survey.close();
     listener.stop();
     threads.close();
   }

@@ -23,7 +23,9 @@ record Route(String method, String path, Guard guard, Handler handler) {
     /** All of them. */
     GUARDED,
     /** All, except that members count as allowed while nobody can say who they are. */
-    FAILSAFE
+    FAILSAFE,
+    /** All, and the API must have credentials. For the page's actions. */
+    PAGE
   }
 
   /** Answers one kind of request. */

@@ -20,6 +20,8 @@ final class Router {
   private final StatusRoutes status;
   private final RollingDriver rolling;
   private final CheckRoutes check;
+  private final MemberSurvey survey;
+  private final PageRoutes page;
   private final Map<String, Route> table = new LinkedHashMap<>();
   private volatile Optional<ClusterView> lastView = Optional.empty();
 
@@ -31,6 +33,8 @@ final class Router {
     this.status = new StatusRoutes(node, this::lastView, ticker, instance);
     this.rolling = new RollingDriver(node, ticker);
     this.check = new CheckRoutes(node, this::lastView, ticker, rolling::access);
+    this.survey = new MemberSurvey(node, ticker, status, rolling, this::lastView);
+    this.page = new PageRoutes(node, survey, (method, path) -> table.get(key(method, path)));
     Stream.of(
             status.routes(),
             new ClusterRoutes(node, this::lastView).routes(),
@@ -38,6 +42,7 @@ final class Router {
             new ConfigHistoryRoutes(node).routes(),
             new PeerLeaseRoute(node).routes(),
             new CommandRoutes(node).routes(),
+            page.routes(),
             new RollingRoutes(node, rolling).routes(),
             check.routes(),
             new HaRoutes(node, status::now).routes())
@@ -51,6 +56,14 @@ final class Router {
 
   CheckRoutes check() {
     return check;
+  }
+
+  MemberSurvey survey() {
+    return survey;
+  }
+
+  PageRoutes page() {
+    return page;
   }
 
   /** Every line; health checks, which answer whatever else is read, are not in it. */

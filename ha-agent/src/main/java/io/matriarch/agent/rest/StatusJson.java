@@ -55,7 +55,7 @@ final class StatusJson {
     return rendered.body();
   }
 
-  private static Map<String, Object> document(StatusNow at) {
+  static Map<String, Object> document(StatusNow at) {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("state", StateNames.text(at.state()));
     Optional<ResourceReport> answering = at.answering();

@@ -56,11 +56,15 @@ final class StatusRoutes {
 
   /** Peers decide by what they read here, so it must not be older than their question. */
   private CompletionStage<Answer> patroni() {
+    return fresh().thenApply(at -> Answer.json(200, statusJson.body(at)));
+  }
+
+  /** After a new look at the resource, or marked as stale. */
+  CompletionStage<StatusNow> fresh() {
     return waits
         .await(TIMEOUT, node::refresh)
         .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()))
-        .thenApply(fresh -> at(fresh.orElseGet(() -> node.status().stale())))
-        .thenApply(at -> Answer.json(200, statusJson.body(at)));
+        .thenApply(fresh -> at(fresh.orElseGet(() -> node.status().stale())));
   }
 
   private Answer liveness() {

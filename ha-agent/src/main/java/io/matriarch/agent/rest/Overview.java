@@ -1,0 +1,356 @@
+package io.matriarch.agent.rest;
+
+import io.matriarch.agent.rolling.Run;
+import io.matriarch.core.api.NodeStatus;
+import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.config.StandbyCluster;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.FailoverRequest;
+import io.matriarch.core.model.LeaderRecord;
+import io.matriarch.core.model.Lsn;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Versioned;
+import io.matriarch.core.wire.FailoverCodec;
+import io.matriarch.core.wire.RestartCodec;
+import io.matriarch.core.wire.RoleNames;
+import io.matriarch.core.wire.StateNames;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/**
+ * The cluster for the page: the store's last view, corrected by what the members have just said.
+ * Immutable.
+ */
+final class Overview {
+  /**
+   * One member.
+   *
+   * @param stored its last record in the store
+   * @param listed the record has not expired
+   * @param answer of {@code GET /ha/member}; empty if there was none
+   */
+  record Member(MemberRecord stored, boolean listed, Map<String, Object> answer) {
+    NodeName name() {
+      return stored.name();
+    }
+
+    boolean answers() {
+      return !answer.isEmpty();
+    }
+
+    String role() {
+      return RoleNames.text(text("role").map(RoleNames::parse).orElse(stored.role()));
+    }
+
+    String state() {
+      return says("hung") ? "hung" : text("state").orElse(StateNames.text(stored.state()));
+    }
+
+    boolean runs() {
+      return answers() && state().equals("running");
+    }
+
+    boolean writes() {
+      return runs() && role().equals("primary");
+    }
+
+    /** Patroni 3.0 does not say how it replicates. */
+    Optional<String> replication() {
+      return runs() ? text("replication_state") : Optional.empty();
+    }
+
+    boolean says(String flag) {
+      return Boolean.TRUE.equals(answer.get(flag));
+    }
+
+    Optional<String> text(String key) {
+      return Optional.ofNullable(answer.get(key)).map(Object::toString);
+    }
+
+    /** Written on a primary, else received or replayed. */
+    OptionalLong lsn() {
+      return answers()
+          ? furthest("location", "received_location", "replayed_location")
+          : stored.position();
+    }
+
+    OptionalLong furthest(String... keys) {
+      Map<String, Object> xlog = Json.asObject(answer.get("xlog")).orElse(Map.of());
+      return List.of(keys).stream()
+          .mapToLong(key -> xlog.get(key) instanceof Number bytes ? bytes.longValue() : 0)
+          .filter(bytes -> bytes > 0)
+          .max();
+    }
+
+    /** Whether {@code pg_stat_replication} of this member has the other. */
+    boolean feeds(Member other) {
+      return senders()
+          .anyMatch(sender -> other.name().value().equals(sender.get("application_name")));
+    }
+
+    Stream<Map<String, Object>> senders() {
+      return Json.asArray(answer.get(StatusJson.REPLICATION)).orElse(List.of()).stream()
+          .flatMap(sender -> Json.asObject(sender).stream())
+          .filter(sender -> !"backup".equals(sender.get("state")));
+    }
+  }
+
+  private final NodeStatus status;
+  private final Optional<ClusterView> view;
+  private final List<Member> members = new ArrayList<>();
+  private final Instant at;
+
+  /**
+   * @param view the last one, also if the store is away now
+   * @param known the members that the store lists, or listed lately
+   */
+  Overview(
+      NodeStatus status,
+      Optional<ClusterView> view,
+      List<MemberRecord> known,
+      Map<NodeName, Map<String, Object>> answers,
+      Instant at) {
+    this.status = status;
+    this.view = view;
+    this.at = at;
+    List<MemberRecord> all = new ArrayList<>(known);
+    for (NodeName name : List.of(status.name(), leaderName().orElse(status.name()))) {
+      if (all.stream().noneMatch(member -> member.name().equals(name))) {
+        all.add(MemberRecord.addressOnly(name, ""));
+      }
+    }
+    for (MemberRecord member : all) {
+      Map<String, Object> answer = answers.getOrDefault(member.name(), Map.of());
+      boolean listed =
+          member.name().equals(status.name())
+              || view.flatMap(v -> v.member(member.name())).isPresent();
+      members.add(new Member(member, listed, answer));
+    }
+    members.sort(Comparator.comparing(Member::name));
+  }
+
+  NodeName self() {
+    return status.name();
+  }
+
+  ClusterConfig config() {
+    return status.config();
+  }
+
+  boolean storeAnswers() {
+    return status.view().isPresent();
+  }
+
+  List<Member> members() {
+    return List.copyOf(members);
+  }
+
+  private Optional<NodeName> leaderName() {
+    return view.flatMap(ClusterView::leader).map(LeaderRecord::holder);
+  }
+
+  /** While the store is away, the last one that was seen. */
+  Optional<Member> leader() {
+    return leaderName().flatMap(this::member);
+  }
+
+  private Optional<Member> member(NodeName name) {
+    return members.stream().filter(member -> member.name().equals(name)).findFirst();
+  }
+
+  private boolean leads(Member member) {
+    return leaderName().filter(member.name()::equals).isPresent();
+  }
+
+  /** The switchover or failover that was asked for. */
+  Optional<FailoverRequest> move() {
+    return view.flatMap(ClusterView::failover).map(Versioned::value).flatMap(FailoverCodec::decode);
+  }
+
+  Optional<Run> run() {
+    return StoredRun.of(status).flatMap(StoredRun::run);
+  }
+
+  SyncMembership sync(Member member) {
+    return view.map(known -> SyncMembership.of(known, config(), member.name()))
+        .orElse(SyncMembership.NONE);
+  }
+
+  private Optional<Member> feeder(Member member) {
+    return members.stream()
+        .filter(other -> !other.name().equals(member.name()) && other.feeds(member))
+        .findFirst();
+  }
+
+  /** The member that this one streams from, or else should. */
+  private Optional<NodeName> source(Member member) {
+    if (leads(member) || member.writes()) {
+      return Optional.empty();
+    }
+    return feeder(member)
+        .or(
+            () ->
+                member.stored().tags().replicatefrom().flatMap(this::member).filter(Member::listed))
+        .map(Member::name)
+        .or(this::leaderName)
+        .filter(name -> !name.equals(member.name()));
+  }
+
+  /** Streams, or replays from the archive as its tag demands. */
+  boolean follows(Member member) {
+    return streams(member)
+        || (member.stored().tags().nostream() && member.replication().isPresent());
+  }
+
+  boolean streams(Member member) {
+    return member.replication().map("streaming"::equals).orElse(feeder(member).isPresent());
+  }
+
+  /** Bytes of WAL that the member has not received. */
+  private OptionalLong lag(Member member) {
+    return behind(member, member.lsn());
+  }
+
+  /** Further behind than {@code maximum_lag_on_failover}. */
+  boolean lags(Member member) {
+    long most = config().failover().maximumLag();
+    return most > 0 && lag(member).orElse(0) > most;
+  }
+
+  private OptionalLong behind(Member member, OptionalLong lsn) {
+    if (lsn.isEmpty() || !member.answers() || leads(member) || member.writes()) {
+      return OptionalLong.empty();
+    }
+    OptionalLong head = leader().filter(Member::runs).map(Member::lsn).orElse(OptionalLong.empty());
+    long end =
+        head.orElseGet(
+            () ->
+                LongStream.concat(
+                        members.stream()
+                            .filter(Member::answers)
+                            .flatMapToLong(m -> m.lsn().stream()),
+                        LongStream.of(view.map(known -> known.status().position()).orElse(0L)))
+                    .max()
+                    .orElseThrow());
+    return OptionalLong.of(Math.max(0, end - lsn.getAsLong()));
+  }
+
+  /** The answer of {@code GET /ha/overview}. */
+  Map<String, Object> document() {
+    Map<String, Object> json = HaRoutes.nodeDocument(status);
+    Headline headline = Headline.of(this);
+    json.put("at", at.toString());
+    json.put("level", headline.level().name().toLowerCase(Locale.ROOT));
+    json.put("headline", headline.text());
+    json.put("store_answers", storeAnswers());
+    json.put("store_last_seen", status.storeLastSeen().map(Instant::toString));
+    json.put("leader", leaderName());
+    json.put("paused", config().paused());
+    json.put("synchronous_mode", config().synchronous().mode().name().toLowerCase(Locale.ROOT));
+    json.put("synchronous_mode_strict", config().synchronous().strict());
+    json.put("failsafe_mode", config().failsafeMode());
+    StatusJson.fastFailover(json, status.fastFailover());
+    json.put("standby_of", config().standbyCluster().map(Overview::remote));
+    json.put("scheduled_switchover", move().flatMap(FailoverRequest::scheduledAt));
+    json.put("members", members.stream().map(this::document).toList());
+    json.put("rolling_restart", run().map(this::progress));
+    json.put(
+        "ended_rolling_restarts",
+        toldRuns().filter(told -> !"running".equals(told.get("state"))).toList());
+    Map<NodeName, Object> told = new LinkedHashMap<>();
+    members.forEach(member -> told.put(member.name(), member.answer().get("changes")));
+    json.put(
+        "changes",
+        LeaderChanges.merged(told, view.flatMap(ClusterView::history).map(Versioned::value)));
+    return json;
+  }
+
+  private static String remote(StandbyCluster standby) {
+    return standby.host().isEmpty() && standby.port().isEmpty()
+        ? "WAL archive"
+        : standby.source().host() + ":" + standby.source().port();
+  }
+
+  private Map<String, Object> document(Member member) {
+    MemberRecord stored = member.stored();
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("name", member.name());
+    json.put("listed", member.listed());
+    json.put("answers", member.answers());
+    json.put("role", member.role());
+    json.put("state", member.state());
+    json.put("replication_state", member.replication());
+    json.put("source", source(member));
+    json.put("streams", streams(member));
+    json.put("follows", follows(member));
+    json.put("sync", sync(member).field());
+    json.put(
+        "timeline", member.answers() ? member.answer().get("timeline") : boxed(stored.timeline()));
+    json.put("lsn", boxed(member.lsn()).map(Lsn::new));
+    json.put("lag", boxed(lag(member)));
+    json.put("lags", lags(member));
+    json.put(
+        "replay_paused",
+        Json.asObject(member.answer().get("xlog")).map(xlog -> xlog.get("paused")));
+    json.put("replay_lag", boxed(behind(member, member.furthest("replayed_location"))));
+    json.put("address", stored.asSource().map(server -> server.host() + ":" + server.port()));
+    json.put("api_url", stored.apiUrl());
+    json.put("patroni", stored.native_() || stored.version().isEmpty() ? null : stored.version());
+    json.put("server_version", member.answer().get(StatusJson.SERVER_VERSION));
+    json.put("pending_restart", stored.pendingRestart());
+    json.put("pending_restart_reason", RestartCodec.reasons(stored.pendingRestartReason()));
+    json.put("scheduled_restart", stored.scheduledRestart().map(RestartCodec::withoutStart));
+    json.put("tags", stored.tags().values());
+    json.put("reason", member.text("reason"));
+    json.put("task", member.text("task"));
+    return json;
+  }
+
+  private static Optional<Long> boxed(OptionalLong number) {
+    return number.stream().boxed().findFirst();
+  }
+
+  /** The run that each member knows: the stored one, or else the last one that it has ended. */
+  private Stream<Map<String, Object>> toldRuns() {
+    return members.stream().flatMap(member -> Json.asObject(member.answer().get(Run.KEY)).stream());
+  }
+
+  private Map<String, Object> progress(Run run) {
+    // Only the agent that drives the run knows what it waits for.
+    String waiting =
+        toldRuns()
+            .filter(progress -> run.id().equals(progress.get("id")))
+            .map(progress -> Objects.toString(progress.get("message"), ""))
+            .filter(message -> !message.isEmpty())
+            .findFirst()
+            .orElse("");
+    Map<String, Object> json = run.progress(waiting);
+    Optional<NodeName> current = run.attempt().map(Run.Attempt::member);
+    json.put("restarted", run.restarted().stream().distinct().toList());
+    json.put("restarting", current);
+    json.put(
+        "remaining",
+        members.stream()
+            .filter(member -> member.listed() && !run.restarted().contains(member.name()))
+            .filter(member -> !run.request().onlyPending() || member.stored().pendingRestart())
+            .sorted(Comparator.comparing(this::leads))
+            .map(Member::name)
+            .filter(name -> !current.equals(Optional.of(name)))
+            .filter(
+                name -> run.request().members().isEmpty() || run.request().members().contains(name))
+            .toList());
+    return json;
+  }
+}
