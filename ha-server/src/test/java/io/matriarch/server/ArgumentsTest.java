@@ -72,6 +72,36 @@ class ArgumentsTest {
   }
 
   @Test
+  void theFileOfAFollowerForPgBouncerNeedsNothingOfAMember() throws Exception {
+    try (ServerSocket store = new ServerSocket(0, 5, InetAddress.getByName("127.0.0.1"))) {
+      String yaml =
+          """
+          scope: demo
+          zookeeper: {hosts: '127.0.0.1:%d'}
+          pgbouncer: {include_file: /run/databases.ini, primary: {username: app}}
+          """;
+      node.start("--validate-config", node.write(yaml.formatted(store.getLocalPort())));
+
+      assertThat(node.exitCode()).as("%s", node.lines()).isZero();
+    }
+    assertThat(node.lines()).isEmpty();
+  }
+
+  @Test
+  void allProblemsOfAFollowersFileAreNamed() throws Exception {
+    String yaml = "zookeeper: {hosts: '127.0.0.1:%d'}\npgbouncer: {include_file: /a, port: 0}\n";
+    node.start("--validate-config", node.write(yaml.formatted(node.storePort)));
+
+    assertThat(node.exitCode()).isEqualTo(1);
+    assertThat(node.lines())
+        .satisfiesExactly(
+            line -> assertThat(line).isEqualTo("scope is missing"),
+            line -> assertThat(line).startsWith("pgbouncer.port 0 "),
+            line -> assertThat(line).startsWith("zookeeper.hosts "),
+            line -> assertThat(line).contains("pgbouncer.primary: is missing"));
+  }
+
+  @Test
   void twoModesAtOnceAreMisuse() throws Exception {
     node.start("--validate-config", "--generate-sample-config", "x.yml");
 

@@ -5,6 +5,7 @@ import io.matriarch.agent.config.ConfigSource;
 import io.matriarch.agent.config.Document;
 import io.matriarch.agent.config.validate.Validation;
 import io.matriarch.core.settings.Section;
+import io.matriarch.server.config.FollowerConfig;
 import io.matriarch.server.config.ServerConfig;
 import java.io.PrintWriter;
 import java.util.List;
@@ -32,7 +33,10 @@ final class ValidateConfig {
   int run(boolean ports, boolean print, boolean secrets) {
     try {
       Document document = source.read();
-      Section read = ServerConfig.check(document, stores);
+      Section read =
+          Validation.followsOnly(document)
+              ? FollowerConfig.check(document, stores)
+              : ServerConfig.check(document, stores);
       List<String> problems = Validation.problems(document, read, ports);
       problems.forEach(err::println);
       Validation.warnings(document, read, stores).forEach(line -> err.println("Warning: " + line));

@@ -11,6 +11,7 @@ import io.matriarch.core.settings.Section;
 import io.matriarch.server.pgbouncer.PgBouncerSettings;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /**
  * The file of {@code matriarch --pgbouncer}, checked. Prints no secrets.
@@ -32,6 +33,20 @@ public record FollowerConfig(
    */
   public static FollowerConfig read(Document document, Set<String> stores) throws ConfigException {
     Section root = document.root();
+    Supplier<FollowerConfig> config = read(document, root, stores);
+    document.refuseProblems(root);
+    return config.get();
+  }
+
+  /** Reads the file without IO, and returns its root with all problems and warnings. */
+  public static Section check(Document document, Set<String> stores) {
+    Section root = document.root();
+    read(document, root, stores);
+    return root;
+  }
+
+  private static Supplier<FollowerConfig> read(
+      Document document, Section root, Set<String> stores) {
     String namespace = root.text("namespace").orElse("service");
     String scope = root.required("scope", "name the cluster").orElse("");
     StoreSection store = StoreSelection.select(root, stores);
@@ -41,8 +56,8 @@ public record FollowerConfig(
       section.refuseKey("primary", "is missing", "give username and password of any role");
     }
     LogSection log = LogReader.read(root.section("log"));
-    document.refuseProblems(root);
-    return new FollowerConfig(
-        new ClusterId(namespace, scope), store, pgbouncer, log, document.warnings(root));
+    return () ->
+        new FollowerConfig(
+            new ClusterId(namespace, scope), store, pgbouncer, log, document.warnings(root));
   }
 }

@@ -257,7 +257,9 @@ final class Steering implements AutoCloseable {
     List<String> straggling =
         console.servers().stream()
             .filter(server -> server.state().equals("active") && server.outdated())
-            .filter(server -> ours.contains(server.database()) && !isAt(server.address(), primary))
+            .filter(
+                server ->
+                    ours.contains(server.database()) && isElsewhere(server.address(), primary))
             .map(Console.Server::database)
             .distinct()
             .toList();
@@ -287,11 +289,14 @@ final class Steering implements AutoCloseable {
         .toList();
   }
 
-  /** With TLS any reload outdates all connections, so their addresses decide. */
-  private static boolean isAt(HostPort address, HostPort server) {
+  /**
+   * With TLS any reload outdates all connections, so their addresses decide. A name that cannot be
+   * resolved proves nothing, and must not cost the clients of a healthy primary.
+   */
+  static boolean isElsewhere(HostPort address, HostPort server) {
     try {
-      return address.port() == server.port()
-          && List.of(InetAddress.getAllByName(server.host()))
+      return address.port() != server.port()
+          || !List.of(InetAddress.getAllByName(server.host()))
               .contains(InetAddress.getAllByName(address.host())[0]);
     } catch (UnknownHostException e) {
       return false;

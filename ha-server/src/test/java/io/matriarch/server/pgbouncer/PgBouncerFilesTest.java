@@ -103,6 +103,17 @@ class PgBouncerFilesTest {
     assertThat(path).hasContent("[pgbouncer]");
   }
 
+  @Test
+  void killsOnlyWhatIsKnownToBeOnAnotherServer() {
+    HostPort linked = new HostPort("127.0.0.1", 5432);
+
+    assertThat(Steering.isElsewhere(linked, linked)).isFalse();
+    assertThat(Steering.isElsewhere(linked, new HostPort("127.0.0.1", 5433))).isTrue();
+    assertThat(Steering.isElsewhere(linked, new HostPort("127.0.0.2", 5432))).isTrue();
+    // Fails to resolve as a name does, but without a look-up.
+    assertThat(Steering.isElsewhere(linked, new HostPort("1::2::3", 5432))).isFalse();
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"", "a,b", "/tmp", "@a", "a user=b", "a\n[users]", "a'"})
   void takesOnlyOneHostFromTheStore(String host) {

@@ -15,7 +15,15 @@ import java.util.stream.Stream;
 
 /** Everything that is wrong with a configuration, on the machine where this runs. */
 public final class Validation {
+  private static final Set<String> OF_MEMBERS = Set.of("name", "restapi", "postgresql");
+
   private Validation() {}
+
+  /** Whether this is a file for {@code matriarch --pgbouncer}, which has no member's sections. */
+  public static boolean followsOnly(Document document) {
+    Tree tree = new Tree(document.values());
+    return tree.has("pgbouncer") && !tree.has("postgresql") && !tree.has("restapi");
+  }
 
   /**
    * Blocks while ports are tried, servers asked and programs run, some seconds at most for each.
@@ -29,14 +37,19 @@ public final class Validation {
   public static List<String> problems(Document document, Section read, boolean ports) {
     Tree tree = new Tree(document.values());
     List<Problem> problems = new ArrayList<>();
-    Schema.rules().forEach(rule -> rule.problem(tree).ifPresent(problems::add));
+    boolean member = !followsOnly(document);
+    Schema.rules().stream()
+        .filter(rule -> member || !OF_MEMBERS.contains(rule.path()))
+        .forEach(rule -> rule.problem(tree).ifPresent(problems::add));
     problems.addAll(placeholders("", document.values()));
     problems.addAll(TagsCheck.problems(tree));
     if (ports) {
       problems.addAll(PortCheck.problems(tree));
     }
     problems.addAll(StoreCheck.problems(tree));
-    problems.addAll(ServerCheck.problems(tree));
+    if (member) {
+      problems.addAll(ServerCheck.problems(tree));
+    }
     Set<String> told = problems.stream().map(Problem::path).collect(Collectors.toSet());
     return Stream.concat(
             problems.stream().map(Validation::line),
