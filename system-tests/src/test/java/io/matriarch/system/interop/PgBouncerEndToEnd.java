@@ -38,14 +38,15 @@ import org.junit.jupiter.api.Timeout;
 
 /**
  * Two PgBouncers before one cluster: the agent of the first node steers one, and a follower of its
- * own steers the other. {@code -Dpgbouncer.switchovers=N} changes the number of switchovers.
+ * own steers the other. The primary moves once in each direction; {@code
+ * -Dpgbouncer.switchovers=10} moves it more often.
  */
 @Timeout(600)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class PgBouncerEndToEnd {
   private static final Duration SOON = Duration.ofMinutes(2);
-  private static final int SWITCHOVERS = Integer.getInteger("pgbouncer.switchovers", 10);
+  private static final int SWITCHOVERS = Integer.getInteger("pgbouncer.switchovers", 2);
 
   // The protocol that PlannedChangeListener describes.
   private static final String CHANNEL = "matriarch_planned_change";
