@@ -245,13 +245,16 @@ class LeaderDataSourceCalmTest {
           .atMost(ThreeNodes.SOON)
           .ignoreExceptionsInstanceOf(SQLException.class)
           .until(() -> reader(routed).equals("node1") && reader(either).equals("node1"));
-      try (Connection standIn = either.getConnection()) {
+      try (Connection standIn = either.getConnection();
+          Connection pinned = either.getConnection()) {
+        pinned.createStatement().execute("SELECT pg_advisory_lock(1)");
         assertThat(standIn.isValid(30)).isTrue();
         cluster.sql("node2", "SELECT pg_wal_replay_resume()");
 
         await().atMost(ThreeNodes.SOON).until(() -> reader(routed).equals("node2"));
         await().atMost(ThreeNodes.SOON).until(() -> !standIn.isValid(30));
-        assertThat(cluster.server(standIn)).isEqualTo("node1");
+        assertThat(cluster.server(standIn)).isEqualTo("node2");
+        assertThat(cluster.server(pinned)).isEqualTo("node1");
       }
     } finally {
       cluster.sql("node2", "SELECT pg_wal_replay_resume()");

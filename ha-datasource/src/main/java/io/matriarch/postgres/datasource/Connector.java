@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.function.BooleanSupplier;
 import org.postgresql.Driver;
+import org.postgresql.core.BaseConnection;
 
 /** Connects, and asks who answers. Thread safe; blocks no longer than it is given. */
 final class Connector {
@@ -61,6 +62,21 @@ final class Connector {
     }
   }
 
+  /**
+   * One session on one server.
+   *
+   * @param driver the driver's own connection
+   * @param watched the same behind a {@link CommitWatch}
+   * @param replica the server was in recovery when the session began
+   * @param outdated as in {@link Use}
+   */
+  record Link(
+      BaseConnection driver,
+      Connection watched,
+      LeaderSockets tenure,
+      boolean replica,
+      BooleanSupplier outdated) {}
+
   /** The first look at a connection that has just been made. */
   interface Check {
     /**
@@ -70,7 +86,7 @@ final class Connector {
   }
 
   /** A connection that belongs to the tenure and has passed the check. */
-  Connection connect(LeaderSockets tenure, Login role, Use use, Duration within, Check check)
+  Link connect(LeaderSockets tenure, Login role, Use use, Duration within, Check check)
       throws SQLException {
     String ticket = TenureSocketFactory.leave(tenure);
     Connection connection;
@@ -85,7 +101,12 @@ final class Connector {
       Answer answer = ask(connection);
       check.on(answer);
       connection.setNetworkTimeout(Runnable::run, networkTimeout());
-      return CommitWatch.of(connection, tenure, answer.recovery(), use.outdated());
+      return new Link(
+          (BaseConnection) connection,
+          CommitWatch.of(connection, tenure, answer.recovery(), use.outdated()),
+          tenure,
+          answer.recovery(),
+          use.outdated());
     } catch (SQLException e) {
       connection.close();
       throw e;
@@ -102,6 +123,11 @@ final class Connector {
           row.getLong("timeline"),
           row.getLong("replayed"));
     }
+  }
+
+  /** Whether the driver tells the server of {@code setReadOnly} at once. */
+  boolean sendsReadOnly() {
+    return "always".equalsIgnoreCase(properties.get("readOnlyMode"));
   }
 
   private int networkTimeout() {

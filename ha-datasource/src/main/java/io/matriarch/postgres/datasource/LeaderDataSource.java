@@ -6,7 +6,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
@@ -33,6 +35,27 @@ import javax.sql.DataSource;
  * primary with a rest of its lease: the cluster was restored, and is followed with a warning in the
  * log.
  *
+ * <p>A planned change of the primary causes no error: a switchover, a restart, or an agent that
+ * stops. The data source has one more connection, on which it {@linkplain PlannedChangeListener
+ * listens} for the announcement. Running transactions end, new ones are {@linkplain
+ * LeaderDataSourceBuilder#longestHold held}, and each connection goes on in a new session at the
+ * next primary. It keeps its statements, what JDBC has set, and the settings and role from {@code
+ * SET} and {@code set_config}. No statement is ever sent twice. These still fail:
+ *
+ * <ul>
+ *   <li>a transaction or a batch that outlasts the cluster's {@code primary_drain_timeout};
+ *   <li>a connection with temporary objects, a session's advisory lock, {@code LISTEN}, a cursor
+ *       {@code WITH HOLD}, {@code PREPARE}, {@code LOAD} or a seed, or one that was unwrapped to a
+ *       class of the driver instead of an interface. The exception names the reason;
+ *   <li>a connection that has computed the name of a session's setting, and all connections of a
+ *       database in which a function does so. No catalog lists custom settings;
+ *   <li>{@code currval} of the former session, and a statement that is run again without setting
+ *       its stream, array or other mutable parameter again.
+ * </ul>
+ *
+ * <p>What an extension or a procedural language keeps in the session's memory cannot be seen, and
+ * is lost in a move. A program that relies on such state has to switch moving off.
+ *
  * <p>It is not a pool: {@link #getConnection} connects. A pool such as HikariCP goes on top, given
  * this as its {@code dataSource}; connections that have ended in it fail its validation, and are
  * replaced.
@@ -51,6 +74,14 @@ public final class LeaderDataSource extends PlainDataSource implements AutoClose
   private final Ticker ticker;
   private final NewestPrimary newest;
   private final List<Readers> readers = new CopyOnWriteArrayList<>();
+  private final boolean passwordChanges;
+  private final Optional<Gate> gate;
+  private final Optional<Announcements> announcements;
+
+  /** Makes a session. */
+  interface Opener {
+    Connector.Link open(Login as, Attempts attempts) throws SQLException;
+  }
 
   LeaderDataSource(LeaderDataSourceBuilder builder, LeaderSource source) {
     super(builder.loginTimeout);
@@ -61,6 +92,12 @@ public final class LeaderDataSource extends PlainDataSource implements AutoClose
     dialer = new Connector(builder.database, builder.properties);
     watcher = new Watcher(source, ticker, builder.every, builder.silence, builder.onUnknown);
     watcher.tell(snapshot -> readers.forEach(reader -> reader.show(snapshot)));
+    passwordChanges = builder.hasPasswordSupplier();
+    gate =
+        Optional.of(builder.longestHold)
+            .filter(hold -> !hold.isZero())
+            .map(hold -> new Gate(ticker, hold));
+    announcements = gate.map(held -> new Announcements(watcher, held, this::connect));
     watcher.start();
   }
 
@@ -82,19 +119,19 @@ public final class LeaderDataSource extends PlainDataSource implements AutoClose
    * @return a data source that ends with this one
    */
   public DataSource replicas(long maximumLag) {
-    return readers(maximumLag, false);
+    return readers(maximumLag, Readers.Fallback.NEVER);
   }
 
   /**
    * The same, with read-only connections to the primary while no replica will do. Once one will,
-   * these fail {@code isValid} but go on working, so a pool replaces them when it next checks them.
-   * HikariCP does that after half a second without use; {@link #routing} needs no such break.
+   * these move there before their next transaction. Until then, and if they cannot move, they fail
+   * {@code isValid} but go on working, so a pool replaces them when it next checks them.
    *
    * @param maximumLag as for {@link #replicas}
    * @return a data source that ends with this one
    */
   public DataSource replicasOrPrimary(long maximumLag) {
-    return readers(maximumLag, true);
+    return readers(maximumLag, Readers.Fallback.ALWAYS);
   }
 
   /**
@@ -107,34 +144,69 @@ public final class LeaderDataSource extends PlainDataSource implements AutoClose
    * @return a data source whose {@code close} closes this one and the pools
    */
   public RoutingDataSource routing(long maximumLag, UnaryOperator<DataSource> pool) {
-    return new RoutingDataSource(this, readers(maximumLag, false), pool);
+    return new RoutingDataSource(this, readers(maximumLag, Readers.Fallback.IN_A_MOVE), pool);
   }
 
-  private Readers readers(long maximumLag, boolean orPrimary) {
-    Readers added = new Readers(this, watcher, dialer, role, ticker, maximumLag, orPrimary);
+  private Readers readers(long maximumLag, Readers.Fallback fallback) {
+    Readers added = new Readers(this, watcher, dialer, role, ticker, maximumLag, fallback);
     readers.add(added);
     return added;
   }
 
   @Override
   public Connection getConnection() throws SQLException {
-    return open(role, Connector.Use.WRITING, new Attempts(ticker, timeout()));
+    return connection(this, role, this::write, this::write);
   }
 
   @Override
   public Connection getConnection(String user, String password) throws SQLException {
-    return open(Login.of(user, password), Connector.Use.WRITING, new Attempts(ticker, timeout()));
+    return connection(this, Login.of(user, password), this::write, this::write);
   }
 
-  Connection open(Login as, Connector.Use use, Attempts attempts) throws SQLException {
+  private Connector.Link write(Login as, Attempts attempts) throws SQLException {
+    return open(as, Connector.Use.WRITING, attempts);
+  }
+
+  /**
+   * @param owner whose login timeout applies
+   * @param next makes the sessions to which the connection moves
+   */
+  Connection connection(PlainDataSource owner, Login as, Opener first, Opener next)
+      throws SQLException {
+    long revision = gate.map(Gate::revision).orElse(0L);
+    Connector.Link link = first.open(as, new Attempts(ticker, owner.timeout()));
+    if (gate.isEmpty()) {
+      return link.watched();
+    }
+    Login later = renewable(as);
+    return MovingConnection.of(
+        link,
+        gate.get(),
+        revision,
+        limit ->
+            next.open(
+                later, new Attempts(ticker, Collections.min(List.of(limit, owner.timeout())))),
+        dialer.sendsReadOnly());
+  }
+
+  /** A pool passes the password of the moment, which may have changed by the next session. */
+  private Login renewable(Login as) {
+    return passwordChanges && Objects.equals(as.user(), role.user()) ? role : as;
+  }
+
+  boolean movesConnections() {
+    return gate.isPresent();
+  }
+
+  Connector.Link open(Login as, Connector.Use use, Attempts attempts) throws SQLException {
     while (true) {
       Watcher.Known known = watcher.known();
       Optional<LeaderSockets> leader = known.tenure().filter(tenure -> tenure.ended().isEmpty());
       if (leader.isPresent() && !watcher.isClosed()) {
         try {
-          Duration ttl = known.snapshot().flatMap(ClusterSnapshot::ttl).orElse(DEFAULT_TTL);
-          return dialer.connect(
-              leader.get(), as, use, attempts.left(), answer -> newest.refuseOlder(answer, ttl));
+          Connector.Link link = connect(leader.get(), as, use, attempts.left());
+          announcements.ifPresent(listener -> listener.listenAs(renewable(as), attempts.left()));
+          return link;
         } catch (SQLException e) {
           attempts.failed(leader.get().server(), e);
           watcher.doubt();
@@ -145,6 +217,12 @@ public final class LeaderDataSource extends PlainDataSource implements AutoClose
       }
       awaitNews(known, attempts);
     }
+  }
+
+  private Connector.Link connect(LeaderSockets leader, Login as, Connector.Use use, Duration within)
+      throws SQLException {
+    Duration ttl = watcher.known().snapshot().flatMap(ClusterSnapshot::ttl).orElse(DEFAULT_TTL);
+    return dialer.connect(leader, as, use, within, answer -> newest.refuseOlder(answer, ttl));
   }
 
   void awaitNews(Watcher.Known known, Attempts attempts) throws SQLException {
@@ -165,6 +243,7 @@ public final class LeaderDataSource extends PlainDataSource implements AutoClose
   public void close() {
     watcher.close();
     readers.forEach(Readers::close);
+    announcements.ifPresent(Announcements::close);
   }
 
   /** {@return cluster and user, nothing else} */

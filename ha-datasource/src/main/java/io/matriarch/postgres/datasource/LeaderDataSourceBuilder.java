@@ -24,6 +24,7 @@ public final class LeaderDataSourceBuilder {
   String database = "postgres";
   final Map<String, String> properties = new HashMap<>();
   Duration loginTimeout = Duration.ofSeconds(10);
+  Duration longestHold = Duration.ofSeconds(15);
   Optional<Duration> every = Optional.empty();
   Optional<Duration> silence = Optional.empty();
   OnUnknown onUnknown = OnUnknown.RETIRE;
@@ -123,9 +124,9 @@ public final class LeaderDataSourceBuilder {
   /**
    * Takes the password of the {@link #user} from a supplier, for passwords that change.
    *
-   * @param supplier asked before each attempt to connect, on the thread that connects; it has to be
-   *     thread safe, and the login timeout does not interrupt it. If it throws, the attempt fails
-   *     and is repeated
+   * @param supplier asked before each attempt to connect, on the thread that connects, which may be
+   *     the data source's own; it has to be thread safe, and the login timeout does not interrupt
+   *     it. If it throws, the attempt fails and is repeated
    * @return this builder
    */
   public LeaderDataSourceBuilder passwordFrom(Supplier<String> supplier) {
@@ -166,6 +167,20 @@ public final class LeaderDataSourceBuilder {
    */
   public LeaderDataSourceBuilder loginTimeout(Duration value) {
     loginTimeout = value;
+    return this;
+  }
+
+  /**
+   * How long new transactions are held in a planned change of the primary; default: 15 s. If there
+   * is no primary by then, they wait for the login timeout as well, and then fail as {@linkplain
+   * Failovers.Outcome#LOST lost}. Query and network timeouts do not count this time.
+   *
+   * @param value at most an hour. With zero nothing is held, no connection ever moves to another
+   *     server, and there is no connection that listens
+   * @return this builder
+   */
+  public LeaderDataSourceBuilder longestHold(Duration value) {
+    longestHold = value;
     return this;
   }
 
@@ -212,6 +227,10 @@ public final class LeaderDataSourceBuilder {
     return this;
   }
 
+  boolean hasPasswordSupplier() {
+    return passwords.isPresent();
+  }
+
   Login role() {
     return new Login(credentials.user(), passwords.orElse(credentials.password()));
   }
@@ -232,6 +251,12 @@ public final class LeaderDataSourceBuilder {
     }
     if (loginTimeout.compareTo(Duration.ofSeconds(1)) < 0) {
       throw wrong("loginTimeout: '" + loginTimeout + "' is too short; give a second at least");
+    }
+    if (!longestHold.isZero()
+        && (longestHold.compareTo(Duration.ofMillis(1)) < 0
+            || longestHold.compareTo(Duration.ofHours(1)) > 0)) {
+      throw wrong(
+          "longestHold: '" + longestHold + "' is out of range; give 1 ms to an hour, or 0 for off");
     }
     if (properties.containsKey("socketFactory")) {
       throw wrong(

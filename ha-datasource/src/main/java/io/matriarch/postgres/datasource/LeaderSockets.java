@@ -24,6 +24,8 @@ final class LeaderSockets {
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
   private volatile MonoTime until;
   private volatile String ended;
+  private volatile boolean promoted;
+  private volatile boolean hasParked;
 
   /**
    * @param until it ends by itself then, unless it is prolonged
@@ -53,6 +55,23 @@ final class LeaderSockets {
     until = MonoTime.later(until, later);
   }
 
+  /** The replica has become the leader: its connections leave before their next transaction. */
+  void promote() {
+    promoted = true;
+  }
+
+  boolean isPromoted() {
+    return promoted;
+  }
+
+  /**
+   * A connection waits to move. The driver refuses even {@code getAutoCommit} once its socket is
+   * closed, so from now on the end only shuts the sockets down.
+   */
+  void park() {
+    hasParked = true;
+  }
+
   /** Why it ended, if it has. */
   Optional<String> ended() {
     if (ended == null && ticker.now().hasReached(until)) {
@@ -68,7 +87,7 @@ final class LeaderSockets {
         ended = reason;
       }
     }
-    sockets.forEach(LeaderSockets::close);
+    sockets.forEach(this::cut);
   }
 
   /**
@@ -99,9 +118,14 @@ final class LeaderSockets {
     return sockets.size();
   }
 
-  private static void close(Socket socket) {
+  private void cut(Socket socket) {
     try {
-      socket.close();
+      if (hasParked && socket.isConnected()) {
+        socket.shutdownInput();
+        socket.shutdownOutput();
+      } else {
+        socket.close();
+      }
     } catch (IOException alreadyBroken) {
       // Nothing is left to close.
     }

@@ -24,10 +24,18 @@ final class Readers extends PlainDataSource implements AutoCloseable {
   private final Login role;
   private final Ticker ticker;
   private final long maximumLag;
-  private final boolean orPrimary;
+  private final Fallback fallback;
   private final Map<NodeName, LeaderSockets> tenures = new ConcurrentHashMap<>();
   private final AtomicInteger turn = new AtomicInteger();
   private volatile MonoTime failingUntil = MonoTime.MIN;
+
+  /** When the primary stands in for the replicas. */
+  enum Fallback {
+    NEVER,
+    /** For a connection that has to move: its caller can no longer turn to the other pool. */
+    IN_A_MOVE,
+    ALWAYS
+  }
 
   Readers(
       LeaderDataSource primary,
@@ -36,7 +44,7 @@ final class Readers extends PlainDataSource implements AutoCloseable {
       Login role,
       Ticker ticker,
       long maximumLag,
-      boolean orPrimary) {
+      Fallback fallback) {
     super(primary.timeout());
     this.primary = primary;
     this.watcher = watcher;
@@ -44,7 +52,7 @@ final class Readers extends PlainDataSource implements AutoCloseable {
     this.role = role;
     this.ticker = ticker;
     this.maximumLag = maximumLag;
-    this.orPrimary = orPrimary;
+    this.fallback = fallback;
   }
 
   @Override
@@ -58,10 +66,17 @@ final class Readers extends PlainDataSource implements AutoCloseable {
   }
 
   private Connection getConnection(Login as) throws SQLException {
-    Attempts attempts = new Attempts(ticker, timeout());
+    return primary.connection(
+        this,
+        as,
+        (login, attempts) -> open(login, attempts, fallback == Fallback.ALWAYS),
+        (login, attempts) -> open(login, attempts, fallback != Fallback.NEVER));
+  }
+
+  private Connector.Link open(Login as, Attempts attempts, boolean orPrimary) throws SQLException {
     while (true) {
       Watcher.Known known = watcher.known();
-      Optional<Connection> connection =
+      Optional<Connector.Link> connection =
           watcher.isClosed() ? Optional.empty() : connect(known, as, attempts);
       if (connection.isPresent()) {
         return connection.get();
@@ -87,7 +102,7 @@ final class Readers extends PlainDataSource implements AutoCloseable {
         .toList();
   }
 
-  private Optional<Connection> connect(Watcher.Known known, Login as, Attempts attempts)
+  private Optional<Connector.Link> connect(Watcher.Known known, Login as, Attempts attempts)
       throws SQLException {
     List<ClusterSnapshot.Replica> candidates = candidates(known);
     int first = turn.getAndIncrement();
@@ -96,7 +111,7 @@ final class Readers extends PlainDataSource implements AutoCloseable {
       Duration share = attempts.left().dividedBy(candidates.size() - i);
       OptionalLong position = known.snapshot().get().position();
       try {
-        Connection connection =
+        Connector.Link connection =
             dialer.connect(
                 tenure(replica),
                 as,
@@ -129,7 +144,10 @@ final class Readers extends PlainDataSource implements AutoCloseable {
     return tenures.compute(
         replica.server().name(),
         (name, known) ->
-            known != null && known.ended().isEmpty() && known.server().equals(replica.server())
+            known != null
+                    && known.ended().isEmpty()
+                    && !known.isPromoted()
+                    && known.server().equals(replica.server())
                 ? known
                 : new LeaderSockets(replica.server(), MonoTime.MAX, ticker, watcher::hint));
   }
@@ -150,7 +168,9 @@ final class Readers extends PlainDataSource implements AutoCloseable {
               && replica.filter(r -> r.lag().isPresent()).isEmpty()) {
             return; // its agent may be away while the server runs on
           }
-          if (replica.isEmpty()) {
+          if (primary.movesConnections() && snapshot.leader().get().name().equals(name)) {
+            tenure.promote();
+          } else if (replica.isEmpty() || tenure.isPromoted()) {
             end(name, tenure, "it is no running replica any more");
           } else if (!replica.get().isWithin(maximumLag)) {
             end(name, tenure, "it is too far behind");

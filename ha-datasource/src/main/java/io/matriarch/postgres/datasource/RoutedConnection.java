@@ -1,7 +1,6 @@
 package io.matriarch.postgres.datasource;
 
 import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
@@ -23,24 +22,13 @@ final class RoutedConnection implements InvocationHandler {
   private final DataSource primaryPool;
   private final DataSource replicaPool;
   private final BooleanSupplier replicaWillDo;
-  private final Map<String, Call> settings = new LinkedHashMap<>();
+  private final Map<String, JdbcCall> settings = new LinkedHashMap<>();
   private volatile Connection borrowed;
   private volatile boolean closed;
   private SQLException noConnection;
   private boolean onReplica;
   private boolean wantsReplica;
   private boolean usedPrimary;
-
-  @SuppressWarnings("ArrayRecordComponent") // Never compared.
-  private record Call(Method method, Object[] arguments) {
-    Object on(Connection connection) throws Throwable {
-      try {
-        return method.invoke(connection, arguments);
-      } catch (InvocationTargetException e) {
-        throw e.getCause();
-      }
-    }
-  }
 
   private RoutedConnection(
       DataSource primaryPool, DataSource replicaPool, BooleanSupplier replicaWillDo) {
@@ -61,7 +49,7 @@ final class RoutedConnection implements InvocationHandler {
   @Override
   @SuppressWarnings("ReferenceEquality")
   public Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
-    Call call = new Call(method, arguments);
+    JdbcCall call = new JdbcCall(method, arguments);
     Connection now = borrowed;
     return switch (method.getName()) {
       case "equals" -> proxy == arguments[0];
@@ -88,7 +76,7 @@ final class RoutedConnection implements InvocationHandler {
     };
   }
 
-  private Object pass(Call call) throws Throwable {
+  private Object pass(JdbcCall call) throws Throwable {
     if (noConnection != null) { // Or each call of a framework's clean-up would wait for the pool.
       throw new SQLException(noConnection.getMessage(), noConnection.getSQLState(), noConnection);
     }
@@ -125,7 +113,7 @@ final class RoutedConnection implements InvocationHandler {
     }
     Connection next = borrow();
     try {
-      for (Map.Entry<String, Call> setting : settings.entrySet()) {
+      for (Map.Entry<String, JdbcCall> setting : settings.entrySet()) {
         if (!setting.getKey().equals(AUTO_COMMIT)) {
           setting.getValue().on(next);
         }

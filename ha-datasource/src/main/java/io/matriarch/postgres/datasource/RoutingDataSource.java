@@ -16,6 +16,9 @@ import javax.sql.DataSource;
  * <p>A connection that has made a statement on the primary stays there, with its session. One that
  * leaves a replica takes along what was set through JDBC, but not what was set in SQL.
  *
+ * <p>In a switchover, readers on the replica that is promoted end their transactions there, and
+ * then move to another replica or stand in on the primary. A replica's restart is not announced.
+ *
  * <p>Thread safe; each connection is for one thread at a time. {@link #getConnection()} does not
  * block: the connection's first use waits for a pool, and fails as the primary's pool does.
  */

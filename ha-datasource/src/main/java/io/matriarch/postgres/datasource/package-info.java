@@ -9,8 +9,8 @@
  * HikariDataSource pooled = new HikariDataSource(pool);
  * }</pre>
  *
- * <p>The pool needs nothing else: a connection whose leader's term has ended does not pass its
- * validation. Close the data source before the pool. {@link
+ * <p>The pool needs nothing else. In a switchover its connections move to the new primary; after a
+ * failover they do not pass its validation. Close the data source before the pool. {@link
  * io.matriarch.postgres.datasource.Failovers} tells whether a failed transaction can be run again.
  */
 package io.matriarch.postgres.datasource;

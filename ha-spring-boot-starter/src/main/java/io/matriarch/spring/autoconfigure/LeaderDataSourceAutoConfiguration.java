@@ -107,6 +107,7 @@ public class LeaderDataSourceAutoConfiguration {
             .user(user, null)
             .passwordFrom(pool::getPassword)
             .database(settings.database())
+            .longestHold(settings.longestHold())
             .onUnknown(settings.keepOnUnknown() ? OnUnknown.KEEP : OnUnknown.RETIRE);
     driver.forEach(builder::property);
     if (settings.cluster() == null) {

@@ -121,6 +121,8 @@ public record MatriarchProperties(
    *     failsafe mode.
    * @param maximumReplicaLag If set, read-only transactions go to replicas that are at most this
    *     far behind, such as 16MB.
+   * @param longestHold How long new transactions are held in a planned change of the primary. With
+   *     0s, a switchover ends the connections instead.
    */
   public record Datasource(
       String cluster,
@@ -130,7 +132,8 @@ public record MatriarchProperties(
       String password,
       @DefaultValue Map<String, String> properties,
       boolean keepOnUnknown,
-      DataSize maximumReplicaLag) {
+      DataSize maximumReplicaLag,
+      @DefaultValue("15s") @DurationUnit(ChronoUnit.SECONDS) Duration longestHold) {
     @Override
     public String toString() {
       return "Datasource[cluster=" + cluster + ", username=" + username + "]";

@@ -10,6 +10,8 @@ import static org.assertj.core.api.Assumptions.assumeThatCode;
 import static org.awaitility.Awaitility.await;
 
 import io.matriarch.agent.rest.HttpPeerGateway;
+import io.matriarch.agent.rest.RestServer;
+import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.Stores;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.store.StoreConnection;
@@ -30,9 +32,16 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import javax.sql.DataSource;
@@ -88,7 +97,9 @@ class FrameworksTest {
   private final LoopbackPorts ports = new LoopbackPorts();
   private final StoreConnection store = Stores.connect("memory", Map.of());
   private final Deque<PostgresNode> nodes = new ArrayDeque<>();
-  private final ApplicationContextRunner application =
+  private final List<RestServer> apis = new ArrayList<>();
+  private final List<String> addresses = new ArrayList<>();
+  private final ApplicationContextRunner anyCluster =
       new ApplicationContextRunner()
           .withConfiguration(
               AutoConfigurations.of(
@@ -97,18 +108,21 @@ class FrameworksTest {
                   DataSourceAutoConfiguration.class))
           .withInitializer(context -> context.getBeanFactory().registerSingleton("store", store))
           .withPropertyValues(
-              "matriarch.datasource.cluster=orders",
               "spring.datasource.username=postgres",
               "spring.datasource.password=super-secret",
               "spring.datasource.hikari.maximum-pool-size=1");
-  private final ApplicationContextRunner withJpa =
-      application
+  private final ApplicationContextRunner application =
+      anyCluster.withPropertyValues("matriarch.datasource.cluster=orders");
+  private final ApplicationContextRunner anyJpa =
+      anyCluster
           .withConfiguration(AutoConfigurations.of(HibernateJpaAutoConfiguration.class))
           .withInitializer(
               context ->
                   AutoConfigurationPackages.register(
                       (BeanDefinitionRegistry) context.getBeanFactory(),
                       Item.class.getPackageName()));
+  private final ApplicationContextRunner withJpa =
+      anyJpa.withPropertyValues("matriarch.datasource.cluster=orders");
 
   @Entity(name = "item")
   static class Item {
@@ -132,6 +146,7 @@ class FrameworksTest {
   }
 
   private PostgresNode start(Path folder, String name) throws IOException {
+    String api = "127.0.0.1:" + ports.next();
     PostgresNode node =
         PostgresNode.builder("orders", name)
             .store(store)
@@ -140,11 +155,13 @@ class FrameworksTest {
             .superuser("postgres", "super-secret")
             .replication("replicator", "repl-secret")
             .parameter("fsync", "off")
-            .configuration("{\"loop_wait\": 1}")
+            .configuration("{\"loop_wait\": 1, \"primary_drain_timeout\": 30}")
             .peers(new HttpPeerGateway())
-            .apiUrl("http://127.0.0.1:" + ports.next() + "/patroni")
+            .apiUrl("http://" + api + "/patroni")
             .build();
     nodes.push(node);
+    apis.add(RestServer.serve(api, node.ha()));
+    addresses.add("http://" + api);
     node.start();
     return node;
   }
@@ -152,6 +169,7 @@ class FrameworksTest {
   @AfterAll
   void end() {
     nodes.forEach(PostgresNode::close);
+    apis.forEach(RestServer::close);
     store.close();
   }
 
@@ -275,6 +293,87 @@ class FrameworksTest {
                 TransactionSynchronizationManager.unbindResource(factory);
               }
             });
+  }
+
+  /** With two nodes the readers' only replica is promoted, and they have none for a while. */
+  @Test
+  void switchoversCauseNoError() {
+    for (ApplicationContextRunner way :
+        List.of(
+            withJpa.withPropertyValues("matriarch.datasource.maximum-replica-lag=1GB"),
+            anyJpa.withPropertyValues("matriarch.datasource.members=" + addresses.get(0)))) {
+      way.withPropertyValues(
+              "spring.datasource.hikari.maximum-pool-size=3",
+              "matriarch.datasource.longest-hold=2m")
+          .run(
+              context ->
+                  switchOverUnderLoad(
+                      context.getBean(DataSource.class),
+                      context.getBean(EntityManagerFactory.class)));
+    }
+  }
+
+  private void switchOverUnderLoad(DataSource pool, EntityManagerFactory factory) throws Exception {
+    EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(factory);
+    JpaTransactionManager manager = new JpaTransactionManager(factory);
+    JdbcTemplate jdbc = new JdbcTemplate(pool);
+    jdbc.update("DELETE FROM item");
+    AtomicInteger ids = new AtomicInteger(100);
+    Set<Integer> ledger = ConcurrentHashMap.newKeySet();
+    AtomicBoolean stop = new AtomicBoolean();
+    List<IntConsumer> works =
+        List.of(
+            in(manager, id -> entities.persist(Item.of(id))).andThen(ledger::add),
+            in(manager, id -> entities.persist(Item.of(id))).andThen(ledger::add),
+            id -> {
+              jdbc.update("INSERT INTO item VALUES (?)", id);
+              ledger.add(id);
+            },
+            id -> isOnReplica(manager, pool, true));
+    List<CompletableFuture<Void>> threads =
+        works.stream()
+            .map(
+                work ->
+                    CompletableFuture.runAsync(
+                        () -> {
+                          while (!stop.get()) {
+                            work.accept(ids.incrementAndGet());
+                          }
+                        },
+                        task -> new Thread(task).start()))
+            .toList();
+    try {
+      await().atMost(SOON).until(() -> ledger.size() > 20);
+      await()
+          .atMost(SOON)
+          .until(() -> !(pool instanceof RoutingDataSource) || isOnReplica(manager, pool, true));
+      PostgresNode former = nodes.getLast();
+      CommandResult result = former.switchover().toCompletableFuture().get(2, TimeUnit.MINUTES);
+      assertThat(result.outcome()).as(result.text()).isEqualTo(CommandResult.Outcome.DONE);
+      nodes.push(nodes.removeLast());
+      int before = ledger.size();
+      await()
+          .atMost(SOON)
+          .until(
+              () ->
+                  ledger.size() > before + 20
+                      || threads.stream().anyMatch(CompletableFuture::isDone));
+      await()
+          .atMost(SOON)
+          .until(
+              () ->
+                  jdbc.queryForObject(
+                      "SELECT count(*) > 0 FROM pg_stat_replication WHERE state = 'streaming'",
+                      Boolean.class));
+      former.awaitRole(Role.REPLICA, SOON);
+    } finally {
+      stop.set(true);
+    }
+    for (CompletableFuture<Void> thread : threads) {
+      thread.get(2, TimeUnit.MINUTES);
+    }
+    assertThat(jdbc.queryForList("SELECT id FROM item ORDER BY id", Integer.class))
+        .isEqualTo(ledger.stream().sorted().toList());
   }
 
   private static boolean isOnReplica(

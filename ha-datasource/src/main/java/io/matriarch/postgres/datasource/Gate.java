@@ -1,0 +1,178 @@
+package io.matriarch.postgres.datasource;
+
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.Ticker;
+import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.WeakHashMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.postgresql.core.BaseConnection;
+
+/**
+ * Holds new transactions during a planned change of the primary, and parks each connection as soon
+ * as it is idle. Thread safe; only {@link #await} blocks.
+ */
+final class Gate {
+  private final Ticker ticker;
+  private final Duration longestHold;
+
+  // Weak, so that the driver can still clean up a connection that the program has leaked.
+  private final Set<MovingConnection> connections = Collections.newSetFromMap(new WeakHashMap<>());
+  private volatile Hold hold;
+  private long holds;
+  private long calls;
+  private long exceptions;
+
+  /** One announced change. */
+  final class Hold {
+    private final MonoTime until = ticker.now().plus(longestHold);
+    private final CompletableFuture<Void> drained = new CompletableFuture<>();
+    private SessionState.Clues functions;
+
+    Duration left() {
+      return until.since(ticker.now());
+    }
+
+    /** Read once for all connections, on the thread that drains. */
+    SessionState.Clues functions(BaseConnection driver) throws SQLException {
+      if (functions == null) {
+        functions = SessionState.Clues.inFunctions(driver);
+      }
+      return functions;
+    }
+
+    private boolean stands() {
+      return equals(hold) && !ticker.now().hasReached(until);
+    }
+  }
+
+  Gate(Ticker ticker, Duration longestHold) {
+    this.ticker = ticker;
+    this.longestHold = longestHold;
+  }
+
+  /** Completes when all connections are parked. */
+  synchronized CompletionStage<?> hold() {
+    Hold begun = new Hold();
+    hold = begun;
+    holds++;
+    Thread thread = new Thread(() -> drain(begun), "ha-datasource-drain");
+    thread.setDaemon(true);
+    thread.start();
+    return begun.drained;
+  }
+
+  synchronized void release() {
+    hold = null;
+    notifyAll();
+  }
+
+  Duration longestHold() {
+    return longestHold;
+  }
+
+  boolean isHolding() {
+    Hold now = hold;
+    return now != null && now.stands();
+  }
+
+  /** Changes whenever a hold begins or ends. */
+  synchronized long revision() {
+    return 2 * holds + (hold == null ? 1 : 0);
+  }
+
+  /**
+   * @param revision from before the connection was made
+   * @return whether its server may be stopping
+   */
+  synchronized boolean add(MovingConnection connection, long revision) {
+    connections.add(connection);
+    return hold != null || revision != revision();
+  }
+
+  synchronized void remove(MovingConnection connection) {
+    connections.remove(connection);
+    callEnded();
+  }
+
+  /**
+   * Whether this thread may begin a transaction. A thread that has one open on another connection
+   * may, as with REQUIRES_NEW, or the open one could never end.
+   */
+  boolean admits() {
+    if (!isHolding()) {
+      return true;
+    }
+    synchronized (this) {
+      boolean nested = connections.stream().anyMatch(MovingConnection::worksForThisThread);
+      exceptions += nested ? 1 : 0;
+      return nested;
+    }
+  }
+
+  /** Waits for the end of the present hold. */
+  synchronized void await() throws SQLException {
+    try {
+      waitWhile(hold, () -> true);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new SQLTransientConnectionException("interrupted during a change of the primary", e);
+    }
+  }
+
+  /** A connection may have become idle. */
+  void callEnded() {
+    if (hold != null) {
+      synchronized (this) {
+        calls++;
+        notifyAll();
+      }
+    }
+  }
+
+  /** Goes on after the agent's limit too: a late transaction may still end before the server. */
+  private void drain(Hold of) {
+    try {
+      while (of.stands()) {
+        parkAll(of);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void parkAll(Hold of) throws InterruptedException {
+    List<MovingConnection> all;
+    long callsBefore;
+    long exceptionsBefore;
+    synchronized (this) {
+      all = List.copyOf(connections);
+      callsBefore = calls;
+      exceptionsBefore = exceptions;
+    }
+    boolean parked = true;
+    for (MovingConnection connection : all) {
+      parked &= of.stands() && connection.park(of);
+    }
+    synchronized (this) {
+      if (parked && exceptions == exceptionsBefore) {
+        of.drained.complete(null);
+      }
+      waitWhile(of, () -> calls == callsBefore);
+    }
+  }
+
+  private synchronized void waitWhile(Hold of, BooleanSupplier condition)
+      throws InterruptedException {
+    while (of != null && of.stands() && condition.getAsBoolean()) {
+      TimeUnit.NANOSECONDS.timedWait(this, of.left().toNanos());
+    }
+  }
+}

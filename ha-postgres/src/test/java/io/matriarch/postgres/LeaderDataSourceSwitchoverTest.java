@@ -1,0 +1,514 @@
+package io.matriarch.postgres;
+
+import static io.matriarch.postgres.ThreeNodes.SOON;
+import static io.matriarch.postgres.datasource.PlannedChangeListener.ANNOUNCEMENT_LOCK;
+import static io.matriarch.postgres.datasource.PlannedChangeListener.CHANNEL;
+import static io.matriarch.postgres.datasource.PlannedChangeListener.LISTENER_LOCK;
+import static io.matriarch.postgres.datasource.PlannedChangeListener.LOCK_CLASS;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.matriarch.core.api.Command;
+import io.matriarch.core.api.CommandResult;
+import io.matriarch.core.model.RestartConditions;
+import io.matriarch.core.model.Role;
+import io.matriarch.postgres.datasource.Failovers;
+import io.matriarch.postgres.datasource.LeaderDataSource;
+import io.matriarch.postgres.datasource.LeaderDataSourceBuilder;
+import io.matriarch.postgres.datasource.RoutingDataSource;
+import java.io.ByteArrayInputStream;
+import java.io.StringReader;
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.sql.Timestamp;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.postgresql.PGConnection;
+import org.postgresql.copy.CopyIn;
+import org.postgresql.copy.CopyManager;
+import org.postgresql.jdbc.PgConnection;
+import org.postgresql.largeobject.LargeObjectManager;
+
+/** With {@code -Dswitchovers=N} the writers go through more than two. */
+@DisplayName("An application in a planned change of the primary")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class LeaderDataSourceSwitchoverTest {
+  private static final List<String> NODES = List.of("node1", "node2", "node3");
+  private static final String INSERT = "INSERT INTO orders VALUES (?)";
+  private static final String SCHEMA =
+      """
+      CREATE ROLE clerk; GRANT clerk TO app; GRANT ALL ON orders TO clerk;
+      CREATE SCHEMA shop AUTHORIZATION clerk;
+      CREATE FUNCTION enter(text) RETURNS text LANGUAGE sql
+        AS $$ SELECT set_config('app.region', $1, false) $$
+      """;
+
+  private final AtomicLong ids = new AtomicLong();
+  private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+  private ThreeNodes cluster;
+  private String leader = "node1";
+
+  private interface Order {
+    void place(long id) throws Exception;
+  }
+
+  @BeforeAll
+  void start() throws Exception {
+    cluster = new ThreeNodes("\"primary_drain_timeout\": 30, ");
+    cluster.sql(leader, SCHEMA);
+  }
+
+  @AfterEach
+  void closeWhatWasOpened() throws Exception {
+    while (!opened.isEmpty()) {
+      opened.pop().close();
+    }
+    cluster.sql(leader, "DELETE FROM orders");
+    awaitListeners(0);
+  }
+
+  @AfterAll
+  void end() {
+    if (cluster != null) {
+      cluster.close();
+    }
+  }
+
+  @Test
+  @DisplayName("sees no error in switchovers, a restart and the stop of an agent")
+  void writersAndReadersNoticeNothing() throws Exception {
+    awaitReplicas();
+    LeaderDataSource source = kept(dataSource().build());
+    RoutingDataSource pools = kept(source.routing(1L << 30, LeaderDataSourceSwitchoverTest::pool));
+    PreparedStatement single = kept(source.getConnection()).prepareStatement(INSERT);
+    Statement text = kept(source.getConnection()).createStatement();
+    CopyManager copy = kept(source.getConnection()).unwrap(PGConnection.class).getCopyAPI();
+    Order transaction =
+        id -> {
+          try (Connection connection = pools.getConnection();
+              PreparedStatement insert = connection.prepareStatement(INSERT)) {
+            connection.setAutoCommit(false);
+            connection.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+            insert.setLong(1, id);
+            insert.addBatch();
+            insert.executeBatch();
+            assertThat(ask(connection, "SELECT current_user || current_setting('app.pool')"))
+                .isEqualTo("clerk7");
+            connection.commit();
+          }
+        };
+    List<Order> writers =
+        List.of(
+            transaction,
+            transaction,
+            id -> {
+              single.setLong(1, id);
+              single.execute();
+            },
+            id -> {
+              text.execute("BEGIN");
+              text.execute("INSERT INTO orders VALUES (" + id + ")");
+              text.execute("COMMIT");
+            },
+            id -> copy.copyIn("COPY orders FROM STDIN", new StringReader(id + "\n")));
+    Set<String> readFrom = ConcurrentHashMap.newKeySet();
+    Order reader =
+        id -> {
+          try (Connection connection = pools.getConnection()) {
+            connection.setReadOnly(true);
+            connection.setAutoCommit(false);
+            ask(connection, "SELECT pg_sleep(0.02)");
+            readFrom.add(cluster.server(connection));
+            connection.commit();
+          }
+        };
+    Load load = kept(new Load());
+    writers.forEach(writer -> load.start(writer, true));
+    load.start(reader, false);
+    load.start(reader, false);
+    awaitListeners(1);
+
+    for (int i = Integer.getInteger("switchovers", 2); i > 0; i--) {
+      load.awaitProgress();
+      awaitReplicas();
+      // The replica that is promoted is one with readers.
+      readFrom.clear();
+      await().atMost(SOON).until(() -> readFrom.stream().anyMatch(name -> !name.equals(leader)));
+      String next = readFrom.stream().filter(name -> !name.equals(leader)).findFirst().get();
+      done(cluster.node(leader).switchover(next));
+      leader = next;
+    }
+    load.awaitProgress();
+    awaitReplicas();
+    done(restart());
+    load.awaitProgress();
+    awaitReplicas();
+    String stopped = leader;
+    cluster.node(stopped).close();
+    load.awaitProgress();
+    load.close();
+    leader = cluster.server(single.getConnection());
+    cluster.start(stopped, cluster.port(stopped));
+
+    System.out.printf("figure: data source, planned changes: longest call %s%n", load.longest());
+    assertThat(load.errors).isEmpty();
+    assertThat(leader).isNotEqualTo(stopped);
+    assertThat(new HashSet<>(cluster.ids(leader))).isEqualTo(load.ledger);
+  }
+
+  @Test
+  @DisplayName("takes its sessions along, or is told why it cannot")
+  void nothingIsLostInSilence() throws Exception {
+    awaitReplicas();
+    LeaderDataSource source = kept(dataSource().build());
+    Connection moving = kept(source.getConnection());
+    moving.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
+    moving.setSchema("shop");
+    moving.setClientInfo("ApplicationName", "till");
+    moving.setNetworkTimeout(Runnable::run, 54_321);
+    run(moving, "SET work_mem = '7MB'; SET app.tenant = 'it''s'; SELECT public.enter('north')");
+    run(moving, "SET ROLE clerk; BEGIN; CREATE TEMP TABLE gone () ON COMMIT DROP; COMMIT");
+    moving.setAutoCommit(false);
+    moving.setReadOnly(true);
+    Timestamp time = new Timestamp(1000);
+    PreparedStatement prepared = moving.prepareStatement("SELECT ?::int, ?::timestamp");
+    prepared.setInt(1, 42);
+    prepared.setTimestamp(2, time);
+    prepared.setQueryTimeout(77);
+    time.setTime(2000);
+    DatabaseMetaData metadata = moving.getMetaData();
+
+    Connection plain = kept(source.getConnection());
+    LargeObjectManager objects = plain.unwrap(PGConnection.class).getLargeObjectAPI();
+    PreparedStatement keys = plain.prepareStatement(INSERT, new String[] {"id"});
+    keys.setLong(1, -1);
+    keys.execute();
+    PreparedStatement stream = plain.prepareStatement("SELECT ?::bytea");
+    stream.setBinaryStream(1, new ByteArrayInputStream(new byte[3]), 3);
+    stream.execute();
+
+    Map<String, Connection> staying = new HashMap<>();
+    for (Map.Entry<String, String> state :
+        Map.of(
+                "temporary", "CREATE TEMP TABLE basket ()",
+                "advisory lock", "SELECT pg_advisory_lock(7)",
+                "LISTEN", "LISTEN news",
+                "WITH HOLD", "DECLARE c CURSOR WITH HOLD FOR SELECT 1",
+                "PREPARE", "PREPARE p AS SELECT 1",
+                "computed", "SELECT set_config('app.' || 'x', '1', false)",
+                "PgConnection", "SELECT 1")
+            .entrySet()) {
+      staying.put(state.getKey(), kept(source.getConnection()));
+      run(staying.get(state.getKey()), state.getValue());
+    }
+    staying.get("PgConnection").unwrap(PgConnection.class);
+    Connection switchedOff =
+        kept(kept(dataSource().longestHold(Duration.ZERO).build()).getConnection());
+    awaitListeners(1);
+
+    String next = next();
+    done(cluster.node(leader).switchover(next));
+    leader = next;
+
+    await().atMost(SOON).until(() -> cluster.server(kept(source.getConnection())).equals(next));
+    assertThat(moving.isClosed()).isFalse();
+    moving.commit(); // A pool's clean-up needs no server.
+    moving.setNetworkTimeout(Runnable::run, moving.getNetworkTimeout());
+    ResultSet row = prepared.executeQuery();
+    assertThat(row.next()).isTrue();
+    assertThat(row.getInt(1)).isEqualTo(42);
+    assertThat(row.getTimestamp(2).getTime()).isEqualTo(1000);
+    assertThat(prepared.getQueryTimeout()).isEqualTo(77);
+    assertThat(cluster.server(moving)).isEqualTo(next);
+    assertThat(
+            ask(
+                moving,
+                "SELECT string_agg(current_setting(name), ' ') FROM unnest(ARRAY['role',"
+                    + " 'transaction_isolation', 'transaction_read_only', 'search_path',"
+                    + " 'application_name', 'work_mem', 'app.tenant', 'app.region']) name"))
+        .isEqualTo("clerk serializable on shop till 7MB it's north");
+    assertThat(moving.getAutoCommit()).isFalse();
+    assertThat(metadata.getSchemas(null, "shop").next()).isTrue();
+    assertThat(moving.unwrap(PgConnection.class).getNetworkTimeout()).isEqualTo(54_321);
+
+    assertThat(plain.isValid(30)).isTrue();
+    assertThat(keys.getGeneratedKeys().next()).as("the result from before the move").isTrue();
+    assertThatThrownBy(stream::execute).hasMessageContaining("No value specified");
+    plain.setAutoCommit(false);
+    assertThat(objects.createLO()).isPositive();
+
+    staying.forEach(
+        (reason, connection) -> {
+          assertThatThrownBy(() -> run(connection, "INSERT INTO orders VALUES (-2)"))
+              .hasMessageContaining(reason)
+              .matches(Failovers::isRetryable);
+          assertThatThrownBy(() -> run(connection, "SELECT 1")).hasMessageContaining("closed");
+        });
+    assertThat(switchedOff.isValid(30)).isFalse();
+    assertThat(cluster.ids(leader)).containsExactly(-1L);
+  }
+
+  @Test
+  @DisplayName("loses only the transaction that hangs")
+  void aHangingTransactionIsCut() throws Exception {
+    LeaderDataSource source = kept(dataSource().build());
+    Connection idle = kept(source.getConnection());
+    Connection hanging = kept(source.getConnection());
+    hanging.setAutoCommit(false);
+    run(hanging, "INSERT INTO orders VALUES (-1)");
+    Statement batch = kept(source.getConnection()).createStatement();
+    batch.addBatch("INSERT INTO orders VALUES (-2)");
+    awaitListeners(1);
+    drainTimeout(3);
+    try {
+      done(restart());
+    } finally {
+      drainTimeout(30);
+    }
+
+    assertThatThrownBy(() -> run(hanging, "INSERT INTO orders VALUES (-3)"))
+        .matches(Failovers::isRetryable);
+    assertThatThrownBy(hanging::commit).isInstanceOf(SQLException.class);
+    assertThatThrownBy(batch::executeBatch).isInstanceOf(SQLException.class);
+    run(idle, "INSERT INTO orders VALUES (-4)");
+    assertThat(cluster.ids(leader)).containsExactly(-4L);
+  }
+
+  @Test
+  @DisplayName("ends what has begun, holds the rest, and goes on if the change is given up")
+  void heldWorkIsReleased() throws Exception {
+    LeaderDataSource source = kept(dataSource().build());
+    Connection outer = kept(source.getConnection());
+    Connection inner = kept(source.getConnection());
+    Connection held = kept(source.getConnection());
+    run(held, "CREATE TEMP TABLE basket AS SELECT 5");
+    run(outer, "BEGIN");
+    CopyIn copy =
+        kept(source.getConnection())
+            .unwrap(PGConnection.class)
+            .getCopyAPI()
+            .copyIn("COPY orders FROM STDIN");
+    awaitListeners(1);
+
+    Connection agent = announce();
+    await().atMost(SOON).until(() -> !held.isValid(30));
+    FutureTask<String> old = heldUp(() -> ask(held, "SELECT * FROM basket"));
+    Connection late = kept(source.getConnection());
+    FutureTask<String> fresh = heldUp(() -> ask(late, "SELECT 6"));
+    run(inner, "INSERT INTO orders VALUES (-1)");
+    run(outer, "INSERT INTO orders VALUES (-2); COMMIT");
+    copy.writeToCopy("-3\n".getBytes(UTF_8), 0, 3);
+    awaitListeners(1);
+    copy.endCopy();
+    awaitListeners(0);
+    assertThat(List.of(old, fresh)).noneMatch(FutureTask::isDone);
+    agent.close();
+
+    assertThat(old.get(30, TimeUnit.SECONDS)).isEqualTo("5");
+    assertThat(fresh.get(30, TimeUnit.SECONDS)).isEqualTo("6");
+    assertThat(cluster.ids(leader)).containsExactlyInAnyOrder(-1L, -2L, -3L);
+  }
+
+  @Test
+  @DisplayName("is held no longer than it allows by an agent that hangs")
+  void theHoldHasALimit() throws Exception {
+    Connection connection =
+        kept(kept(dataSource().longestHold(Duration.ofSeconds(1)).build()).getConnection());
+    awaitListeners(1);
+    announce();
+
+    await()
+        .atMost(SOON)
+        .until(
+            () -> {
+              long begin = System.nanoTime();
+              return connection.getSchema() != null && Figures.millisSince(begin) > 100;
+            });
+
+    assertThat(ask(connection, "SELECT 1")).isEqualTo("1");
+  }
+
+  /** Threads that repeat their order until they are closed. */
+  private final class Load implements AutoCloseable {
+    final Set<Long> ledger = ConcurrentHashMap.newKeySet();
+    final Queue<Throwable> errors = new ConcurrentLinkedQueue<>();
+    private final List<AtomicLong> counts = new ArrayList<>();
+    private final List<Thread> threads = new ArrayList<>();
+    private final AtomicLong longestMillis = new AtomicLong();
+    private final AtomicBoolean closed = new AtomicBoolean();
+
+    void start(Order order, boolean writes) {
+      AtomicLong count = new AtomicLong();
+      counts.add(count);
+      Thread thread = new Thread(() -> repeat(order, writes, count));
+      threads.add(thread);
+      thread.start();
+    }
+
+    private void repeat(Order order, boolean writes, AtomicLong count) {
+      try {
+        while (!closed.get()) {
+          long id = ids.incrementAndGet();
+          long begin = System.nanoTime();
+          order.place(id);
+          longestMillis.accumulateAndGet(Figures.millisSince(begin), Math::max);
+          if (writes) {
+            ledger.add(id);
+          }
+          count.incrementAndGet();
+        }
+      } catch (Exception | AssertionError e) {
+        errors.add(e);
+      }
+    }
+
+    void awaitProgress() {
+      for (AtomicLong count : counts) {
+        long enough = count.get() + 3;
+        await()
+            .pollDelay(Duration.ZERO)
+            .atMost(SOON)
+            .until(() -> count.get() > enough || !errors.isEmpty());
+      }
+      assertThat(errors).isEmpty();
+    }
+
+    Duration longest() {
+      return Duration.ofMillis(longestMillis.get());
+    }
+
+    @Override
+    public void close() {
+      closed.set(true);
+      await().atMost(SOON).until(() -> threads.stream().noneMatch(Thread::isAlive));
+    }
+  }
+
+  private LeaderDataSourceBuilder dataSource() {
+    return cluster.dataSource().longestHold(SOON).loginTimeout(SOON);
+  }
+
+  private static DataSource pool(DataSource source) {
+    HikariDataSource pool = new HikariDataSource();
+    pool.setDataSource(source);
+    pool.setMaximumPoolSize(3);
+    pool.setInitializationFailTimeout(-1);
+    pool.setConnectionInitSql("SET ROLE clerk; SET app.pool = 7");
+    return pool;
+  }
+
+  private <T extends AutoCloseable> T kept(T resource) {
+    opened.push(resource);
+    return resource;
+  }
+
+  private String next() {
+    return NODES.get((NODES.indexOf(leader) + 1) % NODES.size());
+  }
+
+  private CompletionStage<CommandResult> restart() {
+    return cluster
+        .node(leader)
+        .ha()
+        .submit(new Command.Restart(RestartConditions.NONE, Optional.empty()));
+  }
+
+  private void drainTimeout(int seconds) throws Exception {
+    PostgresNode node = cluster.node(leader);
+    Object before = node.status().config();
+    done(node.ha().submit(new Command.PatchConfig("{\"primary_drain_timeout\": " + seconds + "}")));
+    await().atMost(SOON).until(() -> !node.status().config().equals(before));
+  }
+
+  private static void done(CompletionStage<CommandResult> command) throws Exception {
+    CommandResult result = command.toCompletableFuture().get(90, TimeUnit.SECONDS);
+    assertThat(result.outcome()).as(result.text()).isEqualTo(CommandResult.Outcome.DONE);
+  }
+
+  /** As an agent does. The announcement stands until the connection is closed. */
+  private Connection announce() throws SQLException {
+    Connection agent = kept(cluster.connect(leader));
+    run(agent, "SELECT pg_advisory_lock(" + LOCK_CLASS + ", " + ANNOUNCEMENT_LOCK + ")");
+    run(agent, "NOTIFY " + CHANNEL);
+    return agent;
+  }
+
+  private static FutureTask<String> heldUp(Callable<String> work) {
+    FutureTask<String> task = new FutureTask<>(work);
+    Thread thread = new Thread(task);
+    thread.start();
+    await().atMost(SOON).until(() -> thread.getState() == Thread.State.TIMED_WAITING);
+    return task;
+  }
+
+  private void awaitListeners(int count) {
+    awaitCount(count, "pg_locks WHERE classid = " + LOCK_CLASS + " AND objid = " + LISTENER_LOCK);
+  }
+
+  private void awaitReplicas() {
+    awaitCount(2, "pg_stat_replication WHERE state = 'streaming'");
+    await()
+        .atMost(SOON)
+        .until(
+            () ->
+                NODES.stream().filter(n -> cluster.node(n).status().role() == Role.REPLICA).count()
+                    == 2);
+  }
+
+  private void awaitCount(int count, String from) {
+    await(from)
+        .atMost(SOON)
+        .ignoreExceptionsInstanceOf(SQLException.class)
+        .until(
+            () -> {
+              try (Connection connection = cluster.connect(leader)) {
+                return ask(connection, "SELECT count(*) FROM " + from).equals("" + count);
+              }
+            });
+  }
+
+  private static void run(Connection connection, String sql) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      statement.execute(sql);
+    }
+  }
+
+  private static String ask(Connection connection, String sql) throws SQLException {
+    try (Statement statement = connection.createStatement();
+        ResultSet row = statement.executeQuery(sql)) {
+      row.next();
+      return row.getString(1);
+    }
+  }
+}
