@@ -8,6 +8,7 @@ import static io.matriarch.postgres.datasource.PlannedChangeListener.LOCK_CLASS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -282,8 +283,9 @@ class LeaderDataSourceSwitchoverTest {
   @Test
   @DisplayName("loses only the transaction that hangs")
   void aHangingTransactionIsCut() throws Exception {
-    LeaderDataSource source = kept(dataSource().build());
+    LeaderDataSource source = kept(dataSource().property("readOnlyMode", "always").build());
     Connection idle = kept(source.getConnection());
+    idle.setReadOnly(true);
     Connection hanging = kept(source.getConnection());
     hanging.setAutoCommit(false);
     run(hanging, "INSERT INTO orders VALUES (-1)");
@@ -301,6 +303,8 @@ class LeaderDataSourceSwitchoverTest {
         .matches(Failovers::isRetryable);
     assertThatThrownBy(hanging::commit).isInstanceOf(SQLException.class);
     assertThatThrownBy(batch::executeBatch).isInstanceOf(SQLException.class);
+    assertThat(ask(idle, "SHOW transaction_read_only")).isEqualTo("on");
+    idle.setReadOnly(false);
     run(idle, "INSERT INTO orders VALUES (-4)");
     assertThat(cluster.ids(leader)).containsExactly(-4L);
   }
@@ -313,17 +317,18 @@ class LeaderDataSourceSwitchoverTest {
     Connection inner = kept(source.getConnection());
     Connection held = kept(source.getConnection());
     run(held, "CREATE TEMP TABLE basket AS SELECT 5");
-    run(outer, "BEGIN");
     CopyIn copy =
         kept(source.getConnection())
             .unwrap(PGConnection.class)
             .getCopyAPI()
             .copyIn("COPY orders FROM STDIN");
+    run(outer, "BEGIN");
     awaitListeners(1);
 
     Connection agent = announce();
     await().atMost(SOON).until(() -> !held.isValid(30));
     FutureTask<String> old = heldUp(() -> ask(held, "SELECT * FROM basket"));
+
     Connection late = kept(source.getConnection());
     FutureTask<String> fresh = heldUp(() -> ask(late, "SELECT 6"));
     run(inner, "INSERT INTO orders VALUES (-1)");
@@ -332,12 +337,36 @@ class LeaderDataSourceSwitchoverTest {
     awaitListeners(1);
     copy.endCopy();
     awaitListeners(0);
+    Thread.currentThread().interrupt();
+    Throwable cleanUp = catchThrowable(() -> outer.setSchema("public"));
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(cleanUp).hasMessageContaining("interrupted");
+    assertThat(Failovers.isRetryable(cleanUp)).as("after a commit").isFalse();
     assertThat(List.of(old, fresh)).noneMatch(FutureTask::isDone);
     agent.close();
 
     assertThat(old.get(30, TimeUnit.SECONDS)).isEqualTo("5");
     assertThat(fresh.get(30, TimeUnit.SECONDS)).isEqualTo("6");
     assertThat(cluster.ids(leader)).containsExactlyInAnyOrder(-1L, -2L, -3L);
+  }
+
+  @Test
+  @DisplayName("cannot move if a function may have made a setting that nobody can name")
+  void aComputedNameInAFunctionIsAnObstacle() throws Exception {
+    Connection connection = kept(kept(dataSource().build()).getConnection());
+    cluster.sql(
+        leader,
+        "CREATE FUNCTION put(text) RETURNS text LANGUAGE sql AS $$ SELECT set_config($1, '1', false) $$");
+    kept(() -> cluster.sql(leader, "DROP FUNCTION put"));
+    awaitListeners(1);
+    Connection agent = announce();
+    awaitListeners(0);
+    run(agent, "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'app'");
+    awaitCount(0, "pg_stat_activity WHERE pid = " + ((PGConnection) connection).getBackendPID());
+    agent.close();
+
+    assertThatThrownBy(() -> run(connection, "SELECT 1"))
+        .hasMessageContaining("the function put computes the name of a setting");
   }
 
   @Test

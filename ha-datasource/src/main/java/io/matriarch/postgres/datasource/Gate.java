@@ -3,7 +3,6 @@ package io.matriarch.postgres.datasource;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Ticker;
 import java.sql.SQLException;
-import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -123,7 +122,8 @@ final class Gate {
       waitWhile(hold, () -> true);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new SQLTransientConnectionException("interrupted during a change of the primary", e);
+      // As a cancelled query, which nobody retries: the call may be a clean-up after a commit.
+      throw new SQLException("interrupted during a change of the primary", "57014", e);
     }
   }
 

@@ -19,7 +19,8 @@ record JdbcCall(Method method, Object[] arguments) {
     }
   }
 
-  @SuppressWarnings("unchecked")
+  /** Passes any failure on as it is; the proxy's interface has declared it. */
+  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
   private static <E extends Throwable> E unchanged(Throwable failure) throws E {
     throw (E) failure;
   }

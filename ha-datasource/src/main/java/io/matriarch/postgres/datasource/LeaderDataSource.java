@@ -43,7 +43,8 @@ import javax.sql.DataSource;
  * SET} and {@code set_config}. No statement is ever sent twice. These still fail:
  *
  * <ul>
- *   <li>a transaction or a batch that outlasts the cluster's {@code primary_drain_timeout};
+ *   <li>a transaction or a batch that outlasts the cluster's {@code primary_drain_timeout}. That
+ *       includes one that waits for a second connection while held threads have emptied the pool;
  *   <li>a connection with temporary objects, a session's advisory lock, {@code LISTEN}, a cursor
  *       {@code WITH HOLD}, {@code PREPARE}, {@code LOAD} or a seed, or one that was unwrapped to a
  *       class of the driver instead of an interface. The exception names the reason;
@@ -53,8 +54,13 @@ import javax.sql.DataSource;
  *       its stream, array or other mutable parameter again.
  * </ul>
  *
+ * <p>A pool's idle connections must be outside of a transaction, or each change waits for the whole
+ * limit: give HikariCP {@code isolateInternalQueries} if it runs SQL of its own without
+ * auto-commit.
+ *
  * <p>What an extension or a procedural language keeps in the session's memory cannot be seen, and
- * is lost in a move. A program that relies on such state has to switch moving off.
+ * is lost in a move. So is a custom setting that was made through {@code ResultSet.getStatement}. A
+ * program that relies on such state has to switch moving off.
  *
  * <p>It is not a pool: {@link #getConnection} connects. A pool such as HikariCP goes on top, given
  * this as its {@code dataSource}; connections that have ended in it fail its validation, and are

@@ -49,9 +49,14 @@ final class MovingConnection {
   private static final Duration ANSWER_WITHIN = Duration.ofSeconds(10);
   private static final String AUTO_COMMIT = "setAutoCommit";
 
-  /** The server has these, unless they were rolled back, so the session's state carries them. */
-  private static final Set<String> ON_SERVER =
-      Set.of("setSavepoint", "setSchema", "setClientInfo", "setTransactionIsolation");
+  /** A move reads these from the former session, where a rollback may have undone some. */
+  private static final Set<String> NOT_REPEATED =
+      Set.of(
+          "setSavepoint",
+          "setNetworkTimeout",
+          "setSchema",
+          "setClientInfo",
+          "setTransactionIsolation");
 
   private static final Set<Class<?>> IMMUTABLE =
       Set.of(
@@ -118,7 +123,6 @@ final class MovingConnection {
   static Connection of(Link first, Gate gate, long revision, Opener opener, boolean sendsReadOnly) {
     MovingConnection made = new MovingConnection(gate, opener, sendsReadOnly);
     made.link = first;
-
     made.lock.lock();
     try {
       if (gate.add(made, revision) && made.isOnPrimary()) {
@@ -248,14 +252,18 @@ final class MovingConnection {
         link.driver().close();
       }
     } catch (SQLException e) {
+      if (!promoted && answers(within)) {
+        staysOnPrimary = true;
+        return;
+      }
+      former.driver().close();
       String text =
           "the session on %s has ended and cannot go on elsewhere: %s"
               .formatted(former.tenure().server().name(), e.getMessage());
       LOG.warn("{}", text);
       throw new SQLException(text, "08006", e);
-    } finally {
-      former.driver().close();
     }
+    former.driver().close();
   }
 
   private boolean answers(Duration within) throws SQLException {
@@ -299,6 +307,7 @@ final class MovingConnection {
   }
 
   /** A value that is the same when it is set again, or null if the caller could change it. */
+  @SuppressWarnings("JavaUtilDate") // JDBC's dates extend it.
   private static Object[] snapshot(Object[] arguments) {
     Object[] copy = arguments.clone();
     for (int i = 0; i < copy.length; i++) {
@@ -432,25 +441,24 @@ final class MovingConnection {
           && arguments[0] instanceof String sql) {
         sent.read(sql);
       }
-      switch (target == null || name.equals("unwrap") ? name : "") {
-        case "isValid":
-          return isValid((Integer) arguments[0]);
-
-        case "getCopyAPI":
-          return new CopyManager(connection);
-        case "getFastpathAPI":
+      return switch (target == null || name.equals("unwrap") ? name : "") {
+        case "isValid" -> isValid((Integer) arguments[0]);
+        case "getCopyAPI" -> new CopyManager(connection);
+        case "getFastpathAPI" -> {
           fastpath = fastpath == null ? new Fastpath(connection) : fastpath;
-          return fastpath;
-        case "getLargeObjectAPI":
+          yield fastpath;
+        }
+        case "getLargeObjectAPI" -> {
           largeObjects = largeObjects == null ? new LargeObjectManager(connection) : largeObjects;
-          return largeObjects;
-        case "unwrap":
+          yield largeObjects;
+        }
+        case "unwrap" -> {
           Object own = call.on(current(true));
           sent.pin("it was unwrapped to " + own.getClass().getName());
-          return own;
-        default:
-          return callAndRemember(call, kind);
-      }
+          yield own;
+        }
+        default -> callAndRemember(call, kind);
+      };
     }
 
     private void resumeFor(String method) throws SQLException {
@@ -500,7 +508,7 @@ final class MovingConnection {
         settings.keySet().removeIf(Integer.class::isInstance);
       } else if (name.equals("addDataType") || name.startsWith("addBinary")) {
         settings.put(name + " " + arguments[0], call);
-      } else if (name.startsWith("set") && !ON_SERVER.contains(name)
+      } else if (name.startsWith("set") && !NOT_REPEATED.contains(name)
           || name.equals("closeOnCompletion")) {
         settings.put(name, call);
       }

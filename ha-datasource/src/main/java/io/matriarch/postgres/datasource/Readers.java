@@ -77,7 +77,7 @@ final class Readers extends PlainDataSource implements AutoCloseable {
     while (true) {
       Watcher.Known known = watcher.known();
       Optional<Connector.Link> connection =
-          watcher.isClosed() ? Optional.empty() : connect(known, as, attempts);
+          watcher.isClosed() ? Optional.empty() : connect(known, as, attempts, orPrimary);
       if (connection.isPresent()) {
         return connection.get();
       }
@@ -102,13 +102,13 @@ final class Readers extends PlainDataSource implements AutoCloseable {
         .toList();
   }
 
-  private Optional<Connector.Link> connect(Watcher.Known known, Login as, Attempts attempts)
-      throws SQLException {
+  private Optional<Connector.Link> connect(
+      Watcher.Known known, Login as, Attempts attempts, boolean orPrimary) throws SQLException {
     List<ClusterSnapshot.Replica> candidates = candidates(known);
     int first = turn.getAndIncrement();
     for (int i = 0; i < candidates.size(); i++) {
       ClusterSnapshot.Replica replica = candidates.get(Math.floorMod(first + i, candidates.size()));
-      Duration share = attempts.left().dividedBy(candidates.size() - i);
+      Duration share = attempts.left().dividedBy(candidates.size() - i + (orPrimary ? 1 : 0));
       OptionalLong position = known.snapshot().get().position();
       try {
         Connector.Link connection =

@@ -29,6 +29,7 @@ final class RoutedConnection implements InvocationHandler {
   private boolean onReplica;
   private boolean wantsReplica;
   private boolean usedPrimary;
+  private boolean serializable;
 
   private RoutedConnection(
       DataSource primaryPool, DataSource replicaPool, BooleanSupplier replicaWillDo) {
@@ -62,7 +63,8 @@ final class RoutedConnection implements InvocationHandler {
         yield now == null ? null : call.on(now);
       }
       case "setReadOnly" -> {
-        boolean replica = (Boolean) arguments[0] && !usedPrimary && replicaWillDo.getAsBoolean();
+        boolean replica =
+            (Boolean) arguments[0] && !usedPrimary && !serializable && replicaWillDo.getAsBoolean();
         if (now == null) {
           wantsReplica = replica;
         }
@@ -70,6 +72,13 @@ final class RoutedConnection implements InvocationHandler {
         if (now != null) {
           wantsReplica = replica;
         }
+        yield null;
+      }
+      case "setTransactionIsolation" -> {
+        pass(call);
+        // A hot standby refuses serializable transactions.
+        serializable = (Integer) arguments[0] == Connection.TRANSACTION_SERIALIZABLE;
+        wantsReplica &= !serializable;
         yield null;
       }
       default -> pass(call);

@@ -11,7 +11,8 @@ import javax.sql.DataSource;
 /**
  * One data source over two pools: a connection goes to a replica after {@code setReadOnly(true)},
  * which Spring calls for {@code @Transactional(readOnly = true)}, and otherwise to the primary.
- * While no replica is near enough, or their pool times out, the primary serves the reads too.
+ * While no replica is near enough, or their pool times out, the primary serves the reads too. It
+ * also serves connections that were set to serializable, which a replica refuses.
  *
  * <p>A connection that has made a statement on the primary stays there, with its session. One that
  * leaves a replica takes along what was set through JDBC, but not what was set in SQL.

@@ -176,6 +176,14 @@ class RestSourceTest {
         .hasMessage(
             "LeaderDataSource: silence: 'PT2S' would end before the next look;"
                 + " give more than every, which is 'PT2S'");
+    assertThatThrownBy(
+            () ->
+                LeaderDataSource.builder()
+                    .members("http://node1:8008")
+                    .user("app", "s3cret")
+                    .longestHold(Duration.ofSeconds(-1))
+                    .build())
+        .hasMessageContaining("longestHold: 'PT-1S' is out of range");
   }
 
   private static ReplicationSource server(String name, String host) {

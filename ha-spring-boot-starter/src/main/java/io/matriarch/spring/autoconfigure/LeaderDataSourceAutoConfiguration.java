@@ -50,9 +50,15 @@ public class LeaderDataSourceAutoConfiguration {
           "matriarch.datasource.maximum-replica-lag: '%d' is negative; give a size such as 16MB"
               .formatted(lag));
     }
-    Pool primary = pool(properties, stores, environment, beans);
     HikariDataSource replicas = new HikariDataSource();
     new PoolSettings(properties.datasource(), environment).applyTo(replicas);
+    if (String.valueOf(replicas.getTransactionIsolation())
+        .matches("(?i)TRANSACTION_SERIALIZABLE|8")) {
+      throw new IllegalArgumentException(
+          "spring.datasource.hikari.transaction-isolation: replicas refuse serializable transactions;"
+              + " set the level on each transaction, or remove matriarch.datasource.maximum-replica-lag");
+    }
+    Pool primary = pool(properties, stores, environment, beans);
     replicas.setUsername(
         null); // The source logs in, with the password that the first pool has now.
     replicas.setInitializationFailTimeout(-1);

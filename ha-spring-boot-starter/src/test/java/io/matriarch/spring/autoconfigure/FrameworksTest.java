@@ -214,6 +214,19 @@ class FrameworksTest {
   }
 
   @Test
+  void aSerializablePoolCannotReadFromReplicas() {
+    application
+        .withPropertyValues(
+            "matriarch.datasource.maximum-replica-lag=1GB",
+            "spring.datasource.hikari.transaction-isolation=TRANSACTION_SERIALIZABLE")
+        .run(
+            context ->
+                assertThat(context)
+                    .getFailure()
+                    .hasStackTraceContaining("transaction-isolation: replicas refuse"));
+  }
+
+  @Test
   void failuresOfSpringsJdbcAreToldApart() {
     application.run(
         context -> {
@@ -275,12 +288,24 @@ class FrameworksTest {
             context -> {
               RoutingDataSource routed = context.getBean(RoutingDataSource.class);
               EntityManagerFactory factory = context.getBean(EntityManagerFactory.class);
-              PlatformTransactionManager jpa = new JpaTransactionManager(factory);
-              for (var manager : List.of(new JdbcTransactionManager(routed), jpa)) {
+              JpaTransactionManager jpa = new JpaTransactionManager(factory);
+              jpa.afterPropertiesSet();
+              for (PlatformTransactionManager manager :
+                  List.of(new JdbcTransactionManager(routed), jpa)) {
                 BooleanSupplier reader = () -> isOnReplica(manager, routed, true);
                 await().atMost(SOON).until(reader::getAsBoolean);
                 assertThat(isOnReplica(manager, routed, false)).isFalse();
                 assertThat(routed.readOwnWrites(reader::getAsBoolean)).isFalse();
+                TransactionTemplate serializable = new TransactionTemplate(manager);
+                serializable.setReadOnly(true);
+                serializable.setIsolationLevel(Connection.TRANSACTION_SERIALIZABLE);
+                String level =
+                    serializable.execute(
+                        status ->
+                            new JdbcTemplate(routed)
+                                .queryForObject("SHOW transaction_isolation", String.class));
+                assertThat(level).isEqualTo("serializable");
+                assertThat(reader.getAsBoolean()).isTrue();
               }
 
               // With open-in-view, one connection serves all transactions of a request.
