@@ -4,7 +4,6 @@ import io.matriarch.postgres.datasource.Connector.Link;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
-import java.math.BigDecimal;
 import java.sql.CallableStatement;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
@@ -57,20 +56,6 @@ final class MovingConnection {
           "setSchema",
           "setClientInfo",
           "setTransactionIsolation");
-
-  private static final Set<Class<?>> IMMUTABLE =
-      Set.of(
-          String.class,
-          Boolean.class,
-          Character.class,
-          Byte.class,
-          Short.class,
-          Integer.class,
-          Long.class,
-          Float.class,
-          Double.class,
-          BigDecimal.class,
-          UUID.class);
 
   /** Makes the next session. */
   interface Opener {
@@ -314,14 +299,22 @@ final class MovingConnection {
       Object value = copy[i];
       if (value instanceof Date date) {
         copy[i] = date.clone();
-      } else if (value != null
-          && !IMMUTABLE.contains(value.getClass())
-          && !(value instanceof Enum<?>)
-          && !value.getClass().getPackageName().equals("java.time")) {
+      } else if (value != null && !isImmutable(value)) {
         return null;
       }
     }
     return copy;
+  }
+
+  private static boolean isImmutable(Object value) {
+    String home = value.getClass().getPackageName();
+    return value instanceof String
+        || value instanceof Boolean
+        || value instanceof Character
+        || value instanceof UUID
+        || value instanceof Enum<?>
+        || value instanceof Number && (home.equals("java.lang") || home.equals("java.math"))
+        || home.equals("java.time");
   }
 
   /** The connection, or something that it gave out: a statement, its metadata, a COPY. */
