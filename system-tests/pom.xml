@@ -58,6 +58,15 @@
       <artifactId>ha-agent</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- The data source is measured under a pool. -->
+    <dependency>
+      <groupId>io.matriarch</groupId>
+      <artifactId>ha-datasource</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.zaxxer</groupId>
+      <artifactId>HikariCP</artifactId>
+    </dependency>
     <!-- For its loopback ports and local servers. -->
     <dependency>
       <groupId>io.matriarch</groupId>

@@ -184,6 +184,10 @@ final class FaultCluster {
         .orElseGet(() -> store.stream().flatMap(server -> server.processes().stream()).toList());
   }
 
+  NodeFile file() {
+    return file;
+  }
+
   Passwords passwords() {
     return file.passwords();
   }
