@@ -64,11 +64,15 @@ public final class PlannedChangeListener implements AutoCloseable {
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(5);
   private static final Duration CLOSE_WITHIN = Duration.ofSeconds(5);
 
-  // The session idles and waits by design. Older servers lack some of these settings.
-  private static final String NO_TIMEOUTS =
+  // The session idles and waits by design. Older servers lack some of these settings. The
+  // keepalives end the session of a dead machine within a minute, or agents would wait for it.
+  private static final String TIMEOUTS =
       """
-      SELECT pg_catalog.set_config(name, '0', false) FROM pg_catalog.pg_settings WHERE name IN
-        ('idle_session_timeout', 'statement_timeout', 'lock_timeout', 'transaction_timeout')
+      SELECT pg_catalog.set_config(name, wanted, false) FROM pg_catalog.pg_settings JOIN (VALUES
+        ('idle_session_timeout', '0'), ('statement_timeout', '0'), ('lock_timeout', '0'),
+        ('transaction_timeout', '0'), ('tcp_keepalives_idle', '30'),
+        ('tcp_keepalives_interval', '10'), ('tcp_keepalives_count', '3')) v (name, wanted)
+        USING (name)
       """;
 
   private static final String PRIMARY_SINCE =
@@ -247,7 +251,7 @@ public final class PlannedChangeListener implements AutoCloseable {
     if (primarySince.isEmpty()) {
       return;
     }
-    ask(connection, NO_TIMEOUTS);
+    ask(connection, TIMEOUTS);
     ask(connection, "LISTEN " + CHANNEL);
     if (!lock(connection, "pg_try_advisory_lock_shared", LISTENER_LOCK)) {
       throw new SQLException("another session has the listeners' advisory lock", "55P03");

@@ -36,7 +36,8 @@ final class Announcement implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Announcement.class);
 
-  private static final Duration ANSWER_WITHIN = Duration.ofSeconds(1);
+  private static final Duration SHORTEST_CALL = Duration.ofSeconds(1);
+  private static final Duration LONGEST_CALL = Duration.ofSeconds(3);
   private static final int NAMED_AT_MOST = 5;
 
   private static final String LISTENERS =
@@ -106,7 +107,7 @@ final class Announcement implements AutoCloseable {
           instance
               .admin()
               .query(
-                  instance.in(ANSWER_WITHIN),
+                  instance.in(forOneCall(limit)),
                   LISTENERS,
                   row -> new Listener(row.getString(1), row.getString(2)));
     } catch (SQLException e) {
@@ -117,19 +118,19 @@ final class Announcement implements AutoCloseable {
       task.checkCancelled();
       if (instance.ticker().now().isBefore(limit) && tried.add(listener.database())) {
         task.stage(TaskStage.progress("clients drain before the stop"));
-        announceIn(listener.database());
+        announceIn(listener.database(), limit);
       }
     }
     awaited = awaited.stream().filter(one -> !unreachable.contains(one.database())).toList();
     return awaited.isEmpty();
   }
 
-  private void announceIn(String database) {
+  private void announceIn(String database, MonoTime limit) {
     try {
       Connection session =
-          instance.connections().local(database, "matriarch announcement", ANSWER_WITHIN);
+          instance.connections().local(database, "matriarch announcement", forOneCall(limit));
       sessions.add(session);
-      session.setNetworkTimeout(Runnable::run, (int) ANSWER_WITHIN.toMillis());
+      session.setNetworkTimeout(Runnable::run, (int) forOneCall(limit).toMillis());
       try (Statement statement = session.createStatement()) {
         statement.execute(ANNOUNCE);
       }
@@ -137,6 +138,13 @@ final class Announcement implements AutoCloseable {
       unreachable.add(database);
       LOG.warn("cannot announce the stop in database {}: {}", database, e.getMessage());
     }
+  }
+
+  /** A busy server may use the time that is left. A call cannot be cancelled, so it stays short. */
+  private Duration forOneCall(MonoTime limit) {
+    long left = limit.since(instance.ticker().now()).toMillis();
+    return Duration.ofMillis(
+        Math.min(LONGEST_CALL.toMillis(), Math.max(SHORTEST_CALL.toMillis(), left)));
   }
 
   /** Withdraws the announcement, if the server still runs. */
