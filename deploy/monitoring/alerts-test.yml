@@ -15,6 +15,23 @@ tests:
             exp_annotations:
               summary: demo has no primary.
               runbook: docs/troubleshooting.md#alerts
+  # No agent of demo answers. In other, only a replica's does not.
+  - interval: 1m
+    input_series:
+      - {series: 'patroni_primary{scope="demo", job="matriarch", instance="a"}', values: 1x4 stale}
+      - {series: 'up{job="matriarch", instance="a"}', values: 1x4 0x9}
+      - {series: 'patroni_primary{scope="other", job="matriarch", instance="b"}', values: 0x4 stale}
+      - {series: 'up{job="matriarch", instance="b"}', values: 1x4 0x9}
+      - {series: 'patroni_primary{scope="other", job="matriarch", instance="c"}', values: 1x14}
+    alert_rule_test:
+      - {alertname: MatriarchClusterDown, eval_time: 6m}
+      - alertname: MatriarchClusterDown
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: critical, scope: demo}
+            exp_annotations:
+              summary: No agent of demo answers.
+              runbook: docs/troubleshooting.md#alerts
   - interval: 1m
     input_series:
       - {series: 'patroni_primary{scope="demo", name="a"}', values: 1x14}

@@ -13,6 +13,16 @@ groups:
         annotations:
           summary: "{{ $labels.scope }} has no primary."
           runbook: docs/troubleshooting.md#alerts
+      # Without any agent there is no series for the rule above to sum.
+      - alert: MatriarchClusterDown
+        expr: >-
+          count by (namespace, scope) (max_over_time(patroni_primary[1d]) and on (job, instance) up == 0)
+          unless count by (namespace, scope) (patroni_primary)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "No agent of {{ $labels.scope }} answers."
+          runbook: docs/troubleshooting.md#alerts
       - alert: MatriarchTwoPrimaries
         expr: >-
           sum by (namespace, scope) (patroni_primary) > 1

@@ -56,6 +56,8 @@ final class Inspection {
              ELSE false END
            , pg_size_bytes(current_setting('max_wal_size'))
            , CASE current_setting('ssl') WHEN 'on' THEN current_setting('ssl_cert_file') END
+           , EXISTS (SELECT FROM pg_db_role_setting, unnest(setconfig) AS setting
+                      WHERE setting ~* '^synchronous_commit=(off|local|false|no|0)$')
         FROM pg_stat_archiver
       """;
 
@@ -86,6 +88,7 @@ final class Inspection {
     Map<String, Object> facts = new LinkedHashMap<>();
     facts.put("archiving_fails", row.getBoolean(1));
     facts.put("max_wal_bytes", row.getLong(2));
+    facts.put("some_commit_alone", row.getBoolean(4));
     Optional.ofNullable(row.getString(3))
         .map(instance.config().dataDir()::resolve)
         .ifPresent(file -> facts.put("ssl_cert_file", file.toString()));

@@ -133,8 +133,14 @@ public final class Forecast {
       return Optional.empty();
     }
     return seen.synchronous()
-        ? seen.leader().flatMap(Forecast::commitsAlone)
+        ? seen.leader().flatMap(Forecast::acknowledgesAlone)
         : Optional.of(seen.config().standbyCluster().isEmpty());
+  }
+
+  private static Optional<Boolean> acknowledgesAlone(MemberFacts leader) {
+    return commitsAlone(leader)
+        .map(all -> all || leader.someCommitAlone())
+        .filter(alone -> alone || leader.hasSynchronousStandby());
   }
 
   /** The member's commits wait for no standby, whatever the synchronous mode says. */
@@ -184,6 +190,12 @@ public final class Forecast {
     }
     if (losesCommits().isEmpty()) {
       return "; whether commits are lost is not known";
+    }
+    if (seen.synchronous()
+        && seen.leader()
+            .filter(m -> m.someCommitAlone() && !commitsAlone(m).orElseThrow())
+            .isPresent()) {
+      return ", and commits of roles or databases that turn synchronous_commit off may be lost";
     }
     return losesCommits().orElseThrow()
         ? ", and commits that it has not received are lost"

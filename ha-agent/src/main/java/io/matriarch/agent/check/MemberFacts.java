@@ -65,6 +65,31 @@ public record MemberFacts(
     return serverRuns() && peer.streaming().orElse(true);
   }
 
+  /** From a stream or from the archive. */
+  boolean receivesWal() {
+    return streams() || status.containsKey("replication_state");
+  }
+
+  /** Replay is paused, or has more than {@code max_wal_size} before it. */
+  boolean replayBehind() {
+    Map<String, Object> xlog = object(status.get("xlog"));
+    long replayed = number(xlog, "replayed_location");
+    long left = replayed == 0 ? 0 : number(xlog, "received_location") - replayed;
+    return flag(xlog, "paused") || (maxWalBytes() > 0 && left > maxWalBytes());
+  }
+
+  /** By its own {@code pg_stat_replication}, whatever the store says. */
+  boolean hasSynchronousStandby() {
+    return Json.asArray(status.get("replication")).orElse(List.of()).stream()
+        .map(sender -> String.valueOf(object(sender).get("sync_state")))
+        .anyMatch(Set.of("sync", "quorum")::contains);
+  }
+
+  /** A role or a database has its own {@code synchronous_commit}, which waits for no standby. */
+  boolean someCommitAlone() {
+    return flag(server(), "some_commit_alone");
+  }
+
   /** Its LSN is older than the question, so an election would ask again. */
   boolean answersLate() {
     return peer.tags().values().containsKey("stale");

@@ -16,6 +16,7 @@ import java.util.Optional;
  * @param node the member that gathered it
  * @param view the store's keys; empty if the store did not answer
  * @param members all that the store lists, or listed last
+ * @param missing members that the store has listed before, and no longer does
  * @param store the store's servers; empty if it did not answer about them
  * @param now wall-clock time, for certificates
  */
@@ -24,6 +25,7 @@ public record Observations(
     Optional<ClusterView> view,
     ClusterConfig config,
     List<MemberFacts> members,
+    List<NodeName> missing,
     Optional<StoreServers> store,
     Instant now) {
 
@@ -44,8 +46,11 @@ public record Observations(
   }
 
   boolean synchronous() {
-    return config.synchronous().mode() != SynchronousReplication.Mode.OFF
-        && config.standbyCluster().isEmpty();
+    return config.synchronous().mode() != SynchronousReplication.Mode.OFF && !standbyCluster();
+  }
+
+  boolean standbyCluster() {
+    return config.standbyCluster().isPresent();
   }
 
   boolean storeFull() {

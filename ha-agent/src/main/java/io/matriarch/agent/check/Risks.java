@@ -9,6 +9,7 @@ import io.matriarch.agent.check.MemberFacts.Slot;
 import io.matriarch.agent.check.MemberFacts.Validity;
 import io.matriarch.core.api.FastFailover;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.store.StoreServers;
 import io.matriarch.core.wire.SyncCodec;
 import java.time.Duration;
@@ -71,6 +72,12 @@ final class Risks {
         "PostgreSQL does not answer on the leader %s.",
         "Run matriarchctl why, and read the server's log.");
     members(
+        "leader-read-only",
+        CRITICAL,
+        m -> seen.leads(m) && m.serverRuns() && !m.peer().primary() && !seen.standbyCluster(),
+        "The leader %s takes no writes: PostgreSQL is in recovery.",
+        "Wait if it is being promoted; otherwise run matriarchctl why.");
+    members(
         "second-primary",
         CRITICAL,
         m -> seen.leaderName().isPresent() && !seen.leads(m) && m.peer().primary(),
@@ -104,14 +111,34 @@ final class Risks {
   }
 
   private void replicas() {
+    List<String> missing = seen.missing().stream().map(NodeName::value).sorted().toList();
+    if (!missing.isEmpty()) {
+      findings.add(
+          new Finding(
+              "member-missing",
+              WARNING,
+              missing,
+              "The store no longer lists " + Words.list(missing, "and") + ".",
+              "Start its agent, or replace it. If it has left for good, run matriarchctl reload CLUSTER."));
+    }
     Predicate<MemberFacts> follows =
         m -> seen.leaderName().isPresent() && !seen.leads(m) && m.answers() && !m.peer().primary();
+    Predicate<MemberFacts> cutOffStandbyLeader =
+        m -> seen.standbyCluster() && seen.leads(m) && m.serverRuns() && !m.receivesWal();
     members(
         "not-streaming",
         WARNING,
-        follows.and(m -> !m.serverRuns() || (!m.streams() && !m.published().tags().nostream())),
+        follows
+            .and(m -> !m.serverRuns() || (!m.streams() && !m.published().tags().nostream()))
+            .or(cutOffStandbyLeader),
         "No WAL streams to %s.",
         "Run matriarchctl why, which names the cause.");
+    members(
+        "replay-behind",
+        WARNING,
+        m -> m.mayLead() && m.replayBehind(),
+        "Replay is paused or far behind on %s: a promotion would wait for it.",
+        "Call pg_wal_replay_resume(), or check the disk and long queries there.");
     for (Forecast.Chance chance : forecast.chances()) {
       MemberFacts member = chance.member();
       boolean meantTo = member.mayLead() && (!seen.synchronous() || isListed(member));

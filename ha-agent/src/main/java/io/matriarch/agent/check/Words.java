@@ -10,7 +10,10 @@ final class Words {
 
   /** As in "a, b or c". */
   static String names(List<MemberFacts> members, String conjunction) {
-    List<String> names = members.stream().map(member -> member.name().value()).toList();
+    return list(members.stream().map(member -> member.name().value()).toList(), conjunction);
+  }
+
+  static String list(List<String> names, String conjunction) {
     int last = names.size() - 1;
     return last < 1
         ? String.join("", names)

@@ -12,6 +12,7 @@ import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.store.StoreServers;
 import io.matriarch.core.tls.PemException;
@@ -57,6 +58,7 @@ final class CheckRoutes implements AutoCloseable {
 
   private final NodeView node;
   private final Supplier<Optional<ClusterView>> lastView;
+  private final Roster roster;
   private final Ticker ticker;
   private final Supplier<Supplier<PeerAccess>> access;
   private final BoundedWaits waits = new BoundedWaits(WAITING_AT_MOST);
@@ -80,10 +82,12 @@ final class CheckRoutes implements AutoCloseable {
   CheckRoutes(
       NodeView node,
       Supplier<Optional<ClusterView>> lastView,
+      Roster roster,
       Ticker ticker,
       Supplier<Supplier<PeerAccess>> access) {
     this.node = node;
     this.lastView = lastView;
+    this.roster = roster;
     this.ticker = ticker;
     this.access = access;
     this.storeServers =
@@ -109,6 +113,12 @@ final class CheckRoutes implements AutoCloseable {
                 .tls()
                 .filter(one -> one.verifyClient() != TlsSection.VerifyClient.NONE)
                 .isEmpty();
+  }
+
+  /** Takes the members that are missing now as removed for good. */
+  void forgetMissing() {
+    node.status().view().ifPresent(roster::note);
+    roster.forgetMissing();
   }
 
   private <T> CompletionStage<Answer> answer(Shared<T> result, Function<T, Answer> form) {
@@ -226,8 +236,11 @@ final class CheckRoutes implements AutoCloseable {
   private Report judge(
       Optional<ClusterView> view, List<MemberFacts> members, Optional<StoreServers> store) {
     NodeStatus status = node.status();
+    status.view().ifPresent(roster::note);
+    List<NodeName> missing = roster.missing().stream().map(MemberRecord::name).toList();
     return Report.of(
-        new Observations(status.name(), view, status.config(), members, store, ticker.wallClock()));
+        new Observations(
+            status.name(), view, status.config(), members, missing, store, ticker.wallClock()));
   }
 
   private CompletableFuture<List<MemberFacts>> members(Optional<ClusterView> view) {

@@ -35,45 +35,43 @@ final class MemberSurvey implements AutoCloseable {
   private static final Duration ROUND_KEPT = Duration.ofSeconds(1);
   private static final Duration BETWEEN_NOTES = Duration.ofSeconds(5);
 
-  /** A member whose record has expired stays in the picture, or its loss would look like health. */
-  private static final Duration GONE_KEPT = Duration.ofMinutes(30);
-
-  private record Seen(MemberRecord member, MonoTime at) {}
-
   private final NodeView node;
   private final Ticker ticker;
   private final StatusRoutes status;
   private final RollingDriver rolling;
   private final Supplier<Optional<ClusterView>> lastView;
+  private final Roster roster;
   private final BoundedWaits waits = new BoundedWaits(32);
   private volatile MonoTime roundEnded = MonoTime.MIN;
+  private volatile boolean closed;
 
   // Guarded by this.
-  private final Map<NodeName, Seen> seen = new TreeMap<>();
   private Optional<CompletableFuture<Overview>> round = Optional.empty();
   private Optional<PeerClient> client = Optional.empty();
   private Optional<Supplier<PeerAccess>> access = Optional.empty();
-  private boolean closed;
 
   MemberSurvey(
       NodeView node,
       Ticker ticker,
       StatusRoutes status,
       RollingDriver rolling,
-      Supplier<Optional<ClusterView>> lastView) {
+      Supplier<Optional<ClusterView>> lastView,
+      Roster roster) {
     this.node = node;
     this.ticker = ticker;
     this.status = status;
     this.rolling = rolling;
     this.lastView = lastView;
+    this.roster = roster;
   }
 
   /**
    * Notes the members from the node's snapshot until {@link #close}, for a page that is first
    * opened after a member or the store has gone. {@link NodeView} has no event for members.
    */
-  synchronized void watch() {
+  void watch() {
     if (!closed) {
+      // The whole process shares this timer thread, so it must not wait for this object's lock.
       CompletableFuture.delayedExecutor(BETWEEN_NOTES.toSeconds(), TimeUnit.SECONDS, Runnable::run)
           .execute(this::noteAndWatch);
     }
@@ -81,16 +79,15 @@ final class MemberSurvey implements AutoCloseable {
 
   private void noteAndWatch() {
     watch();
-    note(lastView.get());
+    lastView.get().ifPresent(roster::note);
   }
 
-  /** The members that are listed, or were lately. */
-  private synchronized List<MemberRecord> note(Optional<ClusterView> view) {
-    MonoTime now = ticker.now();
-    view.ifPresent(
-        known -> known.members().forEach((name, member) -> seen.put(name, new Seen(member, now))));
-    seen.values().removeIf(each -> now.hasReached(each.at().plus(GONE_KEPT)));
-    return seen.values().stream().map(Seen::member).toList();
+  /** The members that are listed, and those that are missing. */
+  private List<MemberRecord> known(Optional<ClusterView> view) {
+    Map<NodeName, MemberRecord> all = new TreeMap<>();
+    roster.missing().forEach(member -> all.put(member.name(), member));
+    view.map(ClusterView::members).ifPresent(all::putAll);
+    return List.copyOf(all.values());
   }
 
   Optional<MemberRecord> member(String name) {
@@ -134,7 +131,7 @@ final class MemberSurvey implements AutoCloseable {
     Map<NodeName, CompletableFuture<Map<String, Object>>> asked = new HashMap<>();
     asked.put(self, own().toCompletableFuture());
     // Also those whose record has expired: a primary without the store may still take writes.
-    for (MemberRecord member : note(lastView.get())) {
+    for (MemberRecord member : known(lastView.get())) {
       if (!member.name().equals(self)) {
         asked.put(member.name(), ask(member));
       }
@@ -146,7 +143,7 @@ final class MemberSurvey implements AutoCloseable {
               Map<NodeName, Map<String, Object>> answers = new TreeMap<>();
               asked.forEach((name, answer) -> answers.put(name, answer.join()));
               Optional<ClusterView> view = lastView.get();
-              return new Overview(node.status(), view, note(view), answers, ticker.wallClock());
+              return new Overview(node.status(), view, known(view), answers, ticker.wallClock());
             });
   }
 

@@ -25,7 +25,7 @@ public final class RestServer implements AutoCloseable {
   private final CheckRoutes check;
   private final MemberSurvey survey;
   private volatile Listener listener;
-  private RestSection section;
+  private volatile RestSection section;
   private boolean closed;
 
   private RestServer(RestSection section, Listener listener, NodeView node, Ticker ticker) {
@@ -132,8 +132,9 @@ public final class RestServer implements AutoCloseable {
 
   /**
    * Takes over what was read from the configuration anew: who may do what, headers, certificates,
-   * threads, and the address. Never fails: what cannot be used is named in the log, and what was
-   * there before stays. Blocks for about a second if the address has changed; idempotent.
+   * threads, and the address. A check no longer reports the members that have left. Never fails:
+   * what cannot be used is named in the log, and what was there before stays. Blocks for about a
+   * second if the address has changed; idempotent.
    *
    * @param next what to take over
    */
@@ -141,6 +142,7 @@ public final class RestServer implements AutoCloseable {
     if (closed) {
       return;
     }
+    check.forgetMissing();
     try {
       Optional<ServerTls.Settings> tls = ServerTls.read(next);
       boolean moved = !next.listen().equals(section.listen());
@@ -175,7 +177,8 @@ public final class RestServer implements AutoCloseable {
     rolling.callMembersAs(() -> access);
   }
 
-  private synchronized PeerAccess ownAccess() {
+  /** Takes no lock: its callers hold theirs, which {@link #close} waits for. */
+  private PeerAccess ownAccess() {
     return section.authentication().map(PeerAccess::as).orElseGet(PeerAccess::open);
   }
 

@@ -23,6 +23,7 @@ final class Router {
   private final MemberSurvey survey;
   private final PageRoutes page;
   private final Map<String, Route> table = new LinkedHashMap<>();
+  private final Roster roster = new Roster();
   private volatile Optional<ClusterView> lastView = Optional.empty();
 
   /**
@@ -32,8 +33,8 @@ final class Router {
     this.node = node;
     this.status = new StatusRoutes(node, this::lastView, ticker, instance);
     this.rolling = new RollingDriver(node, ticker);
-    this.check = new CheckRoutes(node, this::lastView, ticker, rolling::access);
-    this.survey = new MemberSurvey(node, ticker, status, rolling, this::lastView);
+    this.check = new CheckRoutes(node, this::lastView, roster, ticker, rolling::access);
+    this.survey = new MemberSurvey(node, ticker, status, rolling, this::lastView, roster);
     this.page = new PageRoutes(node, survey, (method, path) -> table.get(key(method, path)));
     Stream.of(
             status.routes(),
@@ -79,6 +80,7 @@ final class Router {
     Optional<ClusterView> now = node.status().view();
     if (now.isPresent()) {
       lastView = now;
+      roster.note(now.get());
     }
     return lastView;
   }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.matriarch.agent.check.Finding;
 import io.matriarch.agent.check.Report;
+import io.matriarch.agent.config.RestSection;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.store.StoreServers;
 import io.matriarch.core.wire.MemberCodec;
@@ -43,6 +44,15 @@ class CheckTest {
               c.nodes.remove("a");
             }),
         row("CRITICAL leader-down [a]", c -> c.a.stopped()),
+        row("CRITICAL leader-read-only [a]", c -> c.a.behind(0).status.put("role", "replica")),
+        row("", CheckedCluster::standby),
+        row("WARNING not-streaming [a]", c -> c.standby().a.status.remove("replication_state")),
+        row("WARNING replay-behind [b]", c -> c.b.replay(0, true)),
+        row(
+            "WARNING replay-behind [b]",
+            c -> c.b.replay(17 * MB, false).server.put("max_wal_bytes", 16 * MB)),
+        row("", c -> c.b.replay(17 * MB, false)),
+        row("", c -> c.b.replay(0, true).tags.put("nofailover", true)),
         row("CRITICAL second-primary [c], CRITICAL no-candidate []", c -> c.c.primary()),
         row("CRITICAL paused []", c -> c.keys.config = "{\"pause\": true}"),
         row("CRITICAL no-candidate []", c -> c.nodes.keySet().retainAll(Set.of("a"))),
@@ -189,6 +199,15 @@ class CheckTest {
             c -> c.synchronous("on", 0, "b").a.settings.put("synchronous_commit", "off")),
         verdict(
             true,
+            "b takes over, and commits of roles or databases that turn synchronous_commit off may",
+            c -> c.synchronous("on", 0, "b").a.server.put("some_commit_alone", true)),
+        verdict(
+            true,
+            "whether commits are lost is not known",
+            c -> c.synchronous("on", 0, "b").a.status.remove("replication")),
+        verdict(false, "may lack acknowledged commits", c -> c.synchronous("on", 0, "")),
+        verdict(
+            true,
             "whether commits are lost is not known",
             c -> c.synchronous("on", 0, "b").a.silent()),
         verdict(
@@ -295,6 +314,41 @@ class CheckTest {
       assertThat(http.get("/ha/metrics").body()).doesNotContain("patroni_check_candidates");
       assertThat(http.get("/ha/facts").body()).contains("\"api_open\": true");
     }
+  }
+
+  @Test
+  void aMemberIsMissedUntilItIsBackOrReplacedOrForgotten() throws Exception {
+    FixedNode node = new FixedNode(Statuses.primary().build());
+    node.reread = () -> CompletableFuture.completedFuture(node.status);
+    TestTicker ticker = new TestTicker();
+    RestSection section = Loopback.section();
+    try (RestServer server = RestServer.start(section, node, ticker)) {
+      Http http = Http.to(server);
+      String missed = "The store no longer lists ";
+
+      assertThat(check(http, node, ticker, "b", "c", "d")).doesNotContain(missed);
+      assertThat(check(http, node, ticker, "b", "c")).contains(missed + "d.");
+      ticker.advance(Duration.ofDays(30));
+      assertThat(check(http, node, ticker, "b")).contains(missed + "c and d.");
+      assertThat(check(http, node, ticker, "b", "c")).contains(missed + "d.");
+      assertThat(check(http, node, ticker, "b", "c", "new")).doesNotContain(missed);
+      assertThat(check(http, node, ticker, "b", "c")).contains(missed + "new.");
+      server.reconfigure(section);
+      assertThat(check(http, node, ticker, "b", "c")).doesNotContain(missed);
+    }
+  }
+
+  /** The members have no address, so nobody is asked. */
+  private static String check(Http http, FixedNode node, TestTicker ticker, String... members)
+      throws Exception {
+    Statuses keys = Statuses.primary();
+    keys.members.clear();
+    Stream.of(members)
+        .map(NodeName::of)
+        .forEach(name -> keys.members.put(name, MemberCodec.decode(name, "{}")));
+    node.status = keys.build();
+    ticker.advance(Duration.ofSeconds(2));
+    return http.get("/ha/check").body();
   }
 
   private static DynamicTest row(String expected, Consumer<CheckedCluster> change) {

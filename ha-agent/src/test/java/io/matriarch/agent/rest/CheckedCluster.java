@@ -53,6 +53,13 @@ final class CheckedCluster {
       return this;
     }
 
+    Node replay(long bytesLeft, boolean paused) {
+      status.put(
+          "xlog",
+          Map.of("received_location", END, "replayed_location", END - bytesLeft, "paused", paused));
+      return this;
+    }
+
     Node primary() {
       status.putAll(Map.of("role", "primary", "xlog", Map.of("location", END)));
       return this;
@@ -94,6 +101,13 @@ final class CheckedCluster {
     keys.config = "{\"synchronous_mode\": \"" + mode + "\"}";
     keys.sync = SyncCodec.encode(new SyncCodec.Sync("a", List.of(standbys.split(",", -1)), quorum));
     beacon = beacon.withRequired(Optional.of(new Position(1, END - 100)), List.of("b", "c"));
+    a.status.put("replication", List.of(Map.of("sync_state", quorum > 0 ? "quorum" : "sync")));
+    return this;
+  }
+
+  CheckedCluster standby() {
+    keys.config = "{\"standby_cluster\": {\"host\": \"far\"}}";
+    a.behind(0).status.put("role", "standby_leader");
     return this;
   }
 
@@ -128,6 +142,7 @@ final class CheckedCluster {
                         v.sync(),
                         v.failsafe(),
                         beacon));
-    return Report.of(new Observations(status.name(), view, status.config(), members, store, NOW));
+    return Report.of(
+        new Observations(status.name(), view, status.config(), members, List.of(), store, NOW));
   }
 }

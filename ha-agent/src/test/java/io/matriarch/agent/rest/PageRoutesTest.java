@@ -149,7 +149,7 @@ class PageRoutesTest {
   }
 
   @Test
-  void aMemberWhoseRecordHasExpiredIsMissedForHalfAnHour() throws Exception {
+  void aMemberWhoseRecordHasExpiredIsMissedUntilAReload() throws Exception {
     Statuses status = Statuses.primary();
     Recorded.member(status, "a", "{}");
     node.status = status.build();
@@ -160,7 +160,10 @@ class PageRoutesTest {
     ticker.advance(Duration.ofSeconds(1));
     assertThat(overview())
         .containsEntry("headline", "b takes writes, and the cluster waits for a to come back.");
-    ticker.advance(Duration.ofMinutes(30));
+    ticker.advance(Duration.ofDays(1));
+    assertThat(Json.asArray(overview().get("members")).orElseThrow()).hasSize(2);
+    server.reconfigure(section.build());
+    ticker.advance(Duration.ofSeconds(1));
     assertThat(Json.asArray(overview().get("members")).orElseThrow()).hasSize(1);
   }
 

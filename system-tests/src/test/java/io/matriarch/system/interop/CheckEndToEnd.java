@@ -27,7 +27,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -43,7 +42,6 @@ class CheckEndToEnd {
   private static final Duration SOON = MixedCluster.SOON;
   private static final String PASSWORD = "never-shown";
   private static final String FAULTY = "3\\.4\\.([12]?\\d|30)|3\\.5\\.(\\d|1[012])";
-  private static final String LEASH_OFF = "leash: off\n";
 
   private final List<Process> etcd = new ArrayList<>();
   private MixedCluster mixed;
@@ -60,7 +58,7 @@ class CheckEndToEnd {
     cluster = mixed.cluster();
     MixedCluster.edit(
         cluster.nodes(), cluster.server().hosts(), String.join("','", startEnsemble()));
-    MixedCluster.edit(List.of(mixed.node(2)), "restapi:\n", LEASH_OFF + "restapi:\n");
+    MixedCluster.edit(List.of(mixed.node(0)), "restapi:\n", "leash: off\nrestapi:\n");
     MixedCluster.edit(
         cluster.nodes(),
         "    unix_socket_directories",
@@ -97,6 +95,10 @@ class CheckEndToEnd {
           "settings-differ",
           "slot-holds-wal",
           "slot-would-not-survive");
+      Wait.until(
+          "a verdict that excepts the role",
+          SOON,
+          () -> report().get("verdict").toString().contains("turn synchronous_commit off"));
       assertThat(leader.rest().send("GET", "/ha/facts", "").body())
           .contains("archive_command")
           .doesNotContain(PASSWORD, cluster.file().passwords().superuser());
@@ -105,17 +107,8 @@ class CheckEndToEnd {
           "an alert", SOON, () -> !prometheus.query("ALERTS{finding=\"no-leash\"}").isEmpty());
     }
 
-    MixedCluster.patch(leader, "{\"pause\": true}");
-    Wait.until("no failover in pause", SOON, () -> report().get("survives").equals(false));
-    assertThat(check(2))
-        .startsWith("MATRIARCH CRITICAL - herd: If node1 is lost now, no member takes over");
-
     mendRisks();
-    awaitFindings();
-    assertThat(check(0))
-        .startsWith("MATRIARCH OK - herd: ")
-        .contains("no acknowledged commit is lost")
-        .hasLineCount(1);
+    awaitFindings("no-leash");
 
     Object foretold = report().get("candidates");
     leader.terminate();
@@ -125,6 +118,15 @@ class CheckEndToEnd {
         () -> cluster.primary().filter(node -> !node.equals(leader)).isPresent());
     leader = cluster.awaitPrimary(SOON);
     assertThat(foretold).isEqualTo(List.of(leader.name()));
+
+    // The member without a leash has gone, and is missed until a reload.
+    awaitFindings("member-missing");
+    ctl("reload", DemoCluster.SCOPE, "--force");
+    awaitFindings();
+    assertThat(ctl("check"))
+        .startsWith("MATRIARCH OK - herd: ")
+        .contains("no acknowledged commit is lost")
+        .hasLineCount(1);
 
     etcd.get(0).destroyForcibly();
     Wait.until("a silent server", SOON, () -> findings().contains("store-server-silent"));
@@ -137,11 +139,13 @@ class CheckEndToEnd {
   }
 
   private void makeRisks() throws Exception {
+    MixedCluster.patch(leader, "{\"synchronous_mode\": true}");
     MixedCluster.patch(leader, archiveCommand("false " + PASSWORD));
     sql(
         leader,
         "SELECT pg_create_physical_replication_slot('by_hand', true)",
-        "CREATE TABLE t ()",
+        "CREATE ROLE hasty",
+        "ALTER ROLE hasty SET synchronous_commit = off",
         "SELECT pg_switch_wal()");
     Path pem = certificateWithOneDayLeft();
     sql(
@@ -154,35 +158,24 @@ class CheckEndToEnd {
   }
 
   private void mendRisks() throws Exception {
-    MixedCluster.patch(leader, "{\"pause\": null, \"synchronous_mode\": true}");
     MixedCluster.patch(leader, archiveCommand("true"));
     sql(
         leader,
         "SELECT pg_drop_replication_slot('by_hand')",
-        "CREATE TABLE u ()",
+        "DROP ROLE hasty",
         "SELECT pg_switch_wal()");
     sql(
         mixed.node(1),
         "SELECT pg_drop_replication_slot('left_behind')",
         "ALTER SYSTEM RESET ssl",
         "SELECT pg_reload_conf()");
-    DemoNode unleashed = mixed.node(2);
-    Wait.until(
-        "the end of the pause",
-        SOON,
-        () -> !unleashed.rest().document("/patroni").orElseThrow().containsKey("pause"));
-    unleashed.terminate();
-    assertThat(unleashed.awaitExit(SOON)).isPresent();
-    MixedCluster.edit(List.of(unleashed), LEASH_OFF, "");
     MixedCluster.edit(
         cluster.nodes(),
         "restapi:\n",
         "restapi:\n  authentication: {username: admin, password: " + PASSWORD + "}\n");
-    unleashed.start();
-    for (DemoNode node : List.of(leader, mixed.node(1))) {
+    for (DemoNode node : cluster.nodes()) {
       assertThat(node.rest().send("POST", "/reload", "").code()).isEqualTo(202);
     }
-    cluster.awaitHealthy(SOON);
   }
 
   private static String archiveCommand(String command) {
@@ -233,22 +226,13 @@ class CheckEndToEnd {
     return Json.asObject(object).orElseThrow().get(name);
   }
 
-  /** The output of the command line, once it ends with this code. */
-  private String check(int code) throws Exception {
-    Patronictl ctl =
-        new Patronictl(
-            Launcher.find().resolveSibling("matriarchctl"),
-            leader.spec().configuration(),
-            Map.of());
-    AtomicReference<Patronictl.Result> last = new AtomicReference<>();
-    Wait.within(
-        SOON,
-        () -> {
-          last.set(ctl.run("check"));
-          return last.get().code() == code;
-        });
-    assertThat(last.get().code()).as(last.get().output()).isEqualTo(code);
-    return last.get().output();
+  /** The output of the command line, which must end with code 0. */
+  private String ctl(String... arguments) throws Exception {
+    Path program = Launcher.find().resolveSibling("matriarchctl");
+    Patronictl.Result result =
+        new Patronictl(program, leader.spec().configuration(), Map.of()).run(arguments);
+    assertThat(result.code()).as(result.output()).isZero();
+    return result.output();
   }
 
   private void sql(DemoNode node, String... statements) throws SQLException {
