@@ -104,9 +104,7 @@ function summary() {
   if (level !== 'ok') return [level, {busy: 'In progress.', warning: 'Attention.', critical: 'Trouble.'}[level], headline];
   if (!check) return checkFailed ? ['unknown', 'Running, but not checked.', headline] : ['ok', 'Running.', headline];
   if (!risks) return ['ok', 'All is well.', headline];
-  // A warning can stand for months, and must not look like tonight's incident.
-  const tone = {CRITICAL: 'critical', UNKNOWN: 'unknown'}[check.status] ?? 'ok';
-  return [tone, `Running, with ${count(risks, 'risk')}.`, headline];
+  return [check.status.toLowerCase(), `Running, with ${count(risks, 'risk')}.`, headline];
 }
 
 function otherPages() {

@@ -61,6 +61,7 @@ class PageEndToEnd {
     browser.await("#changes", "Switchover from " + first.name());
     browser.await(".phases", "Takes writes");
     browser.await("#tree", "can take over");
+    browser.await("#banner.warning #headline", "Running, with"); // the store has one server
     pictures();
     assertThat(browser.events("Network.requestWillBeSent", "request", "url"))
         .allMatch(url -> url.startsWith(origin + "/ha/") || url.startsWith("data:"));
