@@ -29,9 +29,10 @@ class OrdersTest {
   }
 
   @Test
-  void aSwitchoverLosesNoOrder() {
+  void aSwitchoverGoesUnnoticed() {
     placeOrdersDuring(cluster::switchover);
 
+    assertThat(failures).isEmpty();
     assertThat(orders.all()).containsAll(placed);
   }
 
