@@ -6,9 +6,11 @@ for script in scripts/{lib,setup,fetch,kubernetes,neighbours,build,consumer,rele
 done
 
 # What the libraries need beside java.base: jdk.crypto.ec for TLS with elliptic curves, jdk.naming.dns for etcd's SRV
-# records, the security modules for Kerberos, jdk.unsupported for Netty and signals.
-runtime_modules=(java.logging java.management java.naming java.net.http java.security.jgss java.sql jdk.charsets
-  jdk.crypto.ec jdk.httpserver jdk.management jdk.naming.dns jdk.net jdk.security.auth jdk.security.jgss jdk.unsupported)
+# records, the security modules for Kerberos, jdk.unsupported for Netty and signals. java.instrument and
+# jdk.management.agent are for an operator's -javaagent and remote JMX.
+runtime_modules=(java.instrument java.logging java.management java.naming java.net.http java.security.jgss java.sql
+  jdk.charsets jdk.crypto.ec jdk.httpserver jdk.management jdk.management.agent jdk.naming.dns jdk.net jdk.security.auth
+  jdk.security.jgss jdk.unsupported)
 
 # A step that fails ends the run, also inside of quietly.
 must() { quietly "$logs/$1.log" "$2" strictly "${@:3}" || die "see $logs/$1.log"; }
@@ -157,6 +159,9 @@ needed_libraries() {
 
 oldest_glibc() { native_files | grep -o 'GLIBC_[0-9][0-9.]*' | sort -V | sed '$!d; s/GLIBC_//'; }
 
+# The packages' revision is the version of their Java, so that a build with a newer one is an upgrade.
+revision() { sed -n 's/^JAVA_VERSION="\([0-9.]*\).*/\1/p' "$home/runtime/release"; }
+
 # package_root UNITS: the files of a package in $work/root, with the systemd unit in that folder.
 package_root() {
   local root=$work/root
@@ -188,9 +193,10 @@ make_deb() {
   done
   package_root lib/systemd/system
   install -D -m 644 LICENSE "$root/usr/share/doc/matriarch/copyright"
-  ln -s /opt/matriarch/THIRD-PARTY.txt "$root/usr/share/doc/matriarch"
+  printf '\n%s\n' "The Java runtime and the libraries have licences of their own: see /opt/matriarch/THIRD-PARTY.txt." \
+    >>"$root/usr/share/doc/matriarch/copyright"
   control=$(<deploy/package/control)
-  control=${control/@VERSION@/"$package_version"}
+  control=${control/@VERSION@/"$package_version-$(revision)"}
   control=${control/@ARCHITECTURE@/"$(deb_architecture)"}
   control=${control/@MAINTAINER@/"${DEBFULLNAME:-$(id -un)} <${DEBEMAIL:-$(id -un)@localhost}>"}
   control=${control/@SIZE@/"$(du -sk "$root" | cut -f 1)"}
@@ -199,7 +205,7 @@ make_deb() {
   maintainer_script "$root/DEBIAN/postinst" '[ "$1" != configure ] || installed'
   maintainer_script "$root/DEBIAN/prerm" '[ "$1" != remove ] || to_be_removed'
   maintainer_script "$root/DEBIAN/postrm" '[ "$1" != remove ] || removed'
-  dpkg-deb --root-owner-group "${@:2}" --build "$root" "$1/matriarch_${package_version}_$(deb_architecture).deb"
+  dpkg-deb --root-owner-group "${@:2}" --build "$root" "$1/matriarch_$package_version-$(revision)_$(deb_architecture).deb"
 }
 
 # make_rpm FOLDER COMPRESSION
@@ -213,7 +219,7 @@ make_rpm() {
   maintainer_script "$work/postun" '[ "$1" != 0 ] || removed'
   PATH=$PATH:$cache/rpm/bin rpmbuild -bb --define "_topdir $work/rpm" --define "_tmppath $work" --define "_dbpath $work/rpm/db" \
     --define "_buildhost localhost" --define "package_version $package_version" --define "needs $needs" --define "work $work" \
-    --define "compression $2" deploy/package/matriarch.spec
+    --define "revision $(revision)" --define "compression $2" deploy/package/matriarch.spec
   mv "$work"/rpm/RPMS/*/*.rpm "$1"
 }
 

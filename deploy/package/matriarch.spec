@@ -1,9 +1,10 @@
-# scripts/release.sh defines package_version, needs, work and compression.
+# scripts/release.sh defines package_version, revision, needs, work and compression.
 Name: matriarch
 Version: %{package_version}
-Release: 1
+Release: %{revision}
 Summary: High availability for PostgreSQL
-License: Apache-2.0
+# Of the agent and of the runtime. THIRD-PARTY.txt has those of the libraries.
+License: Apache-2.0 AND GPL-2.0-only WITH Classpath-exception-2.0
 Requires: %{needs}
 Requires(posttrans): coreutils, /usr/bin/flock
 # The runtime's libraries are private.
