@@ -4,6 +4,8 @@ import io.matriarch.core.config.Json;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreUnavailableException;
+import io.matriarch.dcs.support.Backoff;
+import io.matriarch.dcs.support.SharedLeases;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
@@ -141,6 +143,14 @@ final class ConsulKeys {
     return operation("set", key, Map.of("Value", base64(text), "Flags", flags));
   }
 
+  /** As {@link #set}, if the key has not changed since it was seen. */
+  static Map<String, Object> setIfUnchanged(Entry key, String text, long flags) {
+    return operation(
+        "cas",
+        key.key(),
+        Map.of("Value", base64(text), "Flags", flags, "Index", key.modifyIndex()));
+  }
+
   static Map<String, Object> unlock(String key, Session session) {
     return operation("unlock", key, Map.of("Session", session.id()));
   }
@@ -215,6 +225,26 @@ final class ConsulKeys {
             call);
     return new Session(
         String.valueOf(Json.object(answer.body()).orElseThrow().get("ID")), call.ttl(), lockDelay);
+  }
+
+  /** A share in a session of the connection that has just been renewed or made. */
+  SharedLeases<Session>.Share join(
+      SharedLeases<Session> shared, String key, Backoff.Operation<Session> create, Call call)
+      throws StoreException {
+    while (true) {
+      Optional<SharedLeases<Session>.Share> joined = shared.join(key, call.ttl());
+      SharedLeases<Session>.Share share =
+          joined.isPresent() ? joined.get() : shared.add(key, call.ttl(), create.run());
+      try {
+        if (renew(share.lease().id(), call)) {
+          return share;
+        }
+        share.leaseIsGone();
+      } catch (StoreException e) {
+        share.drop();
+        throw e;
+      }
+    }
   }
 
   /** False if the session is over. */

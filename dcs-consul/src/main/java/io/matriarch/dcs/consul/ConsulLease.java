@@ -17,6 +17,7 @@ import io.matriarch.core.wire.KeyLayout;
 import io.matriarch.core.wire.StatusCodec;
 import io.matriarch.dcs.consul.ConsulKeys.Entry;
 import io.matriarch.dcs.consul.ConsulKeys.Session;
+import io.matriarch.dcs.support.SharedLeases;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -76,8 +77,33 @@ final class ConsulLease {
     this.consul = consul;
     this.keys = keys;
     this.ticker = client.ticker;
-    this.sessions = new LeaderSessions(client, consul);
+    this.sessions = new LeaderSessions(client, consul, keys.leader());
     this.expiry = expiry;
+  }
+
+  void share(SharedLeases<Session> shared) {
+    sessions.share(shared);
+  }
+
+  /** The share in the session that holds the key under this token. Thread safe. */
+  Optional<SharedLeases<Session>.Share> shareOf(LeaseToken token) {
+    return key(token).flatMap(key -> sessions.shareIn(key.session()));
+  }
+
+  /** A renewal as one operation, which a round sends beside those of other keys. Thread safe. */
+  Optional<Map<String, Object>> nextMark(LeaseToken token, Call call) {
+    return holding
+        .filter(held -> held.token().equals(token))
+        .map(held -> ConsulKeys.setIfUnchanged(held.key(), held.name(), nextFlags(call)));
+  }
+
+  /** Takes note that {@link #nextMark} was applied. No other call may be under way. */
+  Optional<LeaseResult.Held> markWritten(Entry key, MonoTime sentAt, Call call) {
+    proof = Optional.empty();
+    return holding
+        .map(before -> held(new Holding(before.token(), before.name(), key), sentAt, call))
+        .filter(LeaseResult.Held.class::isInstance)
+        .map(LeaseResult.Held.class::cast);
   }
 
   Optional<LeaderRecord> record(Entry key) {
@@ -104,7 +130,8 @@ final class ConsulLease {
 
   private boolean isOurs(Entry key) {
     if (!key.session().isEmpty()) {
-      return sessions.named(key.session()).isPresent();
+      return sessions.named(key.session()).isPresent()
+          && (!sessions.areShared() || key.isMarkedBy(owner));
     }
     return key.isMarkedBy(owner)
         && ticker.now().isBefore(promisedUntil)
@@ -125,6 +152,10 @@ final class ConsulLease {
         unbound ? Optional.empty() : Optional.of(sessions.forClaim(call));
     Optional<Entry> found = look(call);
     if (found.filter(this::isOurs).isPresent()) {
+      if (session.isPresent() && sessions.areShared()) {
+        // The share has to begin before the write, or a sweep could remove what is written.
+        client.await(session.get(), call);
+      }
       sessions.prolong(call);
       return claimed(name, List.of(guard(found.get()), marked(name, call)), sentAt, call);
     }
@@ -187,6 +218,10 @@ final class ConsulLease {
             .orElse(ConsulKeys.LONGEST_LOCK_DELAY);
     Duration guarantee = Collections.min(List.of(call.ttl(), delay));
     promisedUntil = sentAt.plus(guarantee);
+    if (!sessions.guarantee(now.key().session(), promisedUntil)) {
+      giveUp();
+      return new LeaseResult.Lost("the leader key was not renewed in time");
+    }
     return new LeaseResult.Held(now.token(), sentAt, guarantee);
   }
 
@@ -344,13 +379,14 @@ final class ConsulLease {
     return key;
   }
 
-  private static Map<String, Object> guard(Entry key) {
-    return key.session().isEmpty()
+  /** A shared session does not tell one acquisition from the next; the index does. */
+  private Map<String, Object> guard(Entry key) {
+    return key.session().isEmpty() || sessions.areShared()
         ? ConsulKeys.hasIndex(key.key(), key.modifyIndex())
         : ConsulKeys.isHeldBy(key.key(), key.session());
   }
 
-  private static List<Map<String, Object>> guarded(Entry key, Map<String, String> documents) {
+  private List<Map<String, Object>> guarded(Entry key, Map<String, String> documents) {
     List<Map<String, Object>> steps = new ArrayList<>(List.of(guard(key)));
     documents.forEach((path, text) -> steps.add(ConsulKeys.set(path, text)));
     return steps;

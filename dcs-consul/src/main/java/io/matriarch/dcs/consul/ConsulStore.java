@@ -15,18 +15,22 @@ import io.matriarch.core.store.LeaseClaim;
 import io.matriarch.core.store.LeaseResult;
 import io.matriarch.core.store.LeaseToken;
 import io.matriarch.core.store.PeerLeaseStore;
+import io.matriarch.core.store.SharedLeaseStore;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreServers;
 import io.matriarch.core.store.StoreTraits;
+import io.matriarch.core.store.WatchHandle;
 import io.matriarch.core.store.WriteResult;
 import io.matriarch.core.wire.KeyLayout;
 import io.matriarch.core.wire.MemberCodec;
 import io.matriarch.core.wire.StatusCodec;
+import io.matriarch.dcs.consul.ConsulElections.Sighting;
 import io.matriarch.dcs.consul.ConsulKeys.Entry;
 import io.matriarch.dcs.consul.ConsulKeys.Session;
 import io.matriarch.dcs.support.RequestStore;
 import io.matriarch.dcs.support.SectionReader;
 import io.matriarch.dcs.support.ServerWatch;
+import io.matriarch.dcs.support.SharedLeases;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,9 +43,12 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** One cluster's keys in Consul. Every write is a transaction. */
-final class ConsulStore extends RequestStore implements PeerLeaseStore {
+final class ConsulStore extends RequestStore implements PeerLeaseStore, SharedLeaseStore {
   /** A Patroni member's record is gone for a while when its Consul agent restarts. */
   private static final Duration PATRONI_RETURNS = Duration.ofMinutes(2);
+
+  /** Each round ends all watches of idle elections, so few of them get their own. */
+  private static final int MOST_OWN_WATCHES_OF_ELECTIONS = 4;
 
   private final ConsulClient client;
   private final ConsulKeys consul;
@@ -50,6 +57,16 @@ final class ConsulStore extends RequestStore implements PeerLeaseStore {
   private final LeaderExpiry expiry;
   private final ConsulLease lease;
   private final ConsulService service;
+  private final ConsulElections elections;
+  private final String memberKey;
+  private volatile boolean shares;
+
+  /** The member record dates from before its share, so a sweep may be about to remove it. */
+  private volatile boolean toBeRewritten;
+
+  private volatile Optional<SharedLeases<Session>.Share> memberShare = Optional.empty();
+  private volatile Optional<Sighting> lastRead = Optional.empty();
+  private volatile Optional<Sighting> lastWatched = Optional.empty();
   private volatile Optional<Session> memberSession = Optional.empty();
   private volatile MonoTime mixedUntil = MonoTime.MIN;
   private volatile MonoTime readAt = MonoTime.MAX;
@@ -60,6 +77,7 @@ final class ConsulStore extends RequestStore implements PeerLeaseStore {
   ConsulStore(
       ConsulClient client,
       ConsulWatches watches,
+      ConsulElections elections,
       SectionReader section,
       ClusterId cluster,
       NodeName node) {
@@ -68,6 +86,8 @@ final class ConsulStore extends RequestStore implements PeerLeaseStore {
     consul = new ConsulKeys(client, cluster.scope() + "-" + node.value(), section.list("checks"));
     keys = new KeyLayout(cluster);
     this.watches = watches;
+    this.elections = elections;
+    memberKey = keys.member(node);
     expiry = new LeaderExpiry(client, consul);
     lease = new ConsulLease(client, consul, keys, expiry);
     service = new ConsulService(client, section, cluster.scope(), node);
@@ -88,6 +108,7 @@ final class ConsulStore extends RequestStore implements PeerLeaseStore {
       consul.get(keys.leader(), call);
     }
     readAt = client.ticker.now();
+    lastRead = Optional.of(new Sighting(sentAt, entries));
     return view(sentAt, entries);
   }
 
@@ -105,6 +126,7 @@ final class ConsulStore extends RequestStore implements PeerLeaseStore {
       return read(call);
     }
     readAt = client.ticker.now();
+    lastRead = Optional.of(new Sighting(proof.get().sentAt(), proof.get().entries()));
     return checked(view(proof.get().sentAt(), proof.get().entries()));
   }
 
@@ -150,7 +172,7 @@ final class ConsulStore extends RequestStore implements PeerLeaseStore {
 
   @Override
   protected void follow(Consumer<ClusterView> views) throws StoreException {
-    watches.follow(keys.base() + "/", entries -> views.accept(view(client.ticker.now(), entries)));
+    watches.follow(keys.base() + "/", entries -> watched(entries).ifPresent(views));
   }
 
   @Override
@@ -159,7 +181,60 @@ final class ConsulStore extends RequestStore implements PeerLeaseStore {
     return Optional.of(
         watches.subscribe(
             keys.base(),
-            told -> views.accept(told.map(entries -> view(client.ticker.now(), entries)))));
+            told -> {
+              if (told.isEmpty()) {
+                lastWatched = Optional.empty();
+                views.accept(Optional.empty());
+              } else {
+                watched(told.get()).ifPresent(view -> views.accept(Optional.of(view)));
+              }
+            }));
+  }
+
+  /** Empty if only the leader's mark has moved, as it does with each renewal of each election. */
+  private Optional<ClusterView> watched(Map<String, Entry> entries) {
+    Optional<Sighting> before = lastWatched;
+    MonoTime now = client.ticker.now();
+    lastWatched = Optional.of(new Sighting(now, entries));
+    if (shares
+        && isWatched()
+        && before.filter(it -> it.differsAtMostInMark(entries, keys.leader())).isPresent()) {
+      expiry.seen(Optional.ofNullable(entries.get(keys.leader())));
+      return Optional.empty();
+    }
+    return Optional.of(view(now, entries));
+  }
+
+  @Override
+  protected int mostOwnWatches() {
+    return shares ? MOST_OWN_WATCHES_OF_ELECTIONS : super.mostOwnWatches();
+  }
+
+  @Override
+  public void shareLease() {
+    shares = true;
+    lease.share(elections.leaders);
+  }
+
+  @Override
+  public Optional<WatchHandle> keep(Idle idle, Listener listener) {
+    Optional<Sighting> read = lastRead.filter(last -> last.at().equals(idle.view().sentAt()));
+    Optional<SharedLeases<Session>.Share> member =
+        memberShare.filter(
+            share ->
+                read.map(last -> last.entries().get(memberKey))
+                    .filter(record -> record.session().equals(share.lease().id()))
+                    .isPresent());
+    Optional<SharedLeases<Session>.Share> leader = idle.token().flatMap(lease::shareOf);
+
+    if (member.isEmpty() || leader.isPresent() != idle.token().isPresent()) {
+      return Optional.empty();
+    }
+    return elections.idle.keep(
+        new ConsulElections.Keys(
+            keys, read.orElseThrow(), () -> lastWatched, member.get(), leader, lease, expiry),
+        idle,
+        listener);
   }
 
   @Override
@@ -190,16 +265,16 @@ final class ConsulStore extends RequestStore implements PeerLeaseStore {
   }
 
   private WriteResult publish(MemberRecord self, Call call) throws StoreException {
-    Session session = memberSession.filter(own -> own.ttl().equals(call.ttl())).orElse(null);
-    if (session == null || !consul.renew(session.id(), call)) {
-      session = consul.createMemberSession(call);
-      memberSession = Optional.of(session);
-    }
+    Session session = shares ? sharedMemberSession(call) : ownMemberSession(call);
     String key = keys.member(self.name());
     String text = MemberCodec.encode(self);
     String id = session.id();
     Predicate<Entry> same =
-        entry -> entry.key().equals(key) && entry.text().equals(text) && entry.session().equals(id);
+        entry ->
+            !toBeRewritten
+                && entry.key().equals(key)
+                && entry.text().equals(text)
+                && entry.session().equals(id);
     boolean stands = isWatched() && standing.filter(same).isPresent();
     if (!stands) {
       Optional<Entry> found = consul.get(key, call).filter(same);
@@ -214,8 +289,35 @@ final class ConsulStore extends RequestStore implements PeerLeaseStore {
                       call)
                   .isPresent();
     }
+    toBeRewritten &= !stands;
     service.update(self, call);
     return stands ? WriteResult.APPLIED : WriteResult.CONFLICT;
+  }
+
+  private Session ownMemberSession(Call call) throws StoreException {
+    Optional<Session> session = memberSession.filter(own -> own.ttl().equals(call.ttl()));
+    if (session.isEmpty() || !consul.renew(session.get().id(), call)) {
+      session = Optional.of(consul.createMemberSession(call));
+      memberSession = session;
+    }
+    return session.get();
+  }
+
+  private Session sharedMemberSession(Call call) throws StoreException {
+    MonoTime end = client.ticker.now().plus(call.ttl());
+    Optional<SharedLeases<Session>.Share> share =
+        memberShare.filter(it -> it.lease().ttl().equals(call.ttl()));
+    if (share.isEmpty()
+        || !consul.renew(share.get().lease().id(), call)
+        || !share.get().extend(end)) {
+      share =
+          Optional.of(
+              consul.join(
+                  elections.members, memberKey, () -> consul.createMemberSession(call), call));
+      memberShare = share;
+      toBeRewritten = true;
+    }
+    return share.get().lease();
   }
 
   @Override
@@ -315,6 +417,9 @@ final class ConsulStore extends RequestStore implements PeerLeaseStore {
     }
     if (memberSession.isPresent()) {
       consul.destroy(memberSession.get(), call);
+    }
+    if (memberShare.isPresent()) {
+      memberShare.get().leave(call);
     }
     service.deregister(call);
   }

@@ -45,10 +45,14 @@ public final class ConsulStoreProvider implements ClusterStoreProvider {
     section.unknown(KEYS).forEach(LoggerFactory.getLogger(ConsulStoreProvider.class)::warn);
     ConsulClient client = new ConsulClient(section, ticker);
     ConsulWatches watches = new ConsulWatches(client, section);
+    ConsulElections elections = new ConsulElections(client);
     return new RequestConnection(
         ticker,
-        (cluster, node) -> new ConsulStore(client, watches, section, cluster, node),
-        client::close,
+        (cluster, node) -> new ConsulStore(client, watches, elections, section, cluster, node),
+        () -> {
+          elections.close();
+          client.close();
+        },
         reloaded -> {
           client.reload(ConsulVariables.below(reloaded, System.getenv()));
           return CREDENTIALS;

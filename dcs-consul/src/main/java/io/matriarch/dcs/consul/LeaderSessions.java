@@ -1,8 +1,10 @@
 package io.matriarch.dcs.consul;
 
 import io.matriarch.core.model.Call;
+import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.dcs.consul.ConsulKeys.Session;
+import io.matriarch.dcs.support.SharedLeases;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -21,11 +23,54 @@ final class LeaderSessions {
   private final ConsulClient client;
   private final ConsulKeys consul;
   private final Map<String, Session> own = new ConcurrentHashMap<>();
+  private final Map<String, SharedLeases<Session>.Share> shares = new ConcurrentHashMap<>();
+  private final String key;
   private Optional<CompletableFuture<Session>> coming = Optional.empty();
+  private volatile Optional<SharedLeases<Session>> shared = Optional.empty();
 
-  LeaderSessions(ConsulClient client, ConsulKeys consul) {
+  LeaderSessions(ConsulClient client, ConsulKeys consul, String key) {
     this.client = client;
     this.consul = consul;
+    this.key = key;
+  }
+
+  /** From now on the sessions are the connection's, and hold other elections' keys too. */
+  void share(SharedLeases<Session> sessions) {
+    shared = Optional.of(sessions);
+  }
+
+  boolean areShared() {
+    return shared.isPresent();
+  }
+
+  Optional<SharedLeases<Session>.Share> shareIn(String id) {
+    return Optional.ofNullable(shares.get(id));
+  }
+
+  /**
+   * Keeps the key from being swept before then, also from a session that it may be moving to.
+   *
+   * @param id the session that holds the key; empty if none does
+   * @return false if it is too late for that
+   */
+  boolean guarantee(String id, MonoTime end) {
+    shares.values().forEach(share -> share.extend(end));
+    return id.isEmpty() || isUsable(id);
+  }
+
+  private boolean isUsable(String id) {
+    return shared.isEmpty() || shareIn(id).filter(share -> !share.isOver()).isPresent();
+  }
+
+  private Session open(Call call) throws StoreException {
+    if (shared.isEmpty()) {
+      return consul.createLeaderSession(call);
+    }
+    SharedLeases<Session>.Share share =
+        consul.join(shared.get(), key, () -> consul.createLeaderSession(call), call);
+    shares.put(share.lease().id(), share);
+    add(share.lease());
+    return share.lease();
   }
 
   Optional<Session> named(String id) {
@@ -39,7 +84,7 @@ final class LeaderSessions {
         () ->
             earlier.isPresent() && consul.renew(earlier.get().id(), call)
                 ? earlier.get()
-                : consul.createLeaderSession(call));
+                : open(call));
   }
 
   /** Fails while one of the configured checks fails, because Consul then grants no session. */
@@ -58,7 +103,7 @@ final class LeaderSessions {
     CompletableFuture<Session> creation =
         coming
             .filter(earlier -> !earlier.isCompletedExceptionally())
-            .orElseGet(() -> client.beside(() -> consul.createLeaderSession(call)));
+            .orElseGet(() -> client.beside(() -> open(call)));
     coming = Optional.of(creation);
     Duration wait =
         Collections.min(List.of(LONGEST_WAIT, call.remaining(client.ticker.now()).dividedBy(4)));
@@ -72,7 +117,9 @@ final class LeaderSessions {
   }
 
   private Optional<Session> fitting(Call call) {
-    return own.values().stream().filter(session -> session.ttl().equals(call.ttl())).findAny();
+    return own.values().stream()
+        .filter(session -> session.ttl().equals(call.ttl()) && isUsable(session.id()))
+        .findAny();
   }
 
   void add(Session session) {
@@ -86,10 +133,14 @@ final class LeaderSessions {
 
   void keepOnly(String id) {
     own.keySet().retainAll(List.of(id));
+    // The other shares run out, since a late move may yet bind the key to one of them.
+    shares.keySet().retainAll(List.of(id));
   }
 
   void forgetAll() {
     own.clear();
+    shares.values().forEach(SharedLeases.Share::drop);
+    shares.clear();
     coming = Optional.empty();
   }
 
@@ -98,8 +149,13 @@ final class LeaderSessions {
   }
 
   void destroyAll(Call call) throws StoreException {
-    for (Session session : own.values()) {
-      consul.destroy(session, call);
+    for (SharedLeases<Session>.Share share : shares.values()) {
+      share.leave(call);
+    }
+    if (shared.isEmpty()) {
+      for (Session session : own.values()) {
+        consul.destroy(session, call);
+      }
     }
   }
 }

@@ -57,8 +57,13 @@ class ConsulConformanceTest extends ConnectedStoreConformanceKit implements Peer
 
       @Override
       protected ClusterStore client(ClusterId cluster, NodeName node, Link link) {
-        return Stores.provider("consul")
-            .open(new StoreSettings(cluster, node, Map.of("host", link.address()), ticker()));
+        ClusterStore store =
+            Stores.provider("consul")
+                .open(new StoreSettings(cluster, node, Map.of("host", link.address()), ticker()));
+        if (Boolean.getBoolean("shared.lease")) {
+          ((ConsulStore) store).shareLease();
+        }
+        return store;
       }
 
       @Override

@@ -36,6 +36,7 @@ final class EtcdConnection implements StoreConnection {
   private final Calls calls;
   private final Backoff backoff;
   private final V2Keys v2Keys;
+  private final EtcdElections elections;
   private final Set<EtcdStore> stores = new LinkedHashSet<>();
   private boolean closed;
 
@@ -46,6 +47,7 @@ final class EtcdConnection implements StoreConnection {
     servers = new Servers(settings.addresses(), settings.access(), timer);
     calls = new Calls(servers, ticker, timer);
     v2Keys = new V2Keys(section, servers);
+    elections = new EtcdElections(calls);
   }
 
   @Override
@@ -80,6 +82,10 @@ final class EtcdConnection implements StoreConnection {
   /** A new one for a store. */
   Backoff backoff() {
     return backoff.sibling();
+  }
+
+  EtcdElections elections() {
+    return elections;
   }
 
   V2Keys v2Keys() {
@@ -136,6 +142,7 @@ final class EtcdConnection implements StoreConnection {
       open = List.copyOf(stores);
     }
     Call closing = closing();
+    elections.close();
     Duration longest = Duration.ZERO;
     for (EtcdStore store : open) {
       Duration held = store.stop(closing);

@@ -14,6 +14,7 @@ import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreUnavailableException;
 import io.matriarch.core.store.WriteResult;
 import io.matriarch.core.wire.KeyLayout;
+import io.matriarch.dcs.support.SharedLeases;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -33,12 +34,22 @@ final class EtcdLease {
   private volatile Optional<Holding> current = Optional.empty();
   private Optional<Holding> givenUp = Optional.empty();
   private volatile boolean closed;
+  private volatile Optional<SharedLeases<Leases.Lease>> shared = Optional.empty();
 
   EtcdLease(KeyLayout keys, Calls calls) {
     this.keys = keys;
     this.key = new LeaderKey(keys);
     this.renewal = new Renewal(keys, key);
     this.calls = calls;
+  }
+
+  void share(SharedLeases<Leases.Lease> leases) {
+    shared = Optional.of(leases);
+  }
+
+  /** The holding, if the token names it. Does not wait for a renewal. */
+  Optional<Holding> holding(LeaseToken token) {
+    return current.filter(mine -> mine.isNamed(token));
   }
 
   LeaseResult acquire(LeaseClaim claim, Call call) throws StoreException {
@@ -61,7 +72,7 @@ final class EtcdLease {
   LeaseResult renew(LeaseToken token, LeaderBeacon beacon, Call call) throws StoreException {
     takeTurn(call);
     try {
-      Optional<Holding> mine = current.filter(it -> it.isNamed(token));
+      Optional<Holding> mine = holding(token);
       if (mine.isEmpty()) {
         return new LeaseResult.Lost("the lease is over");
       }
@@ -70,7 +81,7 @@ final class EtcdLease {
       }
       LeaseResult result =
           calls.repeatable(
-              keys.leader(), call, attempt -> renewal.run(attempt, mine.get(), beacon, call.ttl()));
+              keys.leader(), call, attempt -> renew(attempt, mine.get(), beacon, call.ttl()));
       if (result instanceof LeaseResult.Lost) {
         abandon(call);
       }
@@ -80,10 +91,18 @@ final class EtcdLease {
     }
   }
 
+  private LeaseResult renew(Attempt attempt, Holding mine, LeaderBeacon beacon, Duration ttl)
+      throws Failure {
+    LeaseResult result = renewal.run(attempt, mine, beacon, ttl);
+    return result instanceof LeaseResult.Held held && !mine.guarantees(held)
+        ? new LeaseResult.Lost("the leader key was not renewed in time")
+        : result;
+  }
+
   WriteResult release(LeaseToken token, LeaderBeacon last, Call call) throws StoreException {
     takeTurn(call);
     try {
-      Optional<Holding> mine = current.filter(it -> it.isNamed(token));
+      Optional<Holding> mine = holding(token);
       if (mine.isEmpty()) {
         return WriteResult.CONFLICT;
       }
@@ -101,7 +120,7 @@ final class EtcdLease {
   /** The term of a record that belongs to the live claim, also if the claim's answer was lost. */
   Optional<Term> ownTerm(KeyValue record) {
     return current
-        .filter(mine -> mine.owns(record.getLease()))
+        .filter(mine -> mine.owns(record.getLease()) && !mine.isOver())
         .map(mine -> mine.term.orElse(new Term(record.getModRevision())));
   }
 
@@ -146,14 +165,20 @@ final class EtcdLease {
   /** May be repeated, even if an earlier one is applied only later: the lease tells whose it is. */
   private LeaseResult claim(Attempt attempt, LeaseClaim claim, Duration ttl) throws Failure {
     if (current.filter(mine -> mine.term.isPresent()).isPresent()) {
-      LeaseResult renewed = renewal.run(attempt, current.get(), LeaderBeacon.EMPTY, ttl);
+      LeaseResult renewed = renew(attempt, current.get(), LeaderBeacon.EMPTY, ttl);
       if (renewed instanceof LeaseResult.Held) {
         return renewed;
       }
+      current.get().share.ifPresent(SharedLeases.Share::drop);
       current = Optional.empty();
     }
-    Optional<Leases.Alive> alive =
-        current.isEmpty() ? Optional.empty() : Leases.prolong(attempt, current.get().lease);
+    Optional<Leases.Alive> alive = prolong(attempt);
+    while (alive.isEmpty() && shared.isPresent()) {
+      current =
+          Optional.of(
+              new Holding(claim.name(), Leases.join(attempt, shared.get(), keys.leader(), ttl)));
+      alive = prolong(attempt);
+    }
     if (alive.isEmpty()) {
       current = Optional.of(new Holding(claim.name(), Leases.grant(attempt, ttl)));
     }
@@ -161,7 +186,9 @@ final class EtcdLease {
     TxnResponse taken = key.take(attempt, claim.name(), mine.lease);
     Optional<KeyValue> inTheWay = taken.isSucceeded() ? Optional.empty() : LeaderKey.found(taken);
     if (inTheWay
-        .filter(record -> isAdoptable(record, claim) || isStale(record, claim))
+        .filter(
+            record ->
+                isAdoptable(record, claim) || isStale(record, claim) || isLeftOver(record, mine))
         .isPresent()) {
       long revision = inTheWay.get().getModRevision();
       taken = key.replace(attempt, revision, claim.name(), mine.lease).await();
@@ -177,16 +204,42 @@ final class EtcdLease {
     if (alive.isPresent()) {
       Renewal.checkTerm(alive.get(), taken.getHeader().getRaftTerm());
     }
-    return alive
-        .map(proof -> mine.held(proof.sentAt(), proof.lasts()))
-        .orElseGet(() -> mine.held(mine.lease.sentAt(), mine.lease.granted()));
+    LeaseResult.Held held =
+        alive
+            .map(proof -> mine.held(proof.sentAt(), proof.lasts()))
+            .orElseGet(() -> mine.held(mine.lease.sentAt(), mine.lease.granted()));
+    if (!mine.guarantees(held)) {
+      throw new Failure(Failure.Kind.UNKNOWN, "the claim has outlasted its lease", null);
+    }
+    return held;
+  }
+
+  /** Empty if there is no claim with a live lease. */
+  private Optional<Leases.Alive> prolong(Attempt attempt) throws Failure {
+    if (current.isEmpty() || current.get().isOver()) {
+      return Optional.empty();
+    }
+    Holding mine = current.get();
+    Optional<Leases.Alive> alive = Leases.prolong(attempt, mine.lease);
+    if (alive.isEmpty()) {
+      mine.usedShare().ifPresent(SharedLeases.Share::leaseIsGone);
+    }
+    return alive;
+  }
+
+  /**
+   * A record on the shared lease that no live claim relies on. It may be an earlier term's, or its
+   * removal may be under way, so it is replaced and never adopted.
+   */
+  private static boolean isLeftOver(KeyValue record, Holding mine) {
+    return mine.share.isPresent() && mine.owns(record.getLease()) && !mine.isOver();
   }
 
   /** A record of the own name that nobody is behind any more: given up here, or by evidence. */
   private boolean isAdoptable(KeyValue record, LeaseClaim claim) {
     return EtcdReader.holder(record).equals(Optional.of(claim.name()))
         && ownTerm(record).isEmpty()
-        && (claim.adoptOwnRecord() || givenUp.filter(it -> it.owns(record.getLease())).isPresent());
+        && (claim.adoptOwnRecord() || givenUp.filter(it -> it.wrote(record)).isPresent());
   }
 
   /** A record without a lease never expires: the claimant has waited for it, or it names nobody. */
@@ -218,7 +271,9 @@ final class EtcdLease {
       }
       // Servers that take no writes still end a lease, and its key with it.
       boolean ours = key.look(attempt).shows(mine.revision);
-      Leases.revoke(attempt, mine.lease);
+      if (mine.usedShare().isEmpty()) {
+        Leases.revoke(attempt, mine.lease);
+      }
       return ours;
     }
   }
@@ -232,7 +287,7 @@ final class EtcdLease {
           givenUp = mine;
           try {
             for (Leases.Lease lease : it.leases()) {
-              Leases.revoke(calls, lease, keys.leader(), call);
+              Leases.giveUp(calls, lease, it.share, keys.leader(), call);
             }
           } catch (StoreException goesByItself) {
             // Nothing prolongs it.

@@ -5,10 +5,12 @@ import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.PutOption;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.WriteResult;
 import io.matriarch.core.wire.KeyLayout;
 import io.matriarch.core.wire.MemberCodec;
+import io.matriarch.dcs.support.SharedLeases;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -31,6 +33,8 @@ final class EtcdMember {
   private Optional<Leases.Lease> lease = Optional.empty();
   private volatile Optional<Leases.Alive> prolonged = Optional.empty();
   private Optional<Written> last = Optional.empty();
+  private volatile Optional<SharedLeases<Leases.Lease>> shared = Optional.empty();
+  private volatile Optional<SharedLeases<Leases.Lease>.Share> share = Optional.empty();
 
   EtcdMember(KeyLayout keys, Calls calls, OwnRecord record) {
     this.record = record;
@@ -38,17 +42,27 @@ final class EtcdMember {
     this.calls = calls;
   }
 
+  void share(SharedLeases<Leases.Lease> leases) {
+    shared = Optional.of(leases);
+  }
+
+  /** The record's share in a lease of the connection. Does not block. */
+  Optional<SharedLeases<Leases.Lease>.Share> share() {
+    return share;
+  }
+
   synchronized WriteResult announce(MemberRecord self, Call call) throws StoreException {
     String key = keys.member(self.name());
     String text = MemberCodec.encode(self);
     Optional<Leases.Lease> before = lease.filter(it -> !it.asked().equals(call.ttl()));
+    Optional<SharedLeases<Leases.Lease>.Share> shareBefore = share;
     if (before.isPresent()) {
       lease = Optional.empty();
     }
     calls.repeatable(key, call, attempt -> announce(attempt, key, text, call.ttl()));
     if (before.isPresent()) {
       // The record is bound to the new one by now.
-      Leases.revoke(calls, before.get(), key, call);
+      Leases.giveUp(calls, before.get(), shareBefore, key, call);
     }
     return WriteResult.APPLIED;
   }
@@ -62,7 +76,7 @@ final class EtcdMember {
   synchronized void withdraw(Call call) {
     try {
       if (lease.isPresent()) {
-        Leases.revoke(calls, lease.get(), keys.members(), call);
+        Leases.giveUp(calls, lease.get(), share, keys.members(), call);
       }
     } catch (StoreException goesByItself) {
       // Nothing prolongs its lease.
@@ -73,6 +87,14 @@ final class EtcdMember {
   private Void announce(Attempt attempt, String key, String text, Duration ttl) throws Failure {
     if (lease.isPresent() && !isAlive(attempt, lease.get())) {
       lease = Optional.empty();
+    }
+    while (lease.isEmpty() && shared.isPresent()) {
+      share = Optional.of(Leases.join(attempt, shared.get(), key, ttl));
+      last = Optional.empty();
+      lease = share.map(it -> it.lease());
+      if (!isAlive(attempt, lease.get())) {
+        lease = Optional.empty();
+      }
     }
     if (lease.isEmpty()) {
       lease = Optional.of(Leases.grant(attempt, ttl));
@@ -93,7 +115,12 @@ final class EtcdMember {
   private boolean isAlive(Attempt attempt, Leases.Lease lease) throws Failure {
     try {
       prolonged = Leases.prolong(attempt, lease);
-      return prolonged.isPresent();
+      if (prolonged.isEmpty()) {
+        share.ifPresent(SharedLeases.Share::leaseIsGone);
+        return false;
+      }
+      MonoTime end = prolonged.get().sentAt().plus(prolonged.get().lasts());
+      return share.map(it -> it.extend(end)).orElse(true);
     } catch (Failure failure) {
       prolonged = Optional.empty();
       throw failure;

@@ -17,6 +17,7 @@ import io.matriarch.core.wire.KeyLayout;
 import io.matriarch.core.wire.MemberCodec;
 import io.matriarch.core.wire.StatusCodec;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -59,6 +60,12 @@ final class EtcdReader {
                     && alive.revision() == read.answer().getHeader().getRevision()
                     && calls.ticker().now().isBefore(alive.sentAt().plus(alive.lasts())))
         .map(this::view);
+  }
+
+  /** The keys behind a view, if that is the last one. */
+  Optional<List<KeyValue>> keysOf(ClusterView view) {
+    return last.filter(read -> read.sentAt().equals(view.sentAt()))
+        .map(read -> read.answer().getKvs());
   }
 
   ClusterView read(OptionalLong events, Call call) throws StoreException {

@@ -13,6 +13,7 @@ import io.matriarch.core.store.LeaseClaim;
 import io.matriarch.core.store.LeaseResult;
 import io.matriarch.core.store.LeaseToken;
 import io.matriarch.core.store.PeerLeaseStore;
+import io.matriarch.core.store.SharedLeaseStore;
 import io.matriarch.core.store.StoreDocument;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreServers;
@@ -39,7 +40,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * at once that nothing was sent if none of them can be connected to. A document is written at one
  * server only, unless it certainly was not written there.
  */
-public final class EtcdStore implements SynchronousStore, PeerLeaseStore, ClusterAdmin {
+public final class EtcdStore
+    implements SynchronousStore, PeerLeaseStore, SharedLeaseStore, ClusterAdmin {
   static final String NAME = "etcd";
 
   /** One renewal within the guarantee is enough: each is proved by itself. */
@@ -181,6 +183,23 @@ public final class EtcdStore implements SynchronousStore, PeerLeaseStore, Cluste
   @Override
   public WatchHandle watch(ChangeListener listener) {
     return watch.watch(listener);
+  }
+
+  @Override
+  public void shareLease() {
+    lease.share(connection.elections().leaders);
+    member.share(connection.elections().members);
+  }
+
+  @Override
+  public Optional<WatchHandle> keep(Idle idle, Listener listener) {
+    return reader
+        .keysOf(idle.view())
+        .flatMap(
+            read ->
+                EtcdElections.Keys.of(
+                    keys, read, member.share(), idle.token().flatMap(lease::holding)))
+        .flatMap(found -> connection.elections().idle.keep(found, idle, listener));
   }
 
   @Override

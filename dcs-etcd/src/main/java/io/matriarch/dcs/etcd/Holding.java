@@ -1,10 +1,12 @@
 package io.matriarch.dcs.etcd;
 
+import io.etcd.jetcd.KeyValue;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Term;
 import io.matriarch.core.store.LeaseResult;
 import io.matriarch.core.store.LeaseToken;
+import io.matriarch.dcs.support.SharedLeases;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -18,6 +20,9 @@ import java.util.OptionalLong;
  */
 final class Holding {
   final NodeName name;
+
+  /** Present if other elections use the claim's lease too. */
+  final Optional<SharedLeases<Leases.Lease>.Share> share;
 
   /** What is known to stand beside the leader key, by key. */
   final Map<String, String> written = new HashMap<>();
@@ -44,6 +49,16 @@ final class Holding {
   private final String handle;
 
   Holding(NodeName name, Leases.Lease lease) {
+    this(name, lease, Optional.empty());
+  }
+
+  Holding(NodeName name, SharedLeases<Leases.Lease>.Share share) {
+    this(name, share.lease(), Optional.of(share));
+  }
+
+  private Holding(
+      NodeName name, Leases.Lease lease, Optional<SharedLeases<Leases.Lease>.Share> share) {
+    this.share = share;
     this.name = name;
     this.lease = lease;
     handle = lease.handle();
@@ -80,6 +95,27 @@ final class Holding {
     }
     hasPeerLease = true;
     return OptionalLong.of(revision);
+  }
+
+  /** The share, as long as the key has not moved to a lease of its own. */
+  Optional<SharedLeases<Leases.Lease>.Share> usedShare() {
+    return share.filter(it -> it.lease().equals(lease));
+  }
+
+  /** The key on a shared lease may be removed at any moment, or be another claim's. */
+  boolean isOver() {
+    return usedShare().filter(SharedLeases.Share::isOver).isPresent();
+  }
+
+  /** False if the guarantee cannot be given, because the share is over. */
+  boolean guarantees(LeaseResult.Held held) {
+    MonoTime end = held.countedFrom().plus(held.guarantee());
+    return usedShare().map(it -> it.extend(end)).orElse(true);
+  }
+
+  /** Whether this claim wrote the record. A shared lease does not tell that; the revision does. */
+  boolean wrote(KeyValue record) {
+    return owns(record.getLease()) && (share.isEmpty() || record.getModRevision() == revision);
   }
 
   boolean owns(long id) {

@@ -3,6 +3,7 @@ package io.matriarch.dcs.etcd;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.store.StoreException;
+import io.matriarch.dcs.support.SharedLeases;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -101,6 +102,24 @@ final class Leases {
       attempt.await(client -> client.getKVClient().get(Bytes.of("token")));
     } catch (Failure intended) {
       // The next request asks for a new one.
+    }
+  }
+
+  /** A share in a lease of the connection, which may have expired unnoticed. */
+  static SharedLeases<Lease>.Share join(
+      Attempt attempt, SharedLeases<Lease> shared, String key, Duration ttl) throws Failure {
+    Optional<SharedLeases<Lease>.Share> share = shared.join(key, ttl);
+    return share.isPresent() ? share.get() : shared.add(key, ttl, grant(attempt, ttl));
+  }
+
+  /** Removes the key: with its lease, unless that is the share's. */
+  static void giveUp(
+      Calls calls, Lease lease, Optional<SharedLeases<Lease>.Share> share, String key, Call call)
+      throws StoreException {
+    if (share.filter(it -> it.lease().equals(lease)).isPresent()) {
+      share.get().leave(call);
+    } else {
+      revoke(calls, lease, key, call);
     }
   }
 

@@ -40,7 +40,11 @@ final class EtcdFixture extends LinkedFixture {
 
   @Override
   protected ClusterStore client(ClusterId cluster, NodeName node, Link link) {
-    return Given.store(cluster.scope(), node.value(), List.of(link.address()));
+    EtcdStore store = Given.store(cluster.scope(), node.value(), List.of(link.address()));
+    if (Boolean.getBoolean("shared.lease")) {
+      store.shareLease();
+    }
+    return store;
   }
 
   @Override

@@ -16,8 +16,6 @@ import java.util.function.Function;
 
 /** A client that {@link RequestStore}s share, and that ends them when it is closed. Thread safe. */
 public final class RequestConnection implements StoreConnection {
-  /** Those beyond it share a watch, which also brings what other clusters do. */
-  private static final int MOST_OWN_WATCHES = 16;
 
   private final Ticker ticker;
   private final BiFunction<ClusterId, NodeName, RequestStore> opener;
@@ -68,7 +66,7 @@ public final class RequestConnection implements StoreConnection {
     store.reload = this::reloadCredentials;
     log = log.or(() -> Optional.of(store.backoff().log));
     store.backoff().log = log.get();
-    store.oneOfMany = stores.size() >= MOST_OWN_WATCHES;
+    store.earlierStores = stores.size();
     stores.add(store);
     return store;
   }

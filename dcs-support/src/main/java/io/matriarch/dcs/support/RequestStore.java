@@ -37,10 +37,13 @@ public abstract class RequestStore implements SynchronousStore, ClusterAdmin {
   private static final Logger LOG = LoggerFactory.getLogger(RequestStore.class);
 
   private static final Duration LONGEST_DELAY = Duration.ofSeconds(1);
+  private static final int MOST_OWN_WATCHES = 16;
 
   volatile Runnable afterClose = () -> {};
   volatile Function<Map<String, Object>, Set<String>> reload = section -> Set.of();
-  volatile boolean oneOfMany;
+
+  /** How many stores the connection had when this one was made. */
+  volatile int earlierStores;
 
   private final Ticker ticker;
   private final List<ChangeListener> listeners = new CopyOnWriteArrayList<>();
@@ -106,6 +109,14 @@ public abstract class RequestStore implements SynchronousStore, ClusterAdmin {
   protected Optional<ServerWatch<?>.Subscription> followWithOthers(
       Consumer<Optional<ClusterView>> views) {
     return Optional.empty();
+  }
+
+  /**
+   * {@return how many stores of a connection get a watch of their own; by default 16} Those beyond
+   * share a watch, which also brings what other clusters do. Must not block.
+   */
+  protected int mostOwnWatches() {
+    return MOST_OWN_WATCHES;
   }
 
   /**
@@ -210,7 +221,10 @@ public abstract class RequestStore implements SynchronousStore, ClusterAdmin {
   public final synchronized WatchHandle watch(ChangeListener listener) {
     listeners.add(listener);
     if (watch.isEmpty() && !closed) {
-      watch = oneOfMany ? followWithOthers(this::told).or(this::followAlone) : followAlone();
+      watch =
+          earlierStores >= mostOwnWatches()
+              ? followWithOthers(this::told).or(this::followAlone)
+              : followAlone();
       watch.ifPresent(subscription -> subscription.logTo(backoff().log));
     }
     return () -> listeners.remove(listener);

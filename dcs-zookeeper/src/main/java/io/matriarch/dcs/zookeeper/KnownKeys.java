@@ -112,6 +112,11 @@ final class KnownKeys {
     return again ? now : disturbedAt;
   }
 
+  /** True if no key has changed since then, and the connection has had no gap. */
+  synchronized boolean isUndisturbedSince(MonoTime instant) {
+    return !closed && disturbedAt.isBefore(instant);
+  }
+
   /** The node, as it is known or else as it is now. */
   CompletableFuture<Reply<Node>> node(ZooKeeperSession asked, String path) {
     return known(asked, nodes, path, () -> asked.get(path, new KeyWatch(asked, path)));

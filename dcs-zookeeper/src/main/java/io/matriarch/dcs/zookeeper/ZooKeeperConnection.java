@@ -7,6 +7,7 @@ import io.matriarch.core.store.ClusterStore;
 import io.matriarch.core.store.StoreConnection;
 import io.matriarch.core.wire.KeyLayout;
 import io.matriarch.dcs.support.Backoff;
+import io.matriarch.dcs.support.IdleElections;
 import io.matriarch.dcs.support.SectionReader;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,6 +35,7 @@ final class ZooKeeperConnection implements StoreConnection {
   private final KnownClusters clusters;
   private final SharedSession shared;
   private final LeaseSessions leases;
+  private final IdleElections<ZooKeeperStore> idleElections;
   private boolean closed;
 
   ZooKeeperConnection(Map<String, Object> section, Ticker ticker) {
@@ -45,6 +47,11 @@ final class ZooKeeperConnection implements StoreConnection {
     clusters = new KnownClusters(ticker);
     shared = new SharedSession(servers, settings.ticks(), ticker, clusters::connected);
     leases = new LeaseSessions(servers, tick, ticker, timer);
+    idleElections =
+        new IdleElections<>(
+            "zookeeper",
+            ticker,
+            (elections, call) -> ZooKeeperStore.round(shared, elections, ticker.now(), call));
   }
 
   @Override
@@ -102,6 +109,10 @@ final class ZooKeeperConnection implements StoreConnection {
     return shared;
   }
 
+  IdleElections<ZooKeeperStore> idleElections() {
+    return idleElections;
+  }
+
   LeaseSessions leases() {
     return leases;
   }
@@ -149,6 +160,7 @@ final class ZooKeeperConnection implements StoreConnection {
     synchronized (this) {
       closed = true;
     }
+    idleElections.close();
     CompletableFuture<Void> unused = leases.close();
     leases.allEnded().thenRun(timer::shutdownNow);
     return awaitEnd(unused, shared.close());

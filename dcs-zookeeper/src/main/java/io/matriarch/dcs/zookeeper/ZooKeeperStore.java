@@ -13,6 +13,7 @@ import io.matriarch.core.store.LeaseClaim;
 import io.matriarch.core.store.LeaseResult;
 import io.matriarch.core.store.LeaseToken;
 import io.matriarch.core.store.PeerLeaseStore;
+import io.matriarch.core.store.SharedLeaseStore;
 import io.matriarch.core.store.StoreDocument;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreServers;
@@ -25,6 +26,7 @@ import io.matriarch.core.store.WatchHandle;
 import io.matriarch.core.store.WriteResult;
 import io.matriarch.core.wire.KeyLayout;
 import io.matriarch.dcs.support.Backoff;
+import io.matriarch.dcs.support.IdleElections.Kept;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +45,8 @@ import org.apache.zookeeper.common.PathUtils;
  * that nothing was sent; only a claim, which opens a session of its own, waits until its deadline.
  * An answer that got lost with its connection leaves a write unknown.
  */
-public final class ZooKeeperStore implements SynchronousStore, PeerLeaseStore, ClusterAdmin {
+public final class ZooKeeperStore
+    implements SynchronousStore, PeerLeaseStore, SharedLeaseStore, ClusterAdmin {
   /** Short, because the primary of an expired session is fenced only after it. */
   private static final Duration VACANCY_CHECK = Duration.ofSeconds(1);
 
@@ -119,6 +122,51 @@ public final class ZooKeeperStore implements SynchronousStore, PeerLeaseStore, C
     return result.equals(LeaderKey.EXPIRED) && reader.seesNoLeader(new Call(soon, call.ttl()))
         ? LeaseResult.Lost.vacated(LeaderKey.EXPIRED.reason())
         : result;
+  }
+
+  /** The sessions of a connection are shared in any case. */
+  @Override
+  public void shareLease() {}
+
+  @Override
+  public Optional<WatchHandle> keep(Idle idle, Listener listener) {
+    return connection.idleElections().keep(this, idle, listener);
+  }
+
+  /**
+   * One round for idle elections: a sync, and the proof that all leader keys of a session share.
+   * ZooKeeper sends a session's events before its later answers, so a watch cannot be silent while
+   * the sync is answered.
+   */
+  static void round(
+      SharedSession shared, List<Kept<ZooKeeperStore>> elections, MonoTime sentAt, Call call)
+      throws StoreException {
+    ZooKeeperSession session = shared.connected(call);
+    Reply<Void> synced = session.await(shared.sync(session, sentAt).answer(), call);
+    if (!synced.ok()) {
+      throw ZooKeeperFailures.ofRead(synced.code(), "/");
+    }
+    for (Kept<ZooKeeperStore> election : elections) {
+      if (election.isOpen()) {
+        election.keys().confirm(election, sentAt, call);
+      }
+    }
+  }
+
+  private void confirm(Kept<ZooKeeperStore> election, MonoTime sentAt, Call call)
+      throws StoreException {
+    if (!known.isUndisturbedSince(election.idle().view().sentAt())) {
+      election.changed();
+      return;
+    }
+    Optional<LeaseToken> token = election.idle().token();
+    Optional<LeaseResult.Held> proof =
+        token.isPresent()
+                && lease.renew(token.get(), LeaderBeacon.EMPTY, call)
+                    instanceof LeaseResult.Held held
+            ? Optional.of(held)
+            : Optional.empty();
+    election.confirm(sentAt, () -> proof);
   }
 
   @Override

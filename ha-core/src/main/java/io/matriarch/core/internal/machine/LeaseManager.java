@@ -302,7 +302,7 @@ public class LeaseManager {
   /**
    * A later answer never takes back what an earlier one proved, unless it grants a shorter life.
    */
-  private static LeaseState.Held longer(LeaseState.Held before, LeaseState.Held after) {
+  static LeaseState.Held longer(LeaseState.Held before, LeaseState.Held after) {
     boolean lessGranted = after.times().guarantee().compareTo(before.times().guarantee()) < 0;
     boolean shorter =
         !lessGranted && after.times().validUntil().isBefore(before.times().validUntil());

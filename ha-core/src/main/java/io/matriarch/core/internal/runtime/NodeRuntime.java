@@ -19,6 +19,7 @@ import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.event.Occurrence;
 import io.matriarch.core.internal.event.TimerEvent;
 import io.matriarch.core.internal.machine.HaMachine;
+import io.matriarch.core.internal.machine.IdleElection;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.recording.FlightRecorder;
 import io.matriarch.core.internal.state.ElectionPolicy;
@@ -37,6 +38,7 @@ import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.Watchdog;
 import io.matriarch.core.store.ClusterStore;
 import io.matriarch.core.store.Expected;
+import io.matriarch.core.store.SharedLeaseStore;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreServers;
 import java.time.Duration;
@@ -106,6 +108,7 @@ public final class NodeRuntime implements HaNode {
   private volatile CompletableFuture<Void> configChange = new CompletableFuture<>();
   private Optional<Versioned> storedConfig = Optional.empty();
   private MonoTime wakeAt;
+  private volatile Optional<IdlePeriod> idle = Optional.empty();
 
   /** Nothing runs before {@link #start}. */
   public NodeRuntime(
@@ -417,12 +420,14 @@ public final class NodeRuntime implements HaNode {
     try {
       for (int i = 0; i < MOST_STEPS_IN_A_TURN; i++) {
         Optional<Event> event = peerLeases.flatMap(runner -> runner.step(state)).or(queue::poll);
+        idle.ifPresent(period -> stayIdleOrWake(period, event.isPresent()));
         MonoTime now = ticker.now();
         requests.expire(now, status);
         if (ending.get()) {
           return false;
         }
         if (event.isEmpty() && now.isBefore(wakeAt)) {
+          idleIfPossible();
           alarm.set(alarmAt());
           return false;
         }
@@ -433,6 +438,35 @@ public final class NodeRuntime implements HaNode {
       fail(e);
       return false;
     }
+  }
+
+  private void idleIfPossible() {
+    if (idle.isEmpty() && plugins.store() instanceof SharedLeaseStore store) {
+      idle =
+          IdleElection.of(machine, state, wakeAt)
+              .map(election -> new IdlePeriod(election, ticker, queue, mailbox::wake))
+              .filter(period -> period.begin(store));
+      idle.ifPresent(period -> wakeAt = period.deadline());
+    }
+  }
+
+  private void stayIdleOrWake(IdlePeriod period, boolean disturbed) {
+    MonoTime deadline = period.deadline();
+    period.takeConfirmation().ifPresent(this::extend);
+    // The former deadline counts: a process that stood still just now may have ended its permit.
+    if (disturbed || ticker.now().hasReached(deadline)) {
+      idle = Optional.empty();
+      state = period.end();
+      wakeAt = state.now();
+    }
+  }
+
+  private void extend(Step confirmed) {
+    state = confirmed.next();
+    wakeAt = confirmed.wakeAt();
+    permits.publish(state.lease(), state.bootstrap().creation());
+    guard.obey(confirmed.guard());
+    status = new StatusBuilder(confirmed, refusals.standing());
   }
 
   private MonoTime alarmAt() {
@@ -539,6 +573,7 @@ public final class NodeRuntime implements HaNode {
         fenceIfWritable();
       }
       alarm.cancel();
+      idle.ifPresent(IdlePeriod::end);
       closeHints();
       release();
       notifier.ifPresent(told -> told.close(DRAIN));

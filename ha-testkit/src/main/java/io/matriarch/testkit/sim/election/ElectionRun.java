@@ -32,7 +32,8 @@ public final class ElectionRun {
   private final List<Runnable> toBeMended = new ArrayList<>();
   private boolean over;
 
-  private ElectionRun(long seed, ElectionSwarm swarm, HaMachine machine, boolean aloud) {
+  private ElectionRun(
+      long seed, ElectionSwarm swarm, HaMachine machine, boolean aloud, boolean rounds) {
     this.seed = seed;
     this.swarm = swarm;
     this.world = new World(seed, new Trace(aloud));
@@ -40,7 +41,7 @@ public final class ElectionRun {
     this.unrest = new RecentFaults(world, Trouble.values().length, swarm.policy().timing().ttl());
     this.rows = new RowCoverage(unrest);
     this.judge = new ListenerChecker(world, findings, this::participants, rows);
-    this.arena = new ElectionWorld(world, swarm, machine, judge);
+    this.arena = new ElectionWorld(world, swarm, machine, rounds, judge);
   }
 
   private List<ElectionMember> participants() {
@@ -86,12 +87,17 @@ public final class ElectionRun {
 
   /** Runs a make-up of one's own. */
   public static Result quietly(long seed, ElectionSwarm swarm, HaMachine machine) {
-    return new ElectionRun(seed, swarm, machine, false).run();
+    return new ElectionRun(seed, swarm, machine, false, false).run();
   }
 
   /** The same, and keeps the last lines of its trace. */
   public static Result aloud(long seed, ElectionSwarm swarm, HaMachine machine) {
-    return new ElectionRun(seed, swarm, machine, true).run();
+    return new ElectionRun(seed, swarm, machine, true, false).run();
+  }
+
+  /** Runs a make-up on a store that keeps idle elections in rounds. */
+  public static Result withRounds(long seed, ElectionSwarm swarm, HaMachine machine) {
+    return new ElectionRun(seed, swarm, machine, false, true).run();
   }
 
   private Result run() {

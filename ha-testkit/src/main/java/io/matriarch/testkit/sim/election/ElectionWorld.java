@@ -20,12 +20,15 @@ final class ElectionWorld {
   private final World world;
   private final ElectionSwarm swarm;
   private final HaMachine machine;
+  private final boolean rounds;
   private final SimNetwork network;
   private final SimStore store;
   private final ListenerChecker judge;
   private final List<ElectionMember> participants = new ArrayList<>();
 
-  ElectionWorld(World world, ElectionSwarm swarm, HaMachine machine, ListenerChecker judge) {
+  ElectionWorld(
+      World world, ElectionSwarm swarm, HaMachine machine, boolean rounds, ListenerChecker judge) {
+    this.rounds = rounds;
     this.world = world;
     this.swarm = swarm;
     this.machine = machine;
@@ -61,6 +64,11 @@ final class ElectionWorld {
 
   HaMachine machine() {
     return machine;
+  }
+
+  /** The store keeps idle elections. */
+  boolean hasRounds() {
+    return rounds;
   }
 
   SimNetwork network() {

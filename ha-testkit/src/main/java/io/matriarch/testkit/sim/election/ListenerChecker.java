@@ -98,6 +98,12 @@ final class ListenerChecker {
     onePermit();
   }
 
+  /** A round has extended the lease without a step. */
+  void confirmed(ElectionMember participant) {
+    believesRightly(participant);
+    onePermit();
+  }
+
   private void onePermit() {
     List<ElectionMember> valid =
         participants.get().stream()

@@ -16,6 +16,7 @@ import io.matriarch.core.internal.event.PeerEvent;
 import io.matriarch.core.internal.event.ResourceEvent;
 import io.matriarch.core.internal.event.StoreEvent;
 import io.matriarch.core.internal.event.TimerEvent;
+import io.matriarch.core.internal.machine.IdleElection;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.NodeState;
@@ -24,6 +25,8 @@ import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.model.Term;
 import io.matriarch.core.peer.PeerStatus;
+import io.matriarch.core.store.LeaseResult;
+import io.matriarch.core.store.SharedLeaseStore;
 import io.matriarch.testkit.sim.node.AgentProcess;
 import io.matriarch.testkit.sim.node.AgentProcess.SimThread;
 import io.matriarch.testkit.sim.node.LeaseLane;
@@ -56,6 +59,8 @@ final class MemberProcess {
   private final SimLane probes;
   private final SimGuard guard;
   private final Candidate candidate = new Candidate(this);
+  private final Optional<SimRounds> rounds;
+  private Optional<IdleElection> idle = Optional.empty();
   private NodeState state;
   private long naps;
   private long asked;
@@ -74,6 +79,10 @@ final class MemberProcess {
     this.leases = new LeaseLane(lane(), client, arena.store().flavour(), clock);
     this.stores = new StoreLane(lane(), client, arena.store().flavour());
     this.probes = lane();
+    this.rounds =
+        arena.hasRounds()
+            ? Optional.of(new SimRounds(process.thread(), clock, this::perform))
+            : Optional.empty();
     this.guard = new SimGuard(process.thread(), clock, candidate::fence, dice);
     this.state =
         NodeState.initial(
@@ -170,8 +179,13 @@ final class MemberProcess {
   }
 
   private void step(Event event) {
-    if (process.dead()) {
+    if (process.dead() || rounds.filter(store -> store.takes(event)).isPresent()) {
       return;
+    }
+    if (idle.isPresent()) {
+      state = idle.get().woken();
+      idle = Optional.empty();
+      rounds.orElseThrow().end();
     }
     Step step;
     try {
@@ -192,7 +206,40 @@ final class MemberProcess {
             () -> StepText.of(event, step));
     judge().stepped(participant, step);
     step.effects().forEach(this::perform);
-    nap(step.wakeAt());
+    idle = rounds.flatMap(any -> IdleElection.of(arena.machine(), state, step.wakeAt()));
+    idle.ifPresent(
+        election ->
+            rounds
+                .orElseThrow()
+                .keep(
+                    election.request(),
+                    state.maintenance().announced().orElseThrow(),
+                    new Idling()));
+    nap(idle.map(IdleElection::deadline).orElse(step.wakeAt()));
+  }
+
+  /** As the runtime's {@code IdlePeriod}. */
+  private final class Idling implements SharedLeaseStore.Listener {
+    @Override
+    public boolean confirmed(MonoTime sentAt, Optional<LeaseResult.Held> lease) {
+      Optional<IdleElection> next =
+          idle.flatMap(
+              election -> election.confirmed(sentAt, lease, clock.now(), clock.wallClock()));
+      if (next.isPresent()) {
+        idle = next;
+        Step step = next.get().asStep();
+        state = step.next();
+        guard.obey(step.guard());
+        judge().confirmed(participant);
+        nap(step.wakeAt());
+      }
+      return next.isPresent();
+    }
+
+    @Override
+    public void changed() {
+      take(new StoreEvent.Hint());
+    }
   }
 
   private void perform(Effect effect) {

@@ -27,6 +27,7 @@ import io.matriarch.core.model.Permit.LeasePermit;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.store.ClusterStore;
+import io.matriarch.core.store.SharedLeaseStore;
 import io.matriarch.core.store.StoreConnection;
 import java.time.Duration;
 import java.time.Instant;
@@ -65,6 +66,9 @@ public final class ElectionRun implements LeaderElection {
       LeadershipListener listener,
       Ticker ticker,
       Function<NodeSettings, ThreadPools> pools) {
+    if (store instanceof SharedLeaseStore sharing) {
+      sharing.shareLease();
+    }
     this.election = election;
     this.self = self;
     this.policy = policy.keptBy(store.traits());
