@@ -40,8 +40,6 @@ final class EtcdElections implements SharedLeases.Server<Lease> {
   private static final int ELECTIONS_PER_REQUEST = 100;
 
   private static final String PLACE = "the keys of elections";
-  private static final GetOption REVISIONS =
-      GetOption.builder().isPrefix(true).withKeysOnly(true).build();
 
   /**
    * An idle election.
@@ -101,9 +99,10 @@ final class EtcdElections implements SharedLeases.Server<Lease> {
       }
     }
     List<List<Kept<Keys>>> batches = Lists.partition(elections, ELECTIONS_PER_REQUEST);
+    GetOption revisions = GetOption.builder().isPrefix(true).withKeysOnly(true).build();
     List<Pending<TxnResponse>> reading = new ArrayList<>();
     for (List<Kept<Keys>> batch : batches) {
-      Op[] gets = batch.stream().map(e -> Op.get(e.keys().prefix(), REVISIONS)).toArray(Op[]::new);
+      Op[] gets = batch.stream().map(e -> Op.get(e.keys().prefix(), revisions)).toArray(Op[]::new);
       reading.add(attempt.begin(client -> client.getKVClient().txn().Then(gets).commit()));
     }
     Map<Long, Alive> alive = new HashMap<>();
