@@ -67,6 +67,12 @@ public final class Leash implements Watchdog, Suspender {
   private int words;
 
   /**
+   * Whether a replacement may have broken off, here or in a former agent. The former leash then
+   * runs on without its socket, hears no new deadline, and would end every later primary.
+   */
+  private boolean maybeSeveral;
+
+  /**
    * Touches nothing yet.
    *
    * @param program see {@link LeashProgram}
@@ -160,10 +166,15 @@ public final class Leash implements Watchdog, Suspender {
     lastCommand = Optional.of(command);
     closed = false;
     boolean other = words == 1 && LeashProcess.isOther(program, socket);
+    maybeSeveral |= words == 1 && isCompiled();
     words = Math.min(words + 1, 2);
     for (int attempt = 0; attempt < ATTEMPTS && !other; attempt++) {
       try {
         say(command, within.dividedBy(4));
+        maybeSeveral = maybeSeveral && LeashProcess.areSeveral(socket);
+        if (maybeSeveral) {
+          break;
+        }
         return;
       } catch (IOException e) {
         // The one that had answered may be dead, and the other one answer.
@@ -352,9 +363,11 @@ public final class Leash implements Watchdog, Suspender {
             command.equals(FREE) ? "0 0" : command.substring(UNTIL.length()),
             "LEASH_SUSPEND",
             Long.toString(suspension.forSuccessor(ticker.now().plus(PATIENCE))));
+    maybeSeveral = true;
     long successor = LeashProcess.start(program, dataDir, socket, orders, START);
     suspension.turnToSuccessor(ticker.now().plus(PATIENCE));
     LeashProcess.killAllBut(socket, successor);
+    maybeSeveral = false;
     suspension.adopt(ticker.now().plus(PATIENCE));
   }
 

@@ -71,6 +71,12 @@ final class LeashProcess {
         && running.stream().noneMatch(process -> commandLine(process).contains("" + program));
   }
 
+  /** Whether more than one compiled leash was given this socket: each has its own session. */
+  static boolean areSeveral(Path socket) {
+    return find(socket).stream().flatMap(one -> field(one, SESSION).stream()).distinct().count()
+        > 1;
+  }
+
   private static String commandLine(ProcessHandle process) {
     try {
       return Files.readString(Path.of("/proc", Long.toString(process.pid()), "cmdline"));
