@@ -135,7 +135,7 @@ final class Console implements AutoCloseable {
 
   private <T> List<T> once(String command, Duration within, Row<T> reader) throws SQLException {
     if (connection == null) {
-      connection = dsn.connect(ANSWER_WITHIN, DRIVER);
+      connection = connect();
     }
     try (Statement statement = connection.createStatement()) {
       connection.setNetworkTimeout(Runnable::run, (int) within.toMillis());
@@ -151,6 +151,21 @@ final class Console implements AutoCloseable {
         close();
       }
       throw e;
+    }
+  }
+
+  private Connection connect() throws SQLException {
+    try {
+      return dsn.connect(ANSWER_WITHIN, DRIVER);
+    } catch (SQLException e) {
+      String remedy =
+          "08001".equals(e.getSQLState())
+              ? "start PgBouncer, or correct pgbouncer.host and pgbouncer.port"
+              : "pgbouncer.username and pgbouncer.password must be of one of its admin_users";
+      throw new SQLException(
+          String.valueOf(e.getMessage()).replaceFirst("\\.$", "") + "; " + remedy,
+          e.getSQLState(),
+          e.getCause());
     }
   }
 

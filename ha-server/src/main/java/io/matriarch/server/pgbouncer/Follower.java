@@ -65,6 +65,10 @@ public final class Follower implements AutoCloseable {
   private volatile CompletableFuture<Void> change = CompletableFuture.completedFuture(null);
   private volatile boolean closed;
 
+  // Only the thread that reads the store uses these.
+  private Optional<MonoTime> leaderlessSince = Optional.empty();
+  private boolean leaderlessReported;
+
   /**
    * Starts to follow, and returns at once.
    *
@@ -124,6 +128,7 @@ public final class Follower implements AutoCloseable {
   private boolean read() {
     Optional<HostPort> server = Optional.empty();
     boolean answered = true;
+    String whyNone = "the store names none; if the cluster has one, check scope and namespace";
     try {
       ClusterState cluster =
           ClusterState.of(store.read(new Call(ticker.now().plus(READ_EVERY), SESSION)));
@@ -139,7 +144,9 @@ public final class Follower implements AutoCloseable {
     } catch (StoreException | RuntimeException e) {
       LOG.debug("the store was not read for PgBouncer: {}", e.getMessage());
       answered = false;
+      whyNone = e.getMessage();
     }
+    reportLeaderless(server.isEmpty(), whyNone);
     Optional<Leader> former = leader;
     Optional<HostPort> known = former.map(Leader::server);
     Optional<HostPort> now = server.or(() -> known).or(steering::primary);
@@ -151,6 +158,23 @@ public final class Follower implements AutoCloseable {
       listener.reconnect();
     }
     return answered;
+  }
+
+  /**
+   * PgBouncer goes on at the last primary, so a wrong scope or store would show only in a failover.
+   */
+  private void reportLeaderless(boolean leaderless, String why) {
+    if (!leaderless) {
+      leaderlessSince = Optional.empty();
+      leaderlessReported = false;
+    } else if (leaderlessSince.isEmpty()) {
+      leaderlessSince = Optional.of(ticker.now());
+    } else if (!leaderlessReported
+        && !closed
+        && ticker.now().hasReached(leaderlessSince.get().plus(READ_EVERY))) {
+      LOG.warn("PgBouncer has no leader to follow: {}", why);
+      leaderlessReported = true;
+    }
   }
 
   private static Optional<HostPort> server(Member member) {

@@ -104,6 +104,14 @@ class PgBouncerFilesTest {
   }
 
   @Test
+  void namesTheKeysIfPgBouncerIsNotThere() throws Exception {
+    try (Console console = new Console(read(GOOD + ", host: " + folder).pgbouncer().console())) {
+      assertThatThrownBy(console::databases)
+          .hasMessageEndingWith("start PgBouncer, or correct pgbouncer.host and pgbouncer.port");
+    }
+  }
+
+  @Test
   void killsOnlyWhatIsKnownToBeOnAnotherServer() {
     HostPort linked = new HostPort("127.0.0.1", 5432);
 
