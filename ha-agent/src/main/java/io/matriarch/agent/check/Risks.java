@@ -71,6 +71,12 @@ final class Risks {
         m -> seen.leads(m) && m.answers() && !m.serverRuns(),
         "PostgreSQL does not answer on the leader %s.",
         "Run matriarchctl why, and read the server's log.");
+    cluster(
+        "leader-gone",
+        CRITICAL,
+        leaderSeemsGone(),
+        "The leader does not answer, and no replica streams from it.",
+        "Check its machine. If it is gone, its lock expires within ttl.");
     members(
         "leader-read-only",
         CRITICAL,
@@ -108,6 +114,19 @@ final class Risks {
         seen.leaderName().isPresent() && !paused && fast.wanted() && !fast.inForce(),
         "Fast failover is not in force: " + fast.reason() + ".",
         "Remove that cause; until then a failover takes up to ttl.");
+  }
+
+  /** A silent agent alone proves nothing: its PostgreSQL may still take writes. */
+  private boolean leaderSeemsGone() {
+    List<MemberFacts> direct =
+        seen.replicas().stream()
+            .filter(m -> m.serverRuns() && !m.published().tags().nostream())
+            .filter(m -> m.published().tags().replicatefrom().isEmpty())
+            .toList();
+    return seen.leaderName().isPresent()
+        && seen.leader().filter(MemberFacts::answers).isEmpty()
+        && !direct.isEmpty()
+        && direct.stream().noneMatch(MemberFacts::streams);
   }
 
   private void replicas() {

@@ -44,6 +44,21 @@ class CheckTest {
               c.nodes.remove("a");
             }),
         row("CRITICAL leader-down [a]", c -> c.a.stopped()),
+        row(
+            "CRITICAL leader-gone [], WARNING not-streaming [b, c], UNKNOWN member-silent [a]",
+            c -> withoutStreams(c).a.silent()),
+        row(
+            "CRITICAL leader-gone [], WARNING not-streaming [b, c], UNKNOWN leader-unlisted []",
+            c -> withoutStreams(c).nodes.remove("a")),
+        row(
+            "CRITICAL leader-gone [], WARNING not-streaming [b], UNKNOWN member-silent [a]",
+            c -> {
+              c.a.silent();
+              c.b.status.remove("replication_state");
+              c.c.tags.put("replicatefrom", "b");
+            }),
+        row("UNKNOWN member-silent [a]", c -> c.a.silent()),
+        row("WARNING not-streaming [b, c]", CheckTest::withoutStreams),
         row("CRITICAL leader-read-only [a]", c -> c.a.behind(0).status.put("role", "replica")),
         row("", CheckedCluster::standby),
         row("WARNING not-streaming [a]", c -> c.standby().a.status.remove("replication_state")),
@@ -158,6 +173,12 @@ class CheckTest {
               c.b.silent();
               c.a.facts.put("api_open", true);
             }));
+  }
+
+  private static CheckedCluster withoutStreams(CheckedCluster cluster) {
+    cluster.b.status.remove("replication_state");
+    cluster.c.status.remove("replication_state");
+    return cluster;
   }
 
   @TestFactory
