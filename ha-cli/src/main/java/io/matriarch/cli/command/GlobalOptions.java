@@ -19,7 +19,7 @@ public final class GlobalOptions implements Runnable {
       names = {"-c", "--config-file"},
       paramLabel = "FILE",
       description = "Configuration file (environment: PATRONICTL_CONFIG_FILE).")
-  private Optional<Path> configFile = Optional.empty();
+  private Path configFile; // picocli completes file names only for a plain Path
 
   @Option(
       names = {"-d", "--dcs-url", "--dcs"},
@@ -38,7 +38,7 @@ public final class GlobalOptions implements Runnable {
   @Spec private CommandSpec spec;
 
   Optional<Path> configFile() {
-    return configFile;
+    return Optional.ofNullable(configFile);
   }
 
   Optional<String> dcsUrl() {

@@ -32,7 +32,7 @@ final class QueryCommand implements Runnable {
       names = {"-f", "--file"},
       paramLabel = "FILE",
       description = "Where what to run stands.")
-  private Optional<Path> file = Optional.empty();
+  private Path file;
 
   @Option(
       names = "--format",
@@ -99,14 +99,15 @@ final class QueryCommand implements Runnable {
   }
 
   private String sql() {
-    if (command.isPresent() && file.isPresent()) {
+    if (command.isPresent() && file != null) {
       throw new CtlException("--file and --command are mutually exclusive options");
     }
     if (command.isPresent()) {
       return command.get();
     }
     Path path =
-        file.orElseThrow(() -> new CtlException("You need to specify either --command or --file"));
+        Optional.ofNullable(file)
+            .orElseThrow(() -> new CtlException("You need to specify either --command or --file"));
     try {
       return Files.readString(path);
     } catch (IOException e) {
