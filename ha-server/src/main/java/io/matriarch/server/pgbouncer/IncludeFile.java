@@ -4,6 +4,7 @@ import io.matriarch.agent.config.HostPort;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -104,9 +105,13 @@ final class IncludeFile {
       Files.setPosixFilePermissions(beside, PosixFilePermissions.fromString("rw-r--r--"));
       Files.move(beside, path, StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
+      String remedy =
+          e instanceof NoSuchFileException
+              ? "create its directory, or correct the path"
+              : "let this user write in its directory";
       throw new IOException(
-          "pgbouncer.include_file: '%s' cannot be written (%s); let this user write in its directory"
-              .formatted(path, e.getClass().getSimpleName()),
+          "pgbouncer.include_file: '%s' cannot be written (%s); %s"
+              .formatted(path, e.getClass().getSimpleName(), remedy),
           e);
     }
   }

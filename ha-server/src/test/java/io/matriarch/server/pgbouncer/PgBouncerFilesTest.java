@@ -104,6 +104,14 @@ class PgBouncerFilesTest {
   }
 
   @Test
+  void namesAMissingDirectory() {
+    Path path = folder.resolve("absent/databases.ini");
+
+    assertThatThrownBy(() -> new IncludeFile(path, Map.of()).write(PRIMARY, State.RUNNING))
+        .hasMessageEndingWith("create its directory, or correct the path");
+  }
+
+  @Test
   void namesTheKeysIfPgBouncerIsNotThere() throws Exception {
     try (Console console = new Console(read(GOOD + ", host: " + folder).pgbouncer().console())) {
       assertThatThrownBy(console::databases)
