@@ -39,7 +39,7 @@ public final class Forecast {
                 member ->
                     election
                         .map(held -> chance(member, held))
-                        .orElseGet(() -> unknown(member, "cannot be judged without the store")))
+                        .orElseGet(() -> withoutStore(member)))
             .toList();
     candidates =
         chances.stream()
@@ -47,6 +47,12 @@ public final class Forecast {
             .map(Chance::member)
             .sorted(Comparator.comparing(member -> !winners.contains(member.name())))
             .toList();
+  }
+
+  private Chance withoutStore(MemberFacts member) {
+    return seen.storeLost() && member.answers()
+        ? cannot(member, "cannot read the store")
+        : unknown(member, "cannot be judged without the store");
   }
 
   private Chance chance(MemberFacts member, Succession election) {
@@ -114,6 +120,9 @@ public final class Forecast {
     if (!candidates.isEmpty()) {
       return Optional.of(true);
     }
+    if (seen.storeLost()) {
+      return Optional.of(false);
+    }
     boolean open =
         chances.stream().anyMatch(chance -> chance.can().isEmpty()) || mayLackOnlyAVote();
     return seen.view().isEmpty() || open ? Optional.empty() : Optional.of(false);
@@ -156,14 +165,23 @@ public final class Forecast {
         .flatMap(end -> best.map(own -> Math.max(0, end.offset() - own.offset())));
   }
 
-  /** The forecast in one sentence. */
+  /** The forecast in words. */
   String verdict() {
+    if (seen.storeLost()) {
+      return "The members cannot read the store, so no failover is possible.";
+    }
     if (seen.view().isEmpty()) {
       return "The store does not answer %s, so it is not known who leads or could take over."
           .formatted(seen.node());
     }
+    String opening =
+        seen.leaderSeemsGone()
+            ? "The leader %s seems to be gone. When its lock expires, "
+            : "If %s is lost now, ";
     String premise =
-        seen.leaderName().map(name -> "If " + name + " is lost now, ").orElse("Nobody leads, and ");
+        seen.leaderName()
+            .map(name -> opening.replace("%s", name.value()))
+            .orElse("Nobody leads, and ");
     if (candidates.isEmpty()) {
       String outcome =
           survives().isPresent() ? "no member takes over" : "it is not known who takes over";

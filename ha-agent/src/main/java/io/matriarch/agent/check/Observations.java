@@ -13,6 +13,7 @@ import java.util.Optional;
 /**
  * Everything that a check is judged by.
  *
+ * @param cluster its scope
  * @param node the member that gathered it
  * @param view the store's keys; empty if the store did not answer
  * @param members all that the store lists, or listed last
@@ -21,6 +22,7 @@ import java.util.Optional;
  * @param now wall-clock time, for certificates
  */
 public record Observations(
+    String cluster,
     NodeName node,
     Optional<ClusterView> view,
     ClusterConfig config,
@@ -43,6 +45,26 @@ public record Observations(
 
   List<MemberFacts> replicas() {
     return members.stream().filter(member -> !leads(member)).toList();
+  }
+
+  /** A silent agent alone proves nothing: its PostgreSQL may still take writes. */
+  boolean leaderSeemsGone() {
+    List<MemberFacts> direct =
+        replicas().stream()
+            .filter(m -> m.serverRuns() && !m.published().tags().nostream())
+            .filter(m -> m.published().tags().replicatefrom().isEmpty())
+            .toList();
+    return leaderName().isPresent()
+        && leader().filter(MemberFacts::answers).isEmpty()
+        && !direct.isEmpty()
+        && direct.stream().noneMatch(MemberFacts::streams);
+  }
+
+  /** The other members that answer lack the store too. One member alone may just be cut off. */
+  boolean storeLost() {
+    List<MemberFacts> others =
+        members.stream().filter(m -> m.answers() && !m.name().equals(node)).toList();
+    return view.isEmpty() && !others.isEmpty() && others.stream().allMatch(MemberFacts::lacksStore);
   }
 
   boolean synchronous() {

@@ -74,7 +74,7 @@ final class Risks {
     cluster(
         "leader-gone",
         CRITICAL,
-        leaderSeemsGone(),
+        seen.leaderSeemsGone(),
         "The leader does not answer, and no replica streams from it.",
         "Check its machine. If it is gone, its lock expires within ttl.");
     members(
@@ -98,7 +98,7 @@ final class Risks {
     cluster(
         "no-candidate",
         CRITICAL,
-        forecast.survives().equals(Optional.of(false)) && !paused && !seen.storeFull(),
+        known && forecast.survives().equals(Optional.of(false)) && !paused && !seen.storeFull(),
         "No member can take over: " + forecast.obstacles() + ".",
         "Add a replica, or mend one; matriarchctl why shows what it waits for.");
     members(
@@ -116,19 +116,6 @@ final class Risks {
         "Remove that cause; until then a failover takes up to ttl.");
   }
 
-  /** A silent agent alone proves nothing: its PostgreSQL may still take writes. */
-  private boolean leaderSeemsGone() {
-    List<MemberFacts> direct =
-        seen.replicas().stream()
-            .filter(m -> m.serverRuns() && !m.published().tags().nostream())
-            .filter(m -> m.published().tags().replicatefrom().isEmpty())
-            .toList();
-    return seen.leaderName().isPresent()
-        && seen.leader().filter(MemberFacts::answers).isEmpty()
-        && !direct.isEmpty()
-        && direct.stream().noneMatch(MemberFacts::streams);
-  }
-
   private void replicas() {
     List<String> missing = seen.missing().stream().map(NodeName::value).sorted().toList();
     if (!missing.isEmpty()) {
@@ -138,7 +125,9 @@ final class Risks {
               WARNING,
               missing,
               "The store no longer lists " + Words.list(missing, "and") + ".",
-              "Start its agent, or replace it. If it has left for good, run matriarchctl reload CLUSTER."));
+              "Start its agent, or replace it. If it has left for good, run matriarchctl reload "
+                  + seen.cluster()
+                  + "."));
     }
     Predicate<MemberFacts> follows =
         m -> seen.leaderName().isPresent() && !seen.leads(m) && m.answers() && !m.peer().primary();
@@ -187,6 +176,12 @@ final class Risks {
   private void store() {
     StoreServers servers = seen.store().orElse(StoreServers.UNTOLD);
     cluster(
+        "store-away",
+        CRITICAL,
+        seen.storeLost(),
+        "No member that answers can read the store, so none can take the leader lock.",
+        "Restore the store's majority, or the network to it.");
+    cluster(
         "store-full",
         CRITICAL,
         servers.full(),
@@ -204,7 +199,9 @@ final class Risks {
         WARNING,
         !servers.silent().isEmpty(),
         "The store does not answer at " + String.join(", ", servers.silent()) + ".",
-        "Bring that server back before another one fails.");
+        seen.view().isPresent()
+            ? "Bring that server back before another one fails."
+            : "Start the servers that are down, or mend the network to them.");
     cluster(
         "store-version",
         WARNING,
@@ -369,7 +366,7 @@ final class Risks {
     cluster(
         "store-away",
         UNKNOWN,
-        seen.view().isEmpty(),
+        seen.view().isEmpty() && !seen.storeLost(),
         "The store does not answer " + seen.node() + ". No member can take over while it is away.",
         "Restore the store's majority, or this member's way to it.");
     cluster(

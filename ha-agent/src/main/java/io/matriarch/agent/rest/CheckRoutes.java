@@ -240,7 +240,14 @@ final class CheckRoutes implements AutoCloseable {
     List<NodeName> missing = roster.missing().stream().map(MemberRecord::name).toList();
     return Report.of(
         new Observations(
-            status.name(), view, status.config(), members, missing, store, ticker.wallClock()));
+            status.cluster().scope(),
+            status.name(),
+            view,
+            status.config(),
+            members,
+            missing,
+            store,
+            ticker.wallClock()));
   }
 
   private CompletableFuture<List<MemberFacts>> members(Optional<ClusterView> view) {

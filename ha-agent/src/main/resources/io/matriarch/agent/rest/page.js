@@ -102,7 +102,7 @@ function summary() {
   }
   const {level, headline} = cluster, risks = check?.findings.length;
   if (level !== 'ok') return [level, {busy: 'In progress.', warning: 'Attention.', critical: 'Trouble.'}[level], headline];
-  if (!check) return checkFailed ? ['unknown', 'Running, but not checked.', headline] : ['ok', 'Running.', headline];
+  if (!check) return ['unknown', checkFailed ? 'Running, but not checked.' : 'Checking…', headline];
   if (!risks) return ['ok', 'All is well.', headline];
   return [check.status.toLowerCase(), `Running, with ${count(risks, 'risk')}.`, headline];
 }

@@ -149,6 +149,17 @@ class CheckTest {
               c.keys.inView = false;
               c.store = Optional.empty();
             }),
+        row("CRITICAL store-away []", c -> withoutStore(c, c.a, c.b, c.c)),
+        row(
+            "CRITICAL store-away [], UNKNOWN member-silent [a]",
+            c -> withoutStore(c, c.b, c.c).a.silent()),
+        row("UNKNOWN store-away []", c -> withoutStore(c, c.a, c.b)),
+        row(
+            "UNKNOWN store-away [], UNKNOWN member-silent [a, c]",
+            c -> {
+              withoutStore(c, c.b).a.silent();
+              c.c.silent();
+            }),
         row("UNKNOWN store-unchecked []", c -> c.store = Optional.empty()),
         row("UNKNOWN leader-unlisted []", c -> c.nodes.remove("a")),
         row("UNKNOWN member-silent [b]", c -> c.b.silent()),
@@ -181,9 +192,32 @@ class CheckTest {
     return cluster;
   }
 
+  /** b makes the check, and its own read fails. */
+  private static CheckedCluster withoutStore(CheckedCluster cluster, CheckedCluster.Node... nodes) {
+    cluster.keys.inView = false;
+    Stream.of(nodes).forEach(node -> node.facts.put("reads_store", false));
+    return cluster;
+  }
+
+  @Test
+  void aStoreThatIsAwayHasNoServerToSpare() {
+    StoreServers twoSilent = new StoreServers(3, List.of("e1", "e2"), List.of(), false);
+
+    assertThat(
+            changed(c -> withoutStore(c, c.a, c.b, c.c).store = Optional.of(twoSilent)).findings())
+        .extracting(Finding::remedy)
+        .hasSize(2)
+        .noneMatch(remedy -> remedy.contains("before another one fails"));
+  }
+
   @TestFactory
   Stream<DynamicTest> verdicts() {
     return Stream.of(
+        verdict(false, "so no failover is possible.", c -> withoutStore(c, c.a, c.b, c.c)),
+        verdict(
+            true,
+            "The leader a seems to be gone. When its lock expires, b or c takes over",
+            c -> withoutStreams(c).a.silent()),
         verdict(true, "If a is lost now, b or c takes over" + ASYNC, c -> {}),
         verdict(true, "c or b takes over" + ASYNC, c -> c.b.behind(10)),
         verdict(true, "c or b takes over" + ASYNC, c -> c.c.tags.put("failover_priority", 2)),
@@ -353,7 +387,8 @@ class CheckTest {
       assertThat(check(http, node, ticker, "b")).contains(missed + "c and d.");
       assertThat(check(http, node, ticker, "b", "c")).contains(missed + "d.");
       assertThat(check(http, node, ticker, "b", "c", "new")).doesNotContain(missed);
-      assertThat(check(http, node, ticker, "b", "c")).contains(missed + "new.");
+      assertThat(check(http, node, ticker, "b", "c"))
+          .contains(missed + "new.", "matriarchctl reload batman.");
       server.reconfigure(section);
       assertThat(check(http, node, ticker, "b", "c")).doesNotContain(missed);
     }

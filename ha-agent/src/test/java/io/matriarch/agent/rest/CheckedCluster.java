@@ -143,6 +143,14 @@ final class CheckedCluster {
                         v.failsafe(),
                         beacon));
     return Report.of(
-        new Observations(status.name(), view, status.config(), members, List.of(), store, NOW));
+        new Observations(
+            status.cluster().scope(),
+            status.name(),
+            view,
+            status.config(),
+            members,
+            List.of(),
+            store,
+            NOW));
   }
 }

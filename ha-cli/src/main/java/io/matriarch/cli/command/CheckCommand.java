@@ -2,17 +2,29 @@ package io.matriarch.cli.command;
 
 import io.matriarch.agent.client.ClusterException;
 import io.matriarch.agent.client.Member;
+import io.matriarch.agent.input.BoundedBody;
 import io.matriarch.agent.rest.SpacedJson;
 import io.matriarch.cli.CtlException;
 import io.matriarch.cli.cluster.Cluster;
+import io.matriarch.cli.config.CtlConfig;
+import io.matriarch.cli.config.RestAccess;
 import io.matriarch.cli.terminal.Terminal;
 import io.matriarch.core.config.Json;
+import io.matriarch.core.peer.PeerUrl;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -33,6 +45,9 @@ final class CheckCommand implements Callable<Integer> {
   private static final List<String> STATES = List.of("OK", "WARNING", "CRITICAL", "UNKNOWN");
 
   private static final String UNKNOWN = "UNKNOWN";
+  private static final String ROUTE = "/ha/check";
+  private static final Duration ANSWER_WITHIN = Duration.ofSeconds(10);
+  private static final int LONGEST_REPORT_BYTES = 1 << 20;
 
   private enum Output {
     PRETTY,
@@ -57,7 +72,7 @@ final class CheckCommand implements Callable<Integer> {
   public Integer call() {
     Map<String, Object> report;
     try {
-      report = ask(cluster.read(session));
+      report = check(session.config());
     } catch (CtlException e) {
       report = unknown(e.getMessage());
     }
@@ -71,15 +86,69 @@ final class CheckCommand implements Callable<Integer> {
     return STATES.indexOf(UNKNOWN);
   }
 
+  /** Without the store's list of members, only the agent of the configuration file is known. */
+  private Map<String, Object> check(CtlConfig config) {
+    Cluster read;
+    try {
+      read = cluster.read(session);
+    } catch (CtlException unread) {
+      String agent =
+          config.agent().filter(any -> cluster.isConfigured(session)).orElseThrow(() -> unread);
+      return askInstead(agent + ROUTE, config, unread.getMessage());
+    }
+    return ask(read);
+  }
+
+  private static Map<String, Object> askInstead(String url, CtlConfig config, String why) {
+    Map<String, Object> report = new LinkedHashMap<>(get(url, config.access()));
+    if (!isReport(report, config.scope().orElseThrow())) {
+      return unknown(
+          "%s; %s gives no report either, so ask another member for GET %s"
+              .formatted(why, url, ROUTE));
+    }
+    List<Object> unchecked = new ArrayList<>(list(report, "not_checked"));
+    unchecked.add("the store from here (%s); %s was asked instead".formatted(why, url));
+    report.put("not_checked", unchecked);
+    return report;
+  }
+
+  /** Empty if no JSON object comes in time. The route needs no credentials. */
+  private static Map<String, Object> get(String url, RestAccess access) {
+    HttpClient.Builder client =
+        HttpClient.newBuilder()
+            .version(HttpClient.Version.HTTP_1_1)
+            .proxy(HttpClient.Builder.NO_PROXY);
+    if (url.startsWith("https:")) {
+      client.sslContext(access.tls());
+    }
+    try {
+      HttpRequest request = HttpRequest.newBuilder(PeerUrl.forHttpClient(URI.create(url))).build();
+      byte[] body =
+          client
+              .build()
+              .sendAsync(request, BoundedBody.ofAtMost(LONGEST_REPORT_BYTES))
+              .orTimeout(ANSWER_WITHIN.toMillis(), TimeUnit.MILLISECONDS)
+              .join()
+              .body();
+      return Json.object(new String(body, StandardCharsets.UTF_8)).orElse(Map.of());
+    } catch (UnknownHostException | IllegalArgumentException | CompletionException unanswered) {
+      return Map.of();
+    }
+  }
+
+  private static boolean isReport(Map<String, Object> answer, String scope) {
+    return STATES.contains(String.valueOf(answer.get("status")))
+        && scope.equals(answer.get("cluster"));
+  }
+
   /** A member that has lost the store cannot judge the election, so the next one is asked. */
   private static Map<String, Object> ask(Cluster cluster) {
     Optional<Map<String, Object>> withoutStore = Optional.empty();
     List<String> failures = new ArrayList<>();
     for (Member member : cluster.leaderFirst()) {
       try {
-        Map<String, Object> report = cluster.document(member, "/ha/check");
-        if (!STATES.contains(String.valueOf(report.get("status")))
-            || !cluster.name().equals(report.get("cluster"))) {
+        Map<String, Object> report = cluster.document(member, ROUTE);
+        if (!isReport(report, cluster.name())) {
           failures.add(member.name() + " gives no report (Patroni, an older agent, or too busy)");
         } else if (findings(report).noneMatch(finding -> "store-away".equals(finding.get("id")))) {
           return report;

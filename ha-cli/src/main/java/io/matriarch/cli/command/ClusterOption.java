@@ -19,4 +19,10 @@ final class ClusterOption {
   Cluster read(Session session) {
     return session.read(session.scope(scope), group.orConfigured(session));
   }
+
+  /** Whether it is the cluster of the configuration file. */
+  boolean isConfigured(Session session) {
+    return group.named().isEmpty()
+        && session.config().scope().filter(own -> own.equals(scope.orElse(own))).isPresent();
+  }
 }

@@ -13,6 +13,7 @@ import java.util.OptionalInt;
  * @param store which store; absent: none was named
  * @param group the Citus group meant where none is named
  * @param access how members' REST APIs are spoken to
+ * @param agent the REST API of the file's own member, as {@code http://host:port}
  */
 public record CtlConfig(
     String source,
@@ -20,7 +21,8 @@ public record CtlConfig(
     String namespace,
     Optional<StoreChoice> store,
     OptionalInt group,
-    RestAccess access) {
+    RestAccess access,
+    Optional<String> agent) {
 
   /** The section below a key, or an empty one. */
   @SuppressWarnings("unchecked") // keys were made text when the file was read

@@ -15,6 +15,7 @@ import java.util.function.Consumer;
 /** Reads the configuration. Blocks for as long as reading files takes; no state. */
 public final class CtlConfigReader {
   private static final String VARIABLES = "PATRONI_";
+  private static final String WITH_PORT = ".*:\\d+";
 
   private CtlConfigReader() {}
 
@@ -49,7 +50,21 @@ public final class CtlConfigReader {
         url.flatMap(DcsUrl::namespace).or(() -> text(document, "namespace")).orElse("service"),
         url.map(DcsUrl::store).or(() -> store(document)),
         group(document),
-        RestAccess.read(document, insecure));
+        RestAccess.read(document, insecure),
+        url.isPresent() ? Optional.empty() : agent(CtlConfig.section(document, "restapi")));
+  }
+
+  /** As in the agent, an address without a port has that of {@code listen}. */
+  private static Optional<String> agent(Map<String, Object> rest) {
+    String scheme = text(rest, "certfile").isPresent() ? "https://" : "http://";
+    String port =
+        text(rest, "listen")
+            .filter(listen -> listen.matches(WITH_PORT))
+            .map(listen -> listen.substring(listen.lastIndexOf(':')))
+            .orElse(":8008");
+    return text(rest, "connect_address")
+        .filter(address -> address.matches("[\\w.:\\[\\]-]+"))
+        .map(address -> scheme + address + (address.matches(WITH_PORT) ? "" : port));
   }
 
   /** Without any source there is nothing to be read, which need not be wrong. */

@@ -57,6 +57,36 @@ class CheckCommandTest {
   }
 
   @Test
+  void withoutTheStoreTheConfiguredAgentIsAsked(@TempDir Path home) throws IOException {
+    String agent = "127.0.0.1:" + batman.api(1).port();
+    batman.configure(home, "scope: batman\nrestapi: {connect_address: '" + agent + "'}\n");
+    batman.api(1).answers(ROUTE, 200, report("CRITICAL", "store-away"));
+    batman.store().down(true);
+
+    assertThat(batman.run(terminal, "check")).isEqualTo(2);
+    assertThat(terminal.printed())
+        .startsWith("MATRIARCH CRITICAL - batman: ")
+        .contains("http://" + agent + "/ha/check was asked instead");
+
+    batman.api(1).close();
+    assertThat(batman.run(terminal, "check")).isEqualTo(3);
+    assertThat(terminal.printed()).contains("ask another member for GET /ha/check");
+  }
+
+  @Test
+  void anAgentOfAnotherClusterIsNotBelieved(@TempDir Path home) throws IOException {
+    batman.configure(
+        home,
+        "scope: batman\nrestapi: {connect_address: 127.0.0.1, listen: '127.0.0.1:%d'}\n"
+            .formatted(batman.api(1).port()));
+    batman.api(1).answers(ROUTE, 200, report("OK", "none").replace("batman", "robin"));
+    batman.store().down(true);
+
+    assertThat(batman.run(terminal, "check")).isEqualTo(3);
+    assertThat(batman.api(1).requests()).containsExactly(ROUTE);
+  }
+
+  @Test
   void membersWithoutTheRouteGiveUnknown() {
     batman.allAnswer(ROUTE, 200, "{\"state\": \"running\"}");
 

@@ -132,7 +132,8 @@ class CheckEndToEnd {
     Wait.until("a silent server", SOON, () -> findings().contains("store-server-silent"));
     etcd.get(1).destroyForcibly();
     Wait.until("the store away", SOON, () -> findings().contains("store-away"));
-    assertThat(report()).containsEntry("survives", null);
+    Wait.until("no failover", SOON, () -> Boolean.FALSE.equals(report().get("survives")));
+    assertThat(report()).containsEntry("status", "CRITICAL");
     for (DemoNode node : cluster.nodes()) {
       node.kill();
     }
