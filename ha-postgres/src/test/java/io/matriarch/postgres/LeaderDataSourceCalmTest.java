@@ -251,7 +251,11 @@ class LeaderDataSourceCalmTest {
         assertThat(standIn.isValid(30)).isTrue();
         cluster.sql("node2", "SELECT pg_wal_replay_resume()");
 
-        await().atMost(ThreeNodes.SOON).until(() -> reader(routed).equals("node2"));
+        // The pool may still lend the connection that was ended when its replica fell back.
+        await()
+            .atMost(ThreeNodes.SOON)
+            .ignoreExceptionsInstanceOf(SQLException.class)
+            .until(() -> reader(routed).equals("node2"));
         await().atMost(ThreeNodes.SOON).until(() -> !standIn.isValid(30));
         assertThat(cluster.server(standIn)).isEqualTo("node2");
         assertThat(cluster.server(pinned)).isEqualTo("node1");
