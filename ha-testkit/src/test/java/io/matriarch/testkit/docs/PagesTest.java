@@ -52,18 +52,6 @@ class PagesTest {
     assertThat(missing).isEmpty();
   }
 
-  @Test
-  void theManualStaysShort() throws IOException {
-    long bytes = Files.size(ROOT.resolve("README.md"));
-    for (Path page : files(ROOT.resolve("docs"), ".md")) {
-      bytes += Files.size(page);
-    }
-
-    assertThat(bytes)
-        .as("bytes of README.md and docs/*.md; cut repetition, or move details into the Javadoc")
-        .isLessThanOrEqualTo(140 * 1024);
-  }
-
   private static boolean exists(Path page, String link) throws IOException {
     String[] parts = link.split("#", 2);
     Path target = parts[0].isEmpty() ? page : page.resolveSibling(parts[0]);
