@@ -48,13 +48,18 @@ unpack() {
   rm -rf "$new/download" "$folder" && mv "$new" "$folder"
 }
 
+# missing_packages PACKAGE...: which of them, and of those that they need, are not installed.
+missing_packages() {
+  in_suite "$(own_suite)" apt-get -s -q --no-install-recommends --no-upgrade install "$@" | sed -n 's/^Inst \([^ ]*\) .*/\1/p'
+}
+
 # unpack_with_missing FOLDER PACKAGE...: the packages of this machine's own suite and those that
 # they need; only what is not installed.
 unpack_with_missing() {
   local suite folder=$1 missing
   suite=$(own_suite)
   shift
-  missing=$(in_suite "$suite" apt-get -s -q --no-install-recommends --no-upgrade install "$@" | sed -n 's/^Inst \([^ ]*\) .*/\1/p')
+  missing=$(missing_packages "$@")
   if [ -z "$missing" ]; then
     mkdir -p "$folder"
   else
@@ -74,6 +79,16 @@ make_program() {
   shift
   mkdir -p "${file%/*}" && printf '#!/bin/sh\nexec %s "$@"\n' "$*" >"$file" && chmod 755 "$file"
 }
+
+# program_in FOLDER NAME: the program in this folder of the cache. The PATH may hold any version, so it is the last resort.
+program_in() {
+  if [[ -x $cache/$1/$2 || -n ${only_fetched:-} ]] || ! type -P "$2"; then say "$cache/$1/$2"; fi
+}
+
+# without_path COMMAND...: program_in ignores the PATH meanwhile, so that a program there prevents no fetch.
+without_path() { only_fetched=yes "$@"; }
+
+has_conda() { [ -n "$(type -P micromamba mamba conda)" ]; }
 
 # from_conda_forge FOLDER PACKAGE...: with whichever client this machine has.
 from_conda_forge() {

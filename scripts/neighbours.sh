@@ -38,18 +38,19 @@ fetch_etcd() { look_at_suite "$1" && unpack "$1" "$cache/etcd-$2" etcd-server; }
 
 usable_etcd() { [[ $("$cache/etcd-$1/usr/bin/etcd" --version 2>/dev/null) == "etcd Version: $1."* ]]; }
 
+usable_default_etcd() { "$(program_in etcd-3.5/usr/bin etcd)" --version >/dev/null 2>&1; }
+
 # ensure_etcd LOG: tells the programs that are started where it is; fails if it is nowhere.
 ensure_etcd() {
   export MATRIARCH_CACHE=$cache
   neighbours_missing=()
-  [ -n "${MATRIARCH_ETCD:-}" ] || command -v etcd >/dev/null ||
-    ensure_neighbour "$1" "etcd 3.5" "usable_etcd 3.5" "fetch_etcd trixie 3.5"
+  [ -n "${MATRIARCH_ETCD:-}" ] || ensure_neighbour "$1" "etcd 3.5" usable_default_etcd "fetch_etcd trixie 3.5"
   [ "${#neighbours_missing[@]}" -eq 0 ]
 }
 
 fetch_consul() { look_at_suite bullseye && unpack bullseye "$cache/consul" consul; }
 
-consul_version() { "${MATRIARCH_CONSUL:-$(type -P consul || say "$cache/consul/usr/bin/consul")}" --version 2>/dev/null | sed -n 1p; }
+consul_version() { "${MATRIARCH_CONSUL:-$(program_in consul/usr/bin consul)}" --version 2>/dev/null | sed -n 1p; }
 
 usable_consul() { [ -n "$(consul_version)" ]; }
 
@@ -61,23 +62,28 @@ ensure_store() {
   [[ " $* " != *" --dcs kubernetes "* ]] || ensure_kubernetes "$1/kubernetes.log" || true
 }
 
-# fetch_program NAME PACKAGE FILE: a program of this machine's own suite with the libraries it needs.
+# fetch_program NAME FILE PACKAGE...: a program of this machine's own suite with the libraries it needs.
+# The named packages are fetched even if they are installed, perhaps in another version.
 fetch_program() {
-  local dir=$cache/$1
-  look_at_suite "$(own_suite)" && unpack_with_missing "$dir" "$2" || return 1
-  make_program "$dir/bin/$1" env "LD_LIBRARY_PATH='$(library_path "$dir")'" "'$dir/$3'"
+  local dir=$cache/$1 suite packages
+  suite=$(own_suite)
+  look_at_suite "$suite" || return 1
+  packages=$({ printf '%s\n' "${@:3}" && missing_packages "${@:3}"; } | sort -u | sed "s|\$|/$suite|")
+  # shellcheck disable=SC2086
+  unpack "$suite" "$dir" $packages || return 1
+  make_program "$dir/bin/$1" env "LD_LIBRARY_PATH='$(library_path "$dir")'" "'$dir/$2'"
 }
 
-usable_pgbouncer() { command -v pgbouncer >/dev/null || "$cache/pgbouncer/bin/pgbouncer" --version >/dev/null 2>&1; }
+usable_pgbouncer() { "$(program_in pgbouncer/bin pgbouncer)" --version >/dev/null 2>&1; }
 
-usable_chromium() { command -v chromium >/dev/null || "$cache/chromium/bin/chromium" --version >/dev/null 2>&1; }
+usable_chromium() { "$(program_in chromium/bin chromium)" --version >/dev/null 2>&1; }
 
-usable_prometheus() { command -v prometheus >/dev/null || "$cache/prometheus/bin/prometheus" --version >/dev/null 2>&1; }
+usable_prometheus() { "$(program_in prometheus/bin prometheus)" --version >/dev/null 2>&1; }
 
 # The server comes in the package of promtool, which is fetched before it.
 fetch_prometheus() {
   local dir=$cache/promtool
-  [ -x "$dir/usr/bin/prometheus" ] || fetch_program promtool prometheus usr/bin/promtool || return 1
+  [ -x "$dir/usr/bin/prometheus" ] || fetch_program promtool usr/bin/promtool prometheus || return 1
   make_program "$cache/prometheus/bin/prometheus" env "LD_LIBRARY_PATH='$(library_path "$dir")'" "'$dir/usr/bin/prometheus'"
 }
 
@@ -98,14 +104,15 @@ ensure_rpm() {
   usable_rpm
 }
 
-usable_haproxy() { command -v haproxy >/dev/null || "$cache/haproxy/bin/haproxy" -v >/dev/null 2>&1; }
+usable_haproxy() { "$(program_in haproxy/bin haproxy)" -v >/dev/null 2>&1; }
 
-usable_promtool() { command -v promtool >/dev/null || "$cache/promtool/bin/promtool" --version >/dev/null 2>&1; }
+usable_promtool() { "$(program_in promtool/bin promtool)" --version >/dev/null 2>&1; }
 
 # ensure_neighbour LOG WHAT USABLE FETCH: both are commands; a lack is added to neighbours_missing.
 ensure_neighbour() {
   local what=$2 usable=$3 fetch=$4
-  if ! $usable && is_debian; then
+  # shellcheck disable=SC2086
+  if ! without_path $usable && is_debian; then
     # shellcheck disable=SC2086
     quietly "$1" "Fetching $what (it is only unpacked; nothing is installed or started)" $fetch || true
   fi
@@ -123,11 +130,11 @@ ensure_neighbours() {
   ensure_neighbour "$1/etcd-3.4.log" "etcd 3.4" "usable_etcd 3.4" "fetch_etcd bookworm 3.4"
   ensure_neighbour "$1/consul.log" Consul usable_consul fetch_consul
   ensure_kubernetes "$1/kubernetes.log" || true
-  ensure_neighbour "$1/haproxy.log" "HAProxy" usable_haproxy "fetch_program haproxy haproxy usr/sbin/haproxy"
-  ensure_neighbour "$1/promtool.log" "promtool" usable_promtool "fetch_program promtool prometheus usr/bin/promtool"
+  ensure_neighbour "$1/haproxy.log" "HAProxy" usable_haproxy "fetch_program haproxy usr/sbin/haproxy haproxy"
+  ensure_neighbour "$1/promtool.log" "promtool" usable_promtool "fetch_program promtool usr/bin/promtool prometheus"
   ensure_neighbour "$1/prometheus.log" Prometheus usable_prometheus fetch_prometheus
-  ensure_neighbour "$1/pgbouncer.log" PgBouncer usable_pgbouncer "fetch_program pgbouncer pgbouncer usr/sbin/pgbouncer"
-  ensure_neighbour "$1/chromium.log" Chromium usable_chromium "fetch_program chromium chromium usr/lib/chromium/chromium"
+  ensure_neighbour "$1/pgbouncer.log" PgBouncer usable_pgbouncer "fetch_program pgbouncer usr/sbin/pgbouncer pgbouncer"
+  ensure_neighbour "$1/chromium.log" Chromium usable_chromium "fetch_program chromium usr/lib/chromium/chromium chromium chromium-common"
 }
 
 # Names and versions of what is there.

@@ -53,7 +53,7 @@ ensure_newest_postgres() {
   for dir in "/usr/lib/postgresql/$NEWEST_POSTGRES/bin" "/usr/pgsql-$NEWEST_POSTGRES/bin" "$fetched/bin"; do
     [ "$(postgres_major "$dir")" != "$NEWEST_POSTGRES" ] || { export MATRIARCH_NEWEST_POSTGRES_BIN=$dir && return; }
   done
-  [ -n "$(type -P micromamba mamba conda)" ] || return 1
+  has_conda || return 1
   quietly "$1" "Fetching PostgreSQL $NEWEST_POSTGRES into $cache (nothing is installed or started)" \
     from_conda_forge "$fetched" "postgresql=$NEWEST_POSTGRES" && export MATRIARCH_NEWEST_POSTGRES_BIN=$fetched/bin
 }

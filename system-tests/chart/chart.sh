@@ -25,14 +25,17 @@ chart_namespace=trial
 # Set only when a person has agreed to the use of this context of theirs.
 chart_context=
 
-kubernetes_client() { PATH=$cache/kubernetes-clients/bin:$PATH type -P "$1"; }
+kubernetes_client() { type -P "$(program_in kubernetes-clients/bin "$1")"; }
+
+usable_chart_clients() { kubernetes_client helm >/dev/null && kubernetes_client kubectl >/dev/null; }
 
 # ensure_chart_clients LOG: fails with the reason in chart_missing.
 ensure_chart_clients() {
   chart_missing="no helm or no kubectl: put both on the PATH, or install micromamba, with which they are fetched"
-  { kubernetes_client helm && kubernetes_client kubectl; } >/dev/null ||
+  without_path usable_chart_clients || ! has_conda ||
     quietly "$1" "Fetching helm and kubectl into $cache" \
-      from_conda_forge "$cache/kubernetes-clients" kubernetes-client=1.34 kubernetes-helm=3
+      from_conda_forge "$cache/kubernetes-clients" kubernetes-client=1.34 kubernetes-helm=3 || true
+  usable_chart_clients
 }
 
 # on_cluster PROGRAM CONTEXT-OPTION ARGUMENT...: never on a cluster that merely happens to be configured.

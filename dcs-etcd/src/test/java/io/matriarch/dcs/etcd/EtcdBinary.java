@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Finds the server's program: named by the environment, on the path, or where ./verify puts it. */
+/** Finds the server's program: named by the environment, where ./verify puts it, or on the path. */
 final class EtcdBinary {
   private EtcdBinary() {}
 
@@ -32,7 +32,7 @@ final class EtcdBinary {
     Stream<Path> onPath =
         Stream.of(System.getenv().getOrDefault("PATH", "").split(":"))
             .map(folder -> Path.of(folder, "etcd"));
-    return Stream.of(named, onPath, Stream.of(fetched("3.5"), older()))
+    return Stream.of(named, Stream.of(fetched("3.5"), older()), onPath)
         .flatMap(places -> places)
         .filter(Files::isExecutable)
         .findFirst();

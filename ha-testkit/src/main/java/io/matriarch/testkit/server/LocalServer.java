@@ -39,7 +39,7 @@ public abstract class LocalServer implements AutoCloseable {
     Runtime.getRuntime().addShutdownHook(lastResort);
   }
 
-  /** A program: named by {@code MATRIARCH_<NAME>}, on the path, or in this folder of the cache. */
+  /** A program: named by {@code MATRIARCH_<NAME>}, in this folder of the cache, or on the path. */
   public static Optional<Path> find(String name, String inCache) {
     Stream<Path> named =
         Stream.ofNullable(
@@ -53,7 +53,7 @@ public abstract class LocalServer implements AutoCloseable {
             .filter(Objects::nonNull)
             .map(cache -> cache + "/" + inCache);
     Stream<String> folders =
-        Stream.concat(Stream.of(System.getenv().getOrDefault("PATH", "").split(":")), caches);
+        Stream.concat(caches, Stream.of(System.getenv().getOrDefault("PATH", "").split(":")));
     return Stream.concat(named, folders.map(folder -> Path.of(folder, name)))
         .filter(Files::isExecutable)
         .findFirst();

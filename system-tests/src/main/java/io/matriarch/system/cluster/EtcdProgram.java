@@ -16,7 +16,7 @@ public record EtcdProgram(Path path) {
 
   private static final String VERSION = "etcd Version: ";
 
-  /** The program, named by the environment, on the path, or where {@code ./verify} puts it. */
+  /** The program, named by the environment, where {@code ./verify} puts it, or on the path. */
   public static Optional<EtcdProgram> find() {
     Stream<Path> named = Stream.ofNullable(System.getenv(ENVIRONMENT)).map(Path::of);
     Stream<Path> onPath =
@@ -28,7 +28,7 @@ public record EtcdProgram(Path path) {
                 cache ->
                     Stream.of("etcd-3.5", "etcd-3.4")
                         .map(folder -> cache.resolve(folder).resolve("usr/bin/etcd")));
-    return Stream.of(named, onPath, fetched)
+    return Stream.of(named, fetched, onPath)
         .flatMap(places -> places)
         .filter(Files::isExecutable)
         .findFirst()
