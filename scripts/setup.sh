@@ -2,6 +2,9 @@
 
 OLDEST_POSTGRES=13
 NEWEST_POSTGRES=18
+# What the test of pg_upgrade starts from. The machine's release can be of a later date than the target, and write what
+# that cannot read: 15.20 marks columns with pg_attver, which 18.6 rejects.
+UPGRADED_POSTGRES=15.18
 
 require_java_and_maven() {
   local java=java version
@@ -56,6 +59,18 @@ ensure_newest_postgres() {
   has_conda || return 1
   quietly "$1" "Fetching PostgreSQL $NEWEST_POSTGRES into $cache (nothing is installed or started)" \
     from_conda_forge "$fetched" "postgresql=$NEWEST_POSTGRES" && export MATRIARCH_NEWEST_POSTGRES_BIN=$fetched/bin
+}
+
+# ensure_upgraded_postgres LOG: exports the place of its programs. Without them, the test takes the machine's.
+ensure_upgraded_postgres() {
+  # Without the dot: the test replaces the version in a copy of the server, which also holds this path.
+  local fetched=$cache/postgresql-${UPGRADED_POSTGRES/./_}
+  [ -z "${MATRIARCH_UPGRADED_POSTGRES_BIN:-}" ] || return 0
+  if [ -z "$(postgres_major "$fetched/bin")" ]; then
+    has_conda && quietly "$1" "Fetching PostgreSQL $UPGRADED_POSTGRES into $cache (nothing is installed or started)" \
+      from_conda_forge "$fetched" "postgresql=$UPGRADED_POSTGRES" || return 1
+  fi
+  export MATRIARCH_UPGRADED_POSTGRES_BIN=$fetched/bin
 }
 
 unpack_postgres() { look_at_suite "$(own_suite)" && unpack_with_missing "$cache/postgresql" postgresql; }

@@ -12,6 +12,7 @@ import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.NodeFile;
 import io.matriarch.system.cluster.Passwords;
 import io.matriarch.system.cluster.ServerPrograms;
+import io.matriarch.system.cluster.StoreKind;
 import io.matriarch.system.cluster.Timing;
 import io.matriarch.system.cluster.Wait;
 import io.matriarch.system.load.Losses;
@@ -59,7 +60,9 @@ class ProceduresEndToEnd {
 
   @BeforeAll
   void start() throws Exception {
-    running = RunningCluster.prepare(new Timing(40, 2, 10), 3);
+    // pg_upgrade can fail from a release of a later date than its target, as the machine's may be.
+    Optional<ServerPrograms> old = RunningCluster.named("MATRIARCH_UPGRADED_POSTGRES_BIN");
+    running = RunningCluster.prepare(new Timing(40, 2, 10), 3, StoreKind.ZOOKEEPER, old);
     cluster = running.cluster();
     root = running.work().path();
     installed = cluster.file().programs();
@@ -185,9 +188,7 @@ class ProceduresEndToEnd {
   @Test
   @Order(4)
   void aMajorUpgradeKeepsDataAndConfigurationAndHasAWayBack() throws Exception {
-    Optional<ServerPrograms> newest =
-        Optional.ofNullable(System.getenv("MATRIARCH_NEWEST_POSTGRES_BIN"))
-            .flatMap(directory -> ServerPrograms.in(Path.of(directory)));
+    Optional<ServerPrograms> newest = RunningCluster.named("MATRIARCH_NEWEST_POSTGRES_BIN");
     assumeTrue(newest.isPresent(), "no PostgreSQL 18 in MATRIARCH_NEWEST_POSTGRES_BIN");
     Path place = Files.createDirectories(root.resolve("usr/lib/postgresql/18"));
     Files.createSymbolicLink(place.resolve("bin"), newest.get().directory());
@@ -271,7 +272,7 @@ class ProceduresEndToEnd {
     return segment;
   }
 
-  /** Links the machine's PostgreSQL, but gives a copy of the server another minor version. */
+  /** Links the cluster's PostgreSQL, but gives a copy of the server another minor version. */
   private void installAnotherMinorRelease() throws IOException {
     Path real = installed.directory().toRealPath();
     Path programs = Files.createDirectories(root.resolve("usr/lib/postgresql/15/bin"));

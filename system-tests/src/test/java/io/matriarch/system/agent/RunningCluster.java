@@ -42,12 +42,18 @@ public final class RunningCluster {
   public static RunningCluster prepare(Timing timing, int nodes, StoreKind store)
       throws IOException, InterruptedException {
     // Clusters on ZooKeeper run the machine's PostgreSQL, and those on other stores the newest.
-    Optional<ServerPrograms> programs =
-        Optional.ofNullable(System.getenv("MATRIARCH_NEWEST_POSTGRES_BIN"))
-            .filter(any -> store != StoreKind.ZOOKEEPER)
-            .map(Path::of)
-            .flatMap(ServerPrograms::in)
-            .or(ServerPrograms::find);
+    return prepare(
+        timing,
+        nodes,
+        store,
+        named("MATRIARCH_NEWEST_POSTGRES_BIN").filter(any -> store != StoreKind.ZOOKEEPER));
+  }
+
+  /** The same with these programs, or else the machine's. */
+  static RunningCluster prepare(
+      Timing timing, int nodes, StoreKind store, Optional<ServerPrograms> wanted)
+      throws IOException, InterruptedException {
+    Optional<ServerPrograms> programs = wanted.or(ServerPrograms::find);
     assumeTrue(programs.isPresent(), "no PostgreSQL server, 13 or newer, found");
     try {
       store.version();
@@ -60,6 +66,11 @@ public final class RunningCluster {
     RunningCluster running = new RunningCluster(work, cluster);
     Runtime.getRuntime().addShutdownHook(running.emergency);
     return running;
+  }
+
+  /** The programs in the directory that this variable names. */
+  static Optional<ServerPrograms> named(String variable) {
+    return Optional.ofNullable(System.getenv(variable)).map(Path::of).flatMap(ServerPrograms::in);
   }
 
   public DemoCluster cluster() {
