@@ -32,6 +32,7 @@ import java.util.TreeMap;
  * @param proxyUrl address of a connection pool in front of the member; empty if not published
  * @param paused the member sees the cluster paused
  * @param native_ true if the member is one of ours rather than another implementation
+ * @param epochs what its copy remembers; empty if the member knows nothing of epochs
  */
 public record MemberRecord(
     NodeName name,
@@ -52,7 +53,8 @@ public record MemberRecord(
     Optional<ScheduledRestart> scheduledRestart,
     String proxyUrl,
     boolean paused,
-    boolean native_) {
+    boolean native_,
+    Optional<Epochs> epochs) {
 
   /** Keeps copies. */
   public MemberRecord {
@@ -60,6 +62,72 @@ public record MemberRecord(
         pendingRestartReason.isEmpty()
             ? Collections.emptySortedMap()
             : Collections.unmodifiableSortedMap(new TreeMap<>(pendingRestartReason));
+  }
+
+  /**
+   * A member that knows nothing of epochs.
+   *
+   * @param name as there
+   * @param connUrl as there
+   * @param apiUrl as there
+   * @param state as there
+   * @param role as there
+   * @param version as there
+   * @param tags as there
+   * @param position as there
+   * @param received as there
+   * @param replayed as there
+   * @param replicationState as there
+   * @param timeline as there
+   * @param checkpointPending as there
+   * @param pendingRestart as there
+   * @param pendingRestartReason as there
+   * @param scheduledRestart as there
+   * @param proxyUrl as there
+   * @param paused as there
+   * @param native_ as there
+   */
+  public MemberRecord(
+      NodeName name,
+      String connUrl,
+      String apiUrl,
+      RunState state,
+      Role role,
+      String version,
+      Tags tags,
+      OptionalLong position,
+      OptionalLong received,
+      OptionalLong replayed,
+      Optional<String> replicationState,
+      OptionalLong timeline,
+      boolean checkpointPending,
+      boolean pendingRestart,
+      SortedMap<String, ParameterChange> pendingRestartReason,
+      Optional<ScheduledRestart> scheduledRestart,
+      String proxyUrl,
+      boolean paused,
+      boolean native_) {
+    this(
+        name,
+        connUrl,
+        apiUrl,
+        state,
+        role,
+        version,
+        tags,
+        position,
+        received,
+        replayed,
+        replicationState,
+        timeline,
+        checkpointPending,
+        pendingRestart,
+        pendingRestartReason,
+        scheduledRestart,
+        proxyUrl,
+        paused,
+        native_,
+        Optional.empty());
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.matriarch.core.resource;
 
+import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.ParameterChange;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
@@ -48,6 +49,7 @@ import java.util.TreeMap;
  * @param restorable there is no copy, and one can be made though nobody is there to copy from, as
  *     from a backup
  * @param confirmations of a running {@link SynchronousResource}: whom commits wait for
+ * @param epochs what the copy of an {@link EpochResource} remembers
  */
 public record ResourceReport(
     DataState data,
@@ -73,7 +75,8 @@ public record ResourceReport(
     Map<String, Object> attributes,
     boolean restartNeeded,
     boolean restorable,
-    Optional<Confirmations> confirmations) {
+    Optional<Confirmations> confirmations,
+    Epochs epochs) {
 
   /** How long a resource makes no progress before it is reported as {@link #hung}. */
   public static final Duration HUNG_AFTER = Duration.ofSeconds(5);
@@ -265,6 +268,121 @@ public record ResourceReport(
   }
 
   /**
+   * A report of a resource that remembers no epochs.
+   *
+   * @param data as there
+   * @param problem as there
+   * @param systemId as there
+   * @param running as there
+   * @param role as there
+   * @param position as there
+   * @param received as there
+   * @param replayed as there
+   * @param cleanShutdown as there
+   * @param sourceAddress as there
+   * @param streaming as there
+   * @param replicationState as there
+   * @param checkpointPending as there
+   * @param realignPossible as there
+   * @param spoiled as there
+   * @param slots as there
+   * @param history as there
+   * @param pendingRestart as there
+   * @param version as there
+   * @param startedAt as there
+   * @param attributes as there
+   * @param restartNeeded as there
+   * @param restorable as there
+   * @param confirmations as there
+   */
+  public ResourceReport(
+      DataState data,
+      Optional<String> problem,
+      Optional<String> systemId,
+      RunPhase running,
+      Role role,
+      Optional<Position> position,
+      OptionalLong received,
+      OptionalLong replayed,
+      boolean cleanShutdown,
+      Optional<String> sourceAddress,
+      boolean streaming,
+      Optional<String> replicationState,
+      boolean checkpointPending,
+      boolean realignPossible,
+      boolean spoiled,
+      SortedMap<String, Long> slots,
+      List<HistoryEntry> history,
+      SortedMap<String, ParameterChange> pendingRestart,
+      OptionalInt version,
+      Optional<String> startedAt,
+      Map<String, Object> attributes,
+      boolean restartNeeded,
+      boolean restorable,
+      Optional<Confirmations> confirmations) {
+    this(
+        data,
+        problem,
+        systemId,
+        running,
+        role,
+        position,
+        received,
+        replayed,
+        cleanShutdown,
+        sourceAddress,
+        streaming,
+        replicationState,
+        checkpointPending,
+        realignPossible,
+        spoiled,
+        slots,
+        history,
+        pendingRestart,
+        version,
+        startedAt,
+        attributes,
+        restartNeeded,
+        restorable,
+        confirmations,
+        Epochs.NONE);
+  }
+
+  /**
+   * {@return the same report of a copy that remembers this}
+   *
+   * @param remembered as it was before the position was taken
+   */
+  public ResourceReport withEpochs(Epochs remembered) {
+    return new ResourceReport(
+        data,
+        problem,
+        systemId,
+        running,
+        role,
+        position,
+        received,
+        replayed,
+        cleanShutdown,
+        sourceAddress,
+        streaming,
+        replicationState,
+        checkpointPending,
+        realignPossible,
+        spoiled,
+        slots,
+        history,
+        pendingRestart,
+        version,
+        startedAt,
+        attributes,
+        restartNeeded,
+        restorable,
+        confirmations,
+        remembered);
+  }
+
+  /**
    * {@return a report of these three, to which the rest is added}
    *
    * @param data whether there is a copy
@@ -278,27 +396,28 @@ public record ResourceReport(
   /** {@return the same after everything of it has ended, until somebody looks again} */
   public ResourceReport stopped() {
     return new ResourceReport(
-        data,
-        problem,
-        systemId,
-        RunPhase.STOPPED,
-        role,
-        position,
-        received,
-        replayed,
-        false,
-        Optional.empty(),
-        false,
-        Optional.empty(),
-        checkpointPending,
-        realignPossible,
-        spoiled,
-        slots,
-        history,
-        new TreeMap<>(),
-        version,
-        Optional.empty(),
-        attributes);
+            data,
+            problem,
+            systemId,
+            RunPhase.STOPPED,
+            role,
+            position,
+            received,
+            replayed,
+            false,
+            Optional.empty(),
+            false,
+            Optional.empty(),
+            checkpointPending,
+            realignPossible,
+            spoiled,
+            slots,
+            history,
+            new TreeMap<>(),
+            version,
+            Optional.empty(),
+            attributes)
+        .withEpochs(epochs);
   }
 
   /**
@@ -310,27 +429,28 @@ public record ResourceReport(
    */
   public ResourceReport hung(String symptom) {
     return new ResourceReport(
-        data,
-        Optional.of(symptom),
-        systemId,
-        RunPhase.UNRESPONSIVE,
-        role,
-        position,
-        received,
-        replayed,
-        false,
-        sourceAddress,
-        false,
-        Optional.empty(),
-        checkpointPending,
-        realignPossible,
-        spoiled,
-        slots,
-        history,
-        pendingRestart,
-        version,
-        startedAt,
-        Map.of(HUNG, true));
+            data,
+            Optional.of(symptom),
+            systemId,
+            RunPhase.UNRESPONSIVE,
+            role,
+            position,
+            received,
+            replayed,
+            false,
+            sourceAddress,
+            false,
+            Optional.empty(),
+            checkpointPending,
+            realignPossible,
+            spoiled,
+            slots,
+            history,
+            pendingRestart,
+            version,
+            startedAt,
+            Map.of(HUNG, true))
+        .withEpochs(epochs);
   }
 
   /** {@return whether this report was made by {@link #hung}} */

@@ -12,6 +12,7 @@ import java.util.OptionalLong;
 /** The value of a member key. */
 public final class MemberCodec {
   private static final String NATIVE = "matriarch";
+  private static final String EPOCHS = "epochs";
 
   private MemberCodec() {}
 
@@ -49,6 +50,7 @@ public final class MemberCodec {
         .scheduledRestart()
         .ifPresent(restart -> fields.put("scheduled_restart", RestartCodec.encode(restart)));
     putTrue(fields, "pause", member.paused());
+    member.epochs().ifPresent(epochs -> fields.put(EPOCHS, EpochsCodec.encode(epochs)));
     if (member.native_()) {
       fields.put(NATIVE, Versions.OURS);
     }
@@ -86,7 +88,8 @@ public final class MemberCodec {
         RestartCodec.decode(fields.get("scheduled_restart")),
         MemberAddress.withoutCredentials(Fields.text(fields.get("proxy_url"))),
         Values.bool(fields.get("pause")).orElse(false),
-        fields.containsKey(NATIVE));
+        fields.containsKey(NATIVE),
+        EpochsCodec.decode(fields.get(EPOCHS)));
   }
 
   private static void putText(Map<String, Object> fields, String key, String value) {

@@ -2,23 +2,59 @@ package io.matriarch.core.wire;
 
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Values;
+import io.matriarch.core.model.Epochs.Opening;
 import io.matriarch.core.model.NodeName;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** The state of synchronous replication. */
 public final class SyncCodec {
+  private static final String EPOCH = "epoch";
+
   private SyncCodec() {}
 
   /**
    * @param leader who owns the state
    * @param standbys who may take over, or votes
    * @param quorum how many votes a candidate needs; 0 in priority mode
+   * @param epoch empty if the leader knows nothing of epochs
    */
-  public record Sync(String leader, List<String> standbys, long quorum) {
+  public record Sync(String leader, List<String> standbys, long quorum, Optional<Epoch> epoch) {
+    /**
+     * The state as Patroni writes it.
+     *
+     * @param leader who owns the state
+     * @param standbys who may take over, or votes
+     * @param quorum how many votes a candidate needs
+     */
+    public Sync(String leader, List<String> standbys, long quorum) {
+      this(leader, standbys, quorum, Optional.empty());
+    }
+
+    /** {@return the number of its epoch; 0 if it has none} */
+    public long number() {
+      return epoch.map(Epoch::number).orElse(0L);
+    }
+
+    /** {@return where the last leader that was promoted began to write, if that is known} */
+    public Optional<Opening> opening() {
+      return epoch.flatMap(Epoch::opening);
+    }
+
+    /**
+     * {@return the copy that is listed under this name; empty if any copy counts}
+     *
+     * @param name a member
+     */
+    public String copyOf(String name) {
+      return epoch.map(Epoch::copies).map(copies -> copies.get(name)).orElse("");
+    }
+
     /** Keeps a copy of the standbys. */
     public Sync {
       standbys = List.copyOf(standbys);
@@ -46,6 +82,23 @@ public final class SyncCodec {
   }
 
   /**
+   * What a leader that knows of epochs adds to the state.
+   *
+   * @param number rises with each change of the state
+   * @param opening the newest opening that the leader's copy contains
+   * @param copies the copy of the leader and of each standby, by the member's name; an empty text
+   *     for a member that knows nothing of epochs
+   */
+  public record Epoch(long number, Optional<Opening> opening, SortedMap<String, String> copies) {
+    /** Keeps a copy that does not tell the names' case apart. */
+    public Epoch {
+      SortedMap<String, String> byName = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+      byName.putAll(copies);
+      copies = Collections.unmodifiableSortedMap(byName);
+    }
+  }
+
+  /**
    * {@return the document that says this}
    *
    * @param sync the state
@@ -56,7 +109,17 @@ public final class SyncCodec {
     fields.put("quorum", sync.quorum());
     List<String> sorted = sync.standbys().stream().sorted().toList();
     fields.put("sync_standby", sorted.isEmpty() ? null : String.join(",", sorted));
+    sync.epoch().ifPresent(epoch -> fields.put(EPOCH, encode(sync.leader(), epoch)));
     return Json.compact(fields);
+  }
+
+  private static Map<String, Object> encode(String leader, Epoch epoch) {
+    Map<String, Object> fields = new TreeMap<>();
+    fields.put("leader", leader);
+    fields.put("number", epoch.number());
+    fields.put("copies", epoch.copies());
+    epoch.opening().ifPresent(opening -> fields.put("opening", EpochsCodec.encode(opening)));
+    return fields;
   }
 
   /**
@@ -67,14 +130,37 @@ public final class SyncCodec {
   public static Optional<Sync> decode(String text) {
     return Json.object(text)
         .filter(fields -> !Fields.text(fields.get("leader")).isEmpty())
-        .map(
-            fields ->
-                new Sync(
-                    Fields.text(fields.get("leader")),
-                    Arrays.stream(Fields.text(fields.get("sync_standby")).split(","))
-                        .map(String::strip)
-                        .filter(name -> !name.isEmpty())
-                        .toList(),
-                    Values.integer(fields.get("quorum"), "").orElse(0)));
+        .map(SyncCodec::decode);
+  }
+
+  private static Sync decode(Map<String, Object> fields) {
+    String leader = Fields.text(fields.get("leader"));
+    List<String> standbys =
+        Arrays.stream(Fields.text(fields.get("sync_standby")).split(","))
+            .map(String::strip)
+            .filter(name -> !name.isEmpty())
+            .toList();
+    long quorum = Values.integer(fields.get("quorum"), "").orElse(0);
+    return new Sync(leader, standbys, quorum, epoch(fields.get(EPOCH), leader, standbys));
+  }
+
+  /** On Kubernetes the field outlives its writer, so it counts only beside the same names. */
+  private static Optional<Epoch> epoch(Object field, String leader, List<String> standbys) {
+    Map<String, Object> fields =
+        (field instanceof String text ? Json.object(text) : Json.asObject(field)).orElse(Map.of());
+    SortedMap<String, String> copies = new TreeMap<>();
+    Json.asObject(fields.get("copies"))
+        .orElse(Map.of())
+        .forEach((name, copy) -> copies.put(name, Fields.text(copy)));
+    Epoch epoch =
+        new Epoch(
+            Fields.number(fields.get("number"), 0).orElse(0),
+            EpochsCodec.opening(fields.get("opening")),
+            copies);
+    boolean belongs =
+        leader.equals(fields.get("leader"))
+            && copies.size() == standbys.size() + 1
+            && epoch.copies().keySet().containsAll(standbys);
+    return Optional.of(epoch).filter(any -> belongs);
   }
 }

@@ -1,0 +1,63 @@
+package io.matriarch.core.wire;
+
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.Epochs;
+import io.matriarch.core.model.Epochs.Opening;
+import io.matriarch.core.model.Position;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** What a copy remembers, as a JSON object: in its member's key and answers, and on its disk. */
+public final class EpochsCodec {
+  private EpochsCodec() {}
+
+  /**
+   * {@return the fields}
+   *
+   * @param epochs what a copy remembers
+   */
+  public static Map<String, Object> encode(Epochs epochs) {
+    Map<String, Object> fields = new LinkedHashMap<>();
+    fields.put("copy", epochs.copy());
+    fields.put("seen", epochs.seen());
+    fields.put("closed", epochs.closed());
+    epochs.joined().ifPresent(opening -> fields.put("joined", encode(opening)));
+    return fields;
+  }
+
+  static List<Long> encode(Opening opening) {
+    return List.of(opening.epoch(), opening.start().epoch(), opening.start().offset());
+  }
+
+  /**
+   * {@return what the fields say; empty if the value is no object}
+   *
+   * @param value any JSON value, or null
+   */
+  public static Optional<Epochs> decode(Object value) {
+    return Json.asObject(value)
+        .map(
+            fields ->
+                new Epochs(
+                    Fields.text(fields.get("copy")),
+                    number(fields.get("seen")),
+                    number(fields.get("closed")),
+                    opening(fields.get("joined"))));
+  }
+
+  static Optional<Opening> opening(Object field) {
+    return Json.asArray(field)
+        .filter(parts -> parts.size() == 3)
+        .map(
+            parts ->
+                new Opening(
+                    number(parts.get(0)),
+                    new Position(number(parts.get(1)), number(parts.get(2)))));
+  }
+
+  private static long number(Object field) {
+    return Fields.number(field, 0).orElse(0);
+  }
+}
