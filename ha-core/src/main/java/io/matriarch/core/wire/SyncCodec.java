@@ -85,11 +85,13 @@ public final class SyncCodec {
    * What a leader that knows of epochs adds to the state.
    *
    * @param number rises with each change of the state
-   * @param opening the newest opening that the leader's copy contains
+   * @param opening where the last leader that has published it began to write
+   * @param open that is the present leader; false until it has been promoted
    * @param copies the copy of the leader and of each standby, by the member's name; an empty text
    *     for a member that knows nothing of epochs
    */
-  public record Epoch(long number, Optional<Opening> opening, SortedMap<String, String> copies) {
+  public record Epoch(
+      long number, Optional<Opening> opening, boolean open, SortedMap<String, String> copies) {
     /** Keeps a copy that does not tell the names' case apart. */
     public Epoch {
       SortedMap<String, String> byName = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
@@ -118,6 +120,7 @@ public final class SyncCodec {
     fields.put("leader", leader);
     fields.put("number", epoch.number());
     fields.put("copies", epoch.copies());
+    fields.put("open", epoch.open());
     epoch.opening().ifPresent(opening -> fields.put("opening", EpochsCodec.encode(opening)));
     return fields;
   }
@@ -156,6 +159,7 @@ public final class SyncCodec {
         new Epoch(
             Fields.number(fields.get("number"), 0).orElse(0),
             EpochsCodec.opening(fields.get("opening")),
+            Boolean.TRUE.equals(fields.get("open")),
             copies);
     boolean belongs =
         leader.equals(fields.get("leader"))

@@ -3,15 +3,19 @@ package io.matriarch.testkit.policy;
 import io.matriarch.core.api.NodeSettings;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.Intent;
 import io.matriarch.core.internal.plan.Plan;
 import io.matriarch.core.internal.policy.Rule;
+import io.matriarch.core.internal.state.Capabilities;
 import io.matriarch.core.internal.state.Documents;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.Patience;
+import io.matriarch.core.internal.state.ResourceState;
 import io.matriarch.core.internal.state.StoreState;
+import io.matriarch.core.internal.state.SurveyState;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderBeacon;
@@ -19,13 +23,20 @@ import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.model.Term;
+import io.matriarch.core.peer.PeerStatus;
+import io.matriarch.core.resource.Divergence;
+import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.ResourceReport.DataState;
+import io.matriarch.core.resource.ResourceReport.RunPhase;
 import io.matriarch.core.store.LeaseToken;
 import io.matriarch.core.store.StoreTraits;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
@@ -42,7 +53,9 @@ final class SamplePlans {
   private SamplePlans() {}
 
   static Plan of(Rule row) {
-    return row.plan().apply(SITUATION);
+    boolean leaderless =
+        row.required().has(Fact.FETCH_DUE) || row.required().has(Fact.FAILSAFE_SOURCE_LOST);
+    return row.plan().apply(leaderless ? LEADERLESS : SITUATION);
   }
 
   static String intent(Plan plan) {
@@ -52,6 +65,39 @@ final class SamplePlans {
   }
 
   private static final Situation SITUATION = new Situation(state(), NOW);
+
+  private static final Situation LEADERLESS = new Situation(leaderless(state()), NOW);
+
+  /** A replica whose former leader has pinged it, and answers as a replica that is ahead. */
+  private static NodeState leaderless(NodeState led) {
+    ResourceReport report =
+        ResourceReport.builder(DataState.PRESENT, RunPhase.RUNNING, Role.REPLICA)
+            .position(new Position(1, 1))
+            .build();
+    PeerStatus ahead =
+        new PeerStatus(
+            OTHER,
+            true,
+            false,
+            Optional.of(new Position(1, 2)),
+            new Tags(Map.of("nofailover", true)),
+            false,
+            Optional.empty());
+    return led.capableOf(new Capabilities(true, false, true))
+        .with()
+        .lease(LeaseState.NONE)
+        .store(led.store().withView(Optional.of(view().withLeader(Optional.empty()))))
+        .leadership(led.leadership().withLastViewWithLeader(Optional.of(view())))
+        .resource(
+            led.resource()
+                .reported(report, NOW, NOW)
+                .judged(
+                    Optional.of(
+                        new ResourceState.Verdict(Divergence.IN_LINE, OTHER, new Term(1), NOW))))
+        .promises(led.promises().withFailsafeUntil(MonoTime.MAX))
+        .survey(SurveyState.NONE.answered(ahead, NOW))
+        .build();
+  }
 
   private static NodeState state() {
     NodeSettings settings =

@@ -133,14 +133,16 @@ final class TableChecks {
 
   /**
    * Leadership is never given up while the resource may write. In pause a server goes on whatever
-   * it is; what it has of another cluster was never this one's.
+   * it is; what it has of another cluster was never this one's, and one that was replaced gets no
+   * commit confirmed.
    */
   List<String> givingUp() {
     List<Clause> writes =
         with(
             FactSet.of(Fact.PRIMARY),
             FactSet.EMPTY,
-            new Clause(FactSet.EMPTY, FactSet.of(Fact.PAUSED, Fact.DATA_FOREIGN)));
+            new Clause(FactSet.EMPTY, FactSet.of(Fact.PAUSED, Fact.DATA_FOREIGN)),
+            new Clause(FactSet.EMPTY, FactSet.of(Fact.PAUSED, Fact.SYNC_SUPERSEDED)));
     return dangerous(plan -> plan.lease() == LeaseGoal.RELEASE, writes, "gives up leadership");
   }
 
@@ -174,7 +176,8 @@ final class TableChecks {
         || intent instanceof Intent.Cancel
         || intent instanceof Intent.Survey
         || intent instanceof Intent.Compare
-        || intent instanceof Intent.Run run && run.spec() instanceof TaskSpec.Follow;
+        || intent instanceof Intent.Run run
+            && (run.spec() instanceof TaskSpec.Follow || run.spec() instanceof TaskSpec.Detach);
   }
 
   private static List<Clause> with(FactSet holding, FactSet missing, Clause... more) {

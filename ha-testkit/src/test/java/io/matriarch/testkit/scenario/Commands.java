@@ -39,6 +39,10 @@ final class Commands {
                 }
                 stage.happens(new StoreEvent.Hint());
               }),
+          Map.entry("epoch", new EpochCommand()),
+          Map.entry(
+              "remembers",
+              (stage, words) -> stage.resource.epochs = EpochCommand.epochs(words).orElseThrow()),
           Map.entry("replicas", (stage, words) -> stage.resource.replicas(words)),
           Map.entry("request", new RequestCommand()),
           Map.entry(

@@ -52,13 +52,14 @@ final class MemberCommand implements Command {
             new TreeMap<>(),
             Optional.empty(),
             "",
-            false,
-            !words.has("foreign")));
+            words.has("paused"),
+            !words.has("foreign"),
+            EpochCommand.epochs(words)));
   }
 
   private static Tags tags(Words words) {
     Map<String, Object> tags = new LinkedHashMap<>();
-    for (String flag : List.of("nofailover", "nosync", "clonefrom")) {
+    for (String flag : List.of("nofailover", "nosync", "clonefrom", "discarding")) {
       if (words.has(flag)) {
         tags.put(flag, true);
       }

@@ -17,6 +17,7 @@ import io.matriarch.core.model.Permit;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.resource.Follower;
 import io.matriarch.core.resource.Retention;
+import io.matriarch.core.wire.EpochsCodec;
 import io.matriarch.core.wire.MemberCodec;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,6 +110,9 @@ final class Narrator {
     }
     if (effect instanceof ResourceEffect.Compare compare) {
       return "compare with " + compare.source().name();
+    }
+    if (effect instanceof ResourceEffect.Remember order) {
+      return "remember " + EpochsCodec.encode(order.epochs());
     }
     if (effect instanceof ResourceEffect.WaitFor order) {
       return "wait for "

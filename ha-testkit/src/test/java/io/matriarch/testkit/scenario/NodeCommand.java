@@ -14,9 +14,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * {@code node b [nofailover] [creates] [adopts] [judges] [paused]}: which node is looked at; {@code
- * node b stateless ttl 10s [minimum 30s]}: in an election without data; {@code tick 2s}: its store
- * asks for renewals.
+ * {@code node b [nofailover] [creates] [adopts] [judges] [paused] [with-epochs]}: which node is
+ * looked at; {@code node b stateless ttl 10s [minimum 30s]}: in an election without data; {@code
+ * tick 2s}: its store asks for renewals.
  */
 final class NodeCommand implements Command {
   @Override
@@ -49,7 +49,10 @@ final class NodeCommand implements Command {
           new StoreTraits("scripted", StoreTraits.ExpirySide.OBSERVER, Stage.UNHURRIED, true);
     }
     if (words.has("standby-capable")) {
-      stage.capabilities = new Capabilities(true, true);
+      stage.capabilities = new Capabilities(true, true, false);
+    }
+    if (words.has("with-epochs")) {
+      stage.capabilities = new Capabilities(true, false, true);
     }
     if (words.has("paused")) {
       stage.config = ClusterConfig.parse("{\"pause\": true}");

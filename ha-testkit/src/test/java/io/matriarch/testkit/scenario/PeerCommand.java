@@ -1,8 +1,11 @@
 package io.matriarch.testkit.scenario;
 
+import io.matriarch.core.internal.election.Copy;
+import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.peer.PeerStatus;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -37,6 +40,20 @@ final class PeerCommand implements Command {
   }
 
   private static Tags tags(Words words) {
+    Optional<Epochs> epochs = EpochCommand.epochs(words);
+    if (epochs.isPresent()) {
+      Copy copy =
+          Copy.of(
+              words.name(1),
+              words.position().orElseThrow(),
+              List.of(),
+              epochs.get(),
+              Optional.empty());
+      return new Tags(Map.of(Copy.TAG, copy.tag(), "nofailover", words.has("nofailover")));
+    }
+    if (words.has("streams_from_primary")) {
+      return new Tags(Map.of("streams_from_primary", true));
+    }
     if (words.has("detached")) {
       return new Tags(Map.of("voting", true, "detached", true));
     }

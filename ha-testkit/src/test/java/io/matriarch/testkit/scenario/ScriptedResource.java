@@ -1,6 +1,7 @@
 package io.matriarch.testkit.scenario;
 
 import io.matriarch.core.internal.effect.TaskEffect;
+import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.resource.Confirmations;
@@ -22,6 +23,7 @@ final class ScriptedResource {
   /** Whom its commits wait for, and how far these are; absent: it cannot tell. */
   Optional<Confirmations> confirmations = Optional.empty();
 
+  Epochs epochs = Epochs.NONE;
   boolean silent;
   Duration lookTakes = Stage.LATENCY;
   Optional<Divergence> comparison = Optional.of(Divergence.IN_LINE);

@@ -54,7 +54,7 @@ final class Stage {
   final Set<FactSet> situations = new LinkedHashSet<>();
   StoreTraits traits = new StoreTraits("scripted", StoreTraits.ExpirySide.SERVER, UNHURRIED, true);
   ClusterConfig config = ClusterConfig.DEFAULT;
-  Capabilities capabilities = new Capabilities(true, false);
+  Capabilities capabilities = new Capabilities(true, false, false);
   Optional<ElectionPolicy> election = Optional.empty();
   Optional<NodeSettings> settings = Optional.empty();
 
@@ -181,7 +181,9 @@ final class Stage {
   private void look(ResourceEffect effect) {
     if (effect instanceof ResourceEffect.Observe observe && !resource.silent) {
       arrives(
-          new ResourceEvent.Reported(observe.id(), now, resource.report.get()), resource.lookTakes);
+          new ResourceEvent.Reported(
+              observe.id(), now, resource.report.get().withEpochs(resource.epochs)),
+          resource.lookTakes);
     } else if (effect instanceof ResourceEffect.Compare compare) {
       resource.comparison.ifPresent(
           found -> arrives(new ResourceEvent.Compared(compare.id(), found)));
@@ -190,6 +192,9 @@ final class Stage {
     } else if (effect instanceof ResourceEffect.WaitFor order) {
       resource.waitFor(order.standbys());
       arrives(new ResourceEvent.Ordered(order.id(), true));
+    } else if (effect instanceof ResourceEffect.Remember order) {
+      resource.epochs = resource.epochs.and(order.epochs());
+      arrives(new ResourceEvent.Hint());
     } else if (effect instanceof ResourceEffect.Retain retain) {
       arrives(new ResourceEvent.Retained(retain.id()));
     }

@@ -3,6 +3,7 @@ package io.matriarch.testkit.scenario;
 import io.matriarch.core.internal.effect.TaskEffect;
 import io.matriarch.core.internal.event.TaskEvent;
 import io.matriarch.core.internal.event.TaskEvent.Outcome;
+import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.resource.TaskStage;
 import java.util.Optional;
 
@@ -32,6 +33,11 @@ final class TaskCommand implements Command {
                   task.id(), TaskStage.shutdownCheckpoint(words.position().orElseThrow())));
       default -> {
         stage.resource.task = Optional.empty();
+        if (words.has("done") && task.spec() instanceof TaskSpec.Detach detach) {
+          detach
+              .closing()
+              .ifPresent(told -> stage.resource.epochs = stage.resource.epochs.and(told));
+        }
         stage.happens(new TaskEvent.Finished(task.id(), outcome(words)));
       }
     }

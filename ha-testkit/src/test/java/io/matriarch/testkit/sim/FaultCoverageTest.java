@@ -9,13 +9,14 @@ import io.matriarch.testkit.sim.fault.PlannedFault;
 import io.matriarch.testkit.sim.run.RunResult;
 import io.matriarch.testkit.sim.run.SeedRun;
 import io.matriarch.testkit.store.StoreFlavour;
+import java.math.BigInteger;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** A row meets the faults that last while it decides, and no others. */
 class FaultCoverageTest {
-  private static final long OUTAGE = 1L << Fault.STORE_OUTAGE.ordinal();
+  private static final BigInteger OUTAGE = BigInteger.ZERO.setBit(Fault.STORE_OUTAGE.ordinal());
 
   @Test
   void aRowMeetsTheFaultUnderWhichItDecidesAndNoOther() {

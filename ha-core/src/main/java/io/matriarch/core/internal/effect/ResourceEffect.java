@@ -1,6 +1,7 @@
 package io.matriarch.core.internal.effect;
 
 import io.matriarch.core.model.Call;
+import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.resource.Retention;
@@ -21,6 +22,9 @@ public sealed interface ResourceEffect extends Effect {
 
   /** Have commits wait for these; empty: as the resource's own setting says. */
   record WaitFor(long id, Optional<SyncStandbys> standbys, Call call) implements ResourceEffect {}
+
+  /** Have the copy remember this; its completion is a hint, and the next look tells the result. */
+  record Remember(Epochs epochs, Call call) implements ResourceEffect {}
 
   /** Make the resource non-writable now; has no completion. */
   record Fence(String reason) implements ResourceEffect {}

@@ -1,17 +1,18 @@
 package io.matriarch.core.internal.election;
 
-import io.matriarch.core.internal.state.SurveyState;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.peer.PeerStatus;
+import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Is this node the best of those that answered? Members that do not answer, must not lead, are too
@@ -52,19 +53,37 @@ public final class Candidacy {
 
   public static Verdict judge(Situation s) {
     List<String> objections = new ArrayList<>();
-    Position own = own(s);
-    SurveyState survey = s.survey();
-    for (PeerStatus peer : survey.answers().values()) {
-      if (peer.reachable() && peer.primary() || counts(peer) && couldLead(s, peer)) {
-        objection(s, peer, own, objections);
-      } else if (isEvidence(s, peer, own)) {
-        objections.add("I may lack acknowledged commits: " + peer.name() + " is ahead of me");
+    for (PeerStatus peer : s.survey().answers().values()) {
+      Optional<String> better = better(s, peer);
+      if (better.isPresent()) {
+        objections.add(better.get());
+      } else if (isEvidence(s, peer)) {
+        objections.add(
+            "I may lack acknowledged commits: "
+                + peer.name()
+                + " is ahead of me"
+                + whyNotFetched(s, peer));
       } else if (readsItsWal(s, peer)) {
         objections.add(peer.name() + " does not know yet how far it is");
       }
     }
-    SyncMembers.missingVotes(s, own).ifPresent(objections::add);
+    SyncMembers.missingVotes(s).ifPresent(objections::add);
     return Verdict.of(objections);
+  }
+
+  /** Another member is primary, or is to take over rather than this one. */
+  static boolean yields(Situation s) {
+    return s.survey().answers().values().stream().anyMatch(peer -> better(s, peer).isPresent());
+  }
+
+  private static String whyNotFetched(Situation s, PeerStatus peer) {
+    return Fetching.result(s, peer)
+        .map(
+            last ->
+                last.outcome() == Divergence.DIVERGED
+                    ? ", on another history"
+                    : ", and its WAL cannot be fetched")
+        .orElse("");
   }
 
   /**
@@ -119,25 +138,70 @@ public final class Candidacy {
         && !s.leaderlessFor(READING_WAL);
   }
 
-  /** It cannot lead, and shows that this copy or the sync document may be an old one. */
-  private static boolean isEvidence(Situation s, PeerStatus peer, Position own) {
-    return SyncMembers.inForce(s)
-        && tellsItsCopy(peer)
-        && ahead(peer, own)
-        && (SyncMembers.heedsEverybody(s)
-            || theirs(peer, own).epoch() > own.epoch()
-            || restsOnRestartedVoter(s, own));
+  /**
+   * It is ahead by WAL that this node has not fetched, and this copy or the sync document may be an
+   * old one. Otherwise the votes prove that nobody was told of that WAL.
+   */
+  static boolean isEvidence(Situation s, PeerStatus peer) {
+    if (!SyncMembers.inForce(s) || !isAhead(s, peer) || Fetching.succeeded(s, peer)) {
+      return false;
+    }
+    boolean ranked = ranked(s, peer).isPresent();
+    boolean elsewhere =
+        Fetching.result(s, peer).filter(last -> last.outcome() == Divergence.DIVERGED).isPresent();
+    if (ranked && elsewhere && !outranksMe(s, peer)) {
+      return false;
+    }
+    return SyncMembers.heedsEverybody(s)
+        || (!ranked && theirs(peer, own(s)).epoch() > own(s).epoch())
+        || restsOnRestartedVoter(s);
   }
 
   /** A voter that was restored has forgotten what it had confirmed. */
-  private static boolean restsOnRestartedVoter(Situation s, Position own) {
+  private static boolean restsOnRestartedVoter(Situation s) {
     List<PeerStatus> sure =
         s.survey().answers().values().stream()
             .filter(peer -> !peer.tags().values().containsKey(RESTARTED))
             .toList();
-    return s.sync()
-        .filter(sync -> Votes.count(sync, s.self(), own, sure).missing() > 0)
-        .isPresent();
+    return SyncMembers.votes(s, sure).filter(votes -> votes.missing() > 0).isPresent();
+  }
+
+  /** The member's copy, if epochs order it and this one. */
+  private static Optional<Copy> ranked(Situation s, PeerStatus peer) {
+    return s.epoch()
+        .flatMap(
+            sync ->
+                s.copy()
+                    .flatMap(
+                        own ->
+                            Copy.of(peer, own.position())
+                                .filter(copy -> own.ranksWith(copy, sync))));
+  }
+
+  /** It may have WAL that continues the own. */
+  static boolean isAhead(Situation s, PeerStatus peer) {
+    return ranked(s, peer)
+        .map(copy -> s.copy().orElseThrow().isBehind(copy, s.epoch().orElseThrow()))
+        .orElseGet(() -> tellsItsCopy(peer) && (ahead(peer, own(s)) || hadNewerLeader(s, peer)));
+  }
+
+  /** Without a current document, what the copies remember still shows who has led last. */
+  private static boolean hadNewerLeader(Situation s, PeerStatus peer) {
+    return SyncMembers.inForce(s)
+        && s.sync().isEmpty()
+        && s.copy()
+            .filter(own -> own.rank().epoch() > 0)
+            .flatMap(
+                own ->
+                    Copy.of(peer, own.position())
+                        .filter(copy -> copy.rank().epoch() > own.rank().epoch()))
+            .isPresent();
+  }
+
+  private static boolean outranksMe(Situation s, PeerStatus peer) {
+    return ranked(s, peer)
+        .map(copy -> copy.outranks(s.copy().orElseThrow(), s.epoch().orElseThrow()))
+        .orElseGet(() -> ahead(peer, own(s)));
   }
 
   /** The position of a copy that work has spoiled says nothing about commits. */
@@ -151,9 +215,8 @@ public final class Candidacy {
 
   /** Who is ahead and does not count, one sentence each that says why. */
   public static List<String> passedOver(Situation s) {
-    Position own = own(s);
     return s.survey().answers().values().stream()
-        .filter(peer -> peer.reachable() && !peer.primary() && ahead(peer, own))
+        .filter(peer -> peer.reachable() && !peer.primary() && outranksMe(s, peer))
         .filter(peer -> !(counts(peer) && couldLead(s, peer)))
         .map(peer -> peer.name() + ", which is ahead, " + whyNot(s, peer))
         .toList();
@@ -186,22 +249,31 @@ public final class Candidacy {
     return peer.reachable() && !peer.tags().nofailover() && !peer.watchdogFailed();
   }
 
-  private static void objection(
-      Situation s, PeerStatus peer, Position own, List<String> objections) {
-    if (peer.primary()) {
-      objections.add(peer.name() + " is still alive as primary");
-      return;
+  /** Why this node leaves the lock to the member. */
+  private static Optional<String> better(Situation s, PeerStatus peer) {
+    if (peer.reachable() && peer.primary()) {
+      return Optional.of(peer.name() + " is still alive as primary");
     }
-    if (ahead(peer, own)) {
-      objections.add("Wal position of " + peer.name() + " is ahead of my wal position");
-    } else if (theirs(peer, own).equals(own)
-        && s.leader().isEmpty()
-        && !FailoverRequests.namesMe(s)
-        && rank(s, peer) > s.state().settings().tags().priority()) {
-      objections.add(
-          "%s has equally tolerable WAL position and priority %d, while this node has priority %d"
-              .formatted(peer.name(), rank(s, peer), s.state().settings().tags().priority()));
+    if (peer.tags().values().containsKey(UnledPrimary.TAG)) {
+      return Optional.of(peer.name() + " still streams from a primary");
     }
+    if (!counts(peer) || !couldLead(s, peer)) {
+      return Optional.empty();
+    }
+    // A member that is ahead and has not taken over by then is fetched from.
+    boolean hadItsTurn = s.epoch().isPresent() && s.leaderlessFor(SyncMembers.LISTED_FIRST);
+    if (outranksMe(s, peer) && !hadItsTurn) {
+      return Optional.of("Wal position of " + peer.name() + " is ahead of my wal position");
+    }
+    long priority = s.state().settings().tags().priority();
+    return theirs(peer, own(s)).equals(own(s))
+            && s.leader().isEmpty()
+            && !FailoverRequests.namesMe(s)
+            && priority(s, peer) > priority
+        ? Optional.of(
+            "%s has equally tolerable WAL position and priority %d, while this node has priority %d"
+                .formatted(peer.name(), priority(s, peer), priority))
+        : Optional.empty();
   }
 
   private static boolean ahead(PeerStatus peer, Position own) {
@@ -213,7 +285,7 @@ public final class Candidacy {
   }
 
   /** The former leader's does not count: it is the one that is to be replaced. */
-  private static long rank(Situation s, PeerStatus peer) {
+  private static long priority(Situation s, PeerStatus peer) {
     boolean former =
         s.state()
             .leadership()

@@ -15,6 +15,14 @@ public final class Eligibility {
   private Eligibility() {}
 
   public static Verdict judge(Situation s) {
+    List<String> objections = bars(s);
+    s.view()
+        .ifPresent(view -> s.position().ifPresent(own -> judgePosition(s, view, own, objections)));
+    return Verdict.of(objections);
+  }
+
+  /** The objections that no further WAL would remove. */
+  static List<String> bars(Situation s) {
     List<String> objections = new ArrayList<>();
     ClusterConfig config = s.state().config();
     for (String mode : config.unbuiltModes()) {
@@ -37,15 +45,10 @@ public final class Eligibility {
     if (own.isEmpty() && !needsNone) {
       objections.add("my own LSN is unknown");
     }
-    s.view()
-        .ifPresent(
-            view -> {
-              own.ifPresent(position -> judgePosition(s, view, position, objections));
-              if (excludedByFailsafe(s, s.self())) {
-                objections.add("failsafe_mode is on and I am not listed in its topology");
-              }
-            });
-    return Verdict.of(objections);
+    if (excludedByFailsafe(s, s.self())) {
+      objections.add("failsafe_mode is on and I am not listed in its topology");
+    }
+    return objections;
   }
 
   /** Nothing that the last leader has published speaks against the own position. */

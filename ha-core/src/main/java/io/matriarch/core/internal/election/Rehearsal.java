@@ -2,12 +2,15 @@ package io.matriarch.core.internal.election;
 
 import io.matriarch.core.api.NodeSettings;
 import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.Json;
 import io.matriarch.core.internal.state.Capabilities;
 import io.matriarch.core.internal.state.Continuity;
+import io.matriarch.core.internal.state.Fetched;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.SurveyState;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
@@ -15,9 +18,11 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.peer.PeerStatus;
+import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReportBuilder;
 import io.matriarch.core.store.StoreTraits;
+import io.matriarch.core.wire.EpochsCodec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -66,13 +71,20 @@ public final class Rehearsal {
         : first;
   }
 
-  /** Our members add this tag to their answers once nobody leads. */
+  /** Our members close the epoch, and add a tag to their answers, once nobody leads. */
   private static PeerStatus voting(ClusterView view, PeerStatus peer) {
     if (view.member(peer.name()).filter(MemberRecord::native_).isEmpty()) {
       return peer;
     }
     Map<String, Object> tags = new LinkedHashMap<>(peer.tags().values());
     tags.put(Candidacy.VOTING, true);
+    Json.asObject(tags.get(Copy.TAG))
+        .map(LinkedHashMap::new)
+        .ifPresent(
+            epochs -> {
+              epochs.put("closed", Long.MAX_VALUE);
+              tags.put(Copy.TAG, epochs);
+            });
     return new PeerStatus(
         peer.name(),
         peer.reachable(),
@@ -139,15 +151,23 @@ public final class Rehearsal {
     NodeSettings settings =
         NodeSettings.of(new ClusterId("any", "any"), self.name(), "", "", "{}")
             .withTags(self.tags());
+    Optional<Epochs> epochs =
+        EpochsCodec.decode(self.tags().values().get(Copy.TAG))
+            .or(() -> view.member(self.name()).flatMap(MemberRecord::epochs));
     NodeState empty =
-        NodeState.initial(settings, ANY_STORE, config, now).capableOf(new Capabilities(true, true));
+        NodeState.initial(settings, ANY_STORE, config, now)
+            .capableOf(new Capabilities(true, true, epochs.isPresent()));
     ResourceReportBuilder report =
         ResourceReport.builder(
             ResourceReport.DataState.PRESENT, ResourceReport.RunPhase.RUNNING, Role.REPLICA);
     self.position().ifPresent(report::position);
     SurveyState survey = SurveyState.begun(1, new TreeSet<>(), now, now);
+    Map<NodeName, Fetched> fetched = new TreeMap<>();
     for (PeerStatus peer : members) {
       survey = peer.name().equals(self.name()) ? survey : survey.answered(peer, now);
+      peer.position()
+          .filter(any -> epochs.isPresent())
+          .ifPresent(end -> fetched.put(peer.name(), new Fetched(end, Divergence.IN_LINE, now)));
     }
     boolean intact = !self.tags().values().containsKey(Candidacy.RESTARTED);
     Continuity continuity =
@@ -156,10 +176,13 @@ public final class Rehearsal {
         empty
             .with()
             .store(empty.store().seen(view, now, Instant.EPOCH))
-            .resource(empty.resource().reported(report.build(), now, now))
+            .resource(
+                empty
+                    .resource()
+                    .reported(report.build().withEpochs(epochs.orElse(Epochs.NONE)), now, now))
             .survey(survey)
             .leadership(empty.leadership().withLeaderlessSince(Optional.of(lost)))
-            .sync(empty.sync().withContinuity(continuity))
+            .sync(empty.sync().withContinuity(continuity).withFetched(fetched))
             .build(),
         now);
   }

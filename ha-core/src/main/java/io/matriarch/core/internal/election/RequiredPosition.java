@@ -1,9 +1,11 @@
 package io.matriarch.core.internal.election;
 
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.Epochs.Opening;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.wire.SyncCodec.Sync;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -26,6 +28,28 @@ public final class RequiredPosition {
         .isPresent();
   }
 
+  /** The same of the own copy. A timeline that no leader has opened leaves nothing behind. */
+  static boolean lacksOwn(Situation s) {
+    Optional<Position> required = required(s);
+    Optional<Opening> opening =
+        s.epoch()
+            .flatMap(Sync::opening)
+            .filter(at -> required.map(Position::epoch).equals(Optional.of(at.start().epoch())));
+    Position rank = s.copy().map(Copy::rank).orElse(new Position(0, 0));
+    long timeline = s.position().map(Position::epoch).orElse(0L);
+    boolean leftEarly =
+        opening.isPresent()
+            && timeline > opening.get().start().epoch()
+            && rank.epoch() > 0
+            && rank.epoch() <= opening.get().epoch()
+            && s.report().orElseThrow().history().stream()
+                .noneMatch(
+                    fork ->
+                        fork.epoch() == required.get().epoch()
+                            && fork.offset() >= required.get().offset());
+    return leftEarly || lacks(s, s.position());
+  }
+
   /** Confirmed commits are what counts, however much more the leader had written. */
   static boolean replacesLagLimit(Situation s) {
     return s.sync().isPresent() && required(s).isPresent();
@@ -40,7 +64,7 @@ public final class RequiredPosition {
   }
 
   static Optional<String> objection(Situation s) {
-    if (!lacks(s, s.position()) && !isOnAbandonedTimeline(s)) {
+    if (!lacksOwn(s) && !isOnAbandonedTimeline(s)) {
       return Optional.empty();
     }
     String gap = "I am at " + s.position().orElseThrow();

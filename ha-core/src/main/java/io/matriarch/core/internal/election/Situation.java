@@ -11,6 +11,7 @@ import io.matriarch.core.internal.state.Schedules;
 import io.matriarch.core.internal.state.SurveyState;
 import io.matriarch.core.internal.state.WakeTime;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.MemberRecord;
@@ -22,6 +23,7 @@ import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Versioned;
+import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.wire.SyncCodec;
@@ -33,6 +35,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * A node's knowledge at one instant, with the questions that finders and plans ask of it. What many
@@ -60,6 +63,8 @@ public final class Situation {
   private Optional<ReplicationSource> source;
   private Optional<ReplicationSource> upstream;
   private Optional<LeaseState.Held> lease;
+  private Optional<SyncCodec.Sync> sync;
+  private Optional<Copy> copy;
   private Verdict eligibility;
   private Verdict candidacy;
 
@@ -141,10 +146,104 @@ public final class Situation {
 
   /** Who may take over in synchronous replication, while that is on and the document is current. */
   public Optional<SyncCodec.Sync> sync() {
-    return view()
-        .filter(view -> state.config().synchronous().mode() != Mode.OFF)
-        .filter(view -> state.sync().continuity().wentBackAt().isEmpty())
-        .flatMap(view -> state.store().documents().sync());
+    if (sync == null) {
+      sync =
+          view()
+              .filter(view -> state.config().synchronous().mode() != Mode.OFF)
+              .flatMap(view -> state.store().documents().sync())
+              .map(this::asMeant)
+              .filter(
+                  document ->
+                      document.epoch().isPresent()
+                          ? document.number() >= state.sync().seenEpoch()
+                          : state.sync().continuity().wentBackAt().isEmpty());
+    }
+    return sync;
+  }
+
+  /** An epoch may be left over in a document that Patroni or an older agent has taken over. */
+  private SyncCodec.Sync asMeant(SyncCodec.Sync document) {
+    boolean meant =
+        document.epoch().isEmpty()
+            || (state.capabilities().epochs()
+                && Stream.concat(view.stream(), state.leadership().lastViewWithLeader().stream())
+                    .flatMap(each -> each.members().values().stream())
+                    .filter(member -> member.name().value().equals(document.leader()))
+                    .findFirst()
+                    .filter(leader -> leader.epochs().isEmpty() && !leader.name().equals(self()))
+                    .isEmpty());
+    return meant
+        ? document
+        : new SyncCodec.Sync(document.leader(), document.standbys(), document.quorum());
+  }
+
+  /** The same document, if it has an epoch. */
+  public Optional<SyncCodec.Sync> epoch() {
+    return sync().filter(document -> document.epoch().isPresent());
+  }
+
+  /** What this member tells of its epochs: also those that its copy has yet to remember. */
+  public Epochs toldEpochs() {
+    return epochs().and(new Epochs("", state.sync().seenEpoch(), 0, Optional.empty()));
+  }
+
+  /** What the own copy remembers. That of another cluster's data means nothing here. */
+  public Epochs epochs() {
+    return report()
+        .map(ResourceReport::epochs)
+        .filter(any -> dataOfThisCluster())
+        .orElse(Epochs.NONE);
+  }
+
+  /** The data has the system identifier that was last read from the store. */
+  public boolean dataOfThisCluster() {
+    Optional<String> cluster =
+        state
+            .store()
+            .view()
+            .flatMap(ClusterView::initialize)
+            .map(Versioned::value)
+            .filter(id -> !id.isEmpty());
+    Optional<String> own = report().flatMap(ResourceReport::systemId);
+    return state.store().view().isPresent()
+        && (cluster.isEmpty() || own.isEmpty() || cluster.equals(own));
+  }
+
+  /** The own copy as an election compares it, while its position is known. */
+  public Optional<Copy> copy() {
+    if (copy == null) {
+      copy =
+          position()
+              .map(
+                  at ->
+                      state.capabilities().epochs()
+                          ? Copy.of(
+                              self(),
+                              at,
+                              report().get().history(),
+                              toldEpochs(),
+                              epoch().flatMap(SyncCodec.Sync::opening))
+                          : new Copy(self(), at, Optional.empty(), new Position(0, 0)));
+    }
+    return copy;
+  }
+
+  /** The own history was compared with this leader's, and has not diverged from it. */
+  public boolean isInLineWith(LeaderRecord leader) {
+    return state
+        .resource()
+        .verdict()
+        .filter(verdict -> verdict.divergence() == Divergence.IN_LINE)
+        .filter(
+            verdict ->
+                verdict.leader().equals(leader.holder()) && verdict.term().equals(leader.term()))
+        .isPresent();
+  }
+
+  /** A member's record; the last one seen beside a leader if it has expired since. */
+  public Optional<MemberRecord> member(NodeName name) {
+    return view.flatMap(seen -> seen.member(name))
+        .or(() -> state.leadership().lastViewWithLeader().flatMap(seen -> seen.member(name)));
   }
 
   /** The members that the failsafe topology lists, with their addresses. */
@@ -208,7 +307,7 @@ public final class Situation {
           leaderMember()
               .filter(member -> !state.stateless())
               .filter(member -> member.role() == leaderRole() && member.state() == RunState.RUNNING)
-              .filter(member -> !isDeposed(member.name()))
+              .filter(member -> !isDeposed(member.name()) && Closing.admits(this, member))
               .flatMap(this::asSource);
     }
     return source;
@@ -402,16 +501,19 @@ public final class Situation {
   /** When the answers of the survey that has ended are to be asked for again. */
   private MonoTime surveyWorthUntil() {
     MonoTime doneAt = survey().doneAt();
+    Optional<Duration> sooner = Closing.askAgainIn(this).filter(any -> hasOwnPosition());
     if (lacksDenial() || awaitsVotesOfSwitchover()) {
-      return doneAt.plus(UNTIL_ASKED_AGAIN);
+      MonoTime usual = doneAt.plus(UNTIL_ASKED_AGAIN);
+      return sooner
+          .map(life -> MonoTime.earlier(usual, state.resource().endedAt().plus(life)))
+          .orElse(usual);
     }
     MonoTime longest = doneAt.plus(LONGEST_SURVEY_LIFE);
     if (!hasOwnPosition()) {
       return longest;
     }
     MonoTime complete = MonoTime.later(doneAt, state.resource().endedAt());
-    Duration life =
-        LeaseTimes.shorter(SURVEY_LIFE, TakeOverVotes.askAgainIn(this).orElse(SURVEY_LIFE));
+    Duration life = LeaseTimes.shorter(SURVEY_LIFE, sooner.orElse(SURVEY_LIFE));
     return MonoTime.earlier(longest, complete.plus(life));
   }
 

@@ -4,24 +4,33 @@ import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.state.Continuity;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.Epochs;
+import io.matriarch.core.model.Epochs.Opening;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.model.RunState;
+import io.matriarch.core.peer.PeerStatus;
+import io.matriarch.core.resource.Divergence;
+import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * Who may take over in synchronous replication: whoever provably has every commit that was
- * acknowledged. A listed member proves it by its {@link Votes}. One that is not listed must also
- * have streamed from the last leader, since how far it is proves nothing where two primaries have
- * begun the same timeline. Without a document only the last primary has proof.
+ * Who may take over in synchronous replication: a member whose {@link Votes} prove that it has
+ * every acknowledged commit. Listed members go first. Without a current document only the last
+ * primary has proof.
  */
 public final class SyncMembers {
   /** How long a member that is not listed leaves the election to those that are. */
   static final Duration LISTED_FIRST = Duration.ofSeconds(5);
+
+  /** The tag with which a listed member asks to be unlisted, so that it may discard its data. */
+  public static final String DISCARDING = "discarding";
 
   private static final String MAY_LACK = "I may lack acknowledged commits: ";
 
@@ -37,7 +46,19 @@ public final class SyncMembers {
 
   /** The mode is on, and the member is not among those that have what was acknowledged. */
   public static boolean passedOver(Situation s, NodeName member) {
-    return inForce(s) && s.sync().filter(sync -> sync.lists(member)).isEmpty();
+    return inForce(s) && !isListed(s, member);
+  }
+
+  /** The document names the member, and no other copy than the one that the member has now. */
+  private static boolean isListed(Situation s, NodeName member) {
+    Optional<Epochs> epochs =
+        member.equals(s.self())
+            ? Optional.of(s.epochs())
+            : s.member(member).flatMap(MemberRecord::epochs);
+    return s.sync()
+        .filter(sync -> sync.lists(member))
+        .filter(sync -> epochs.map(own -> Copy.names(sync, member, own)).orElse(true))
+        .isPresent();
   }
 
   /**
@@ -55,7 +76,9 @@ public final class SyncMembers {
 
   private static boolean needsNoVotes(Situation s) {
     return !inForce(s)
-        || s.sync().map(sync -> sync.provesComplete(s.self())).orElseGet(() -> wasLastPrimary(s));
+        || s.sync()
+            .map(sync -> isListed(s, s.self()) && sync.provesComplete(s.self()))
+            .orElseGet(() -> wasLastPrimary(s));
   }
 
   /**
@@ -64,13 +87,34 @@ public final class SyncMembers {
   public static long forcedTimeline(Situation s) {
     boolean forced =
         FailoverRequests.decidedFor(s, s.self())
-            && (!needsNoVotes(s) || RequiredPosition.lacks(s, s.position()));
+            && (!needsNoVotes(s) || RequiredPosition.lacksOwn(s));
     return forced ? s.position().map(Position::epoch).orElse(0L) : 0;
   }
 
   /** A primary that runs: another node has begun to lead since, and may have been written to. */
   public static boolean replaced(Situation s) {
     return s.sync().filter(sync -> !sync.leader().equalsIgnoreCase(s.self().value())).isPresent();
+  }
+
+  /**
+   * This primary was replaced in an election, and must not lead again as it is, in pause neither.
+   * That does not hold for a member that an operator has promoted by hand or named in a failover.
+   */
+  public static boolean superseded(Situation s) {
+    if (!s.state().capabilities().epochs()
+        || s.report().filter(report -> report.role() == Role.PRIMARY).isEmpty()
+        || FailoverRequests.decidedFor(s, s.self())) {
+      return false;
+    }
+    Optional<Opening> joined = s.epochs().joined();
+    boolean byHand =
+        s.epoch()
+            .flatMap(Sync::opening)
+            .filter(
+                last -> s.position().filter(own -> own.epoch() > last.start().epoch()).isPresent())
+            .filter(last -> joined.map(own -> own.epoch() >= last.epoch()).orElse(true))
+            .isPresent();
+    return (s.epoch().isPresent() && replaced(s) && !byHand) || (joined.isPresent() && outlived(s));
   }
 
   /**
@@ -93,18 +137,27 @@ public final class SyncMembers {
             .isEmpty();
   }
 
-  /** This primary has asked, and a member is on a newer timeline. */
+  /** This primary has no lock and no current epoch, and a member has had a newer leader. */
   public static boolean outlived(Situation s) {
-    return asksBeforeClaim(s)
-        && s.surveyDone()
-        && s.survey().answers().values().stream()
-            .filter(Candidacy::tellsItsCopy)
-            .flatMap(peer -> peer.position().stream())
-            .anyMatch(
-                theirs ->
-                    s.position()
-                        .filter(own -> own.epoch() > 0 && theirs.epoch() > own.epoch())
-                        .isPresent());
+    Copy own = s.copy().filter(any -> s.running(Role.PRIMARY) && s.lease().isEmpty()).orElse(null);
+    if (own == null || s.epoch().isPresent() || !inForce(s)) {
+      return false;
+    }
+    long joined = s.epochs().joined().map(Opening::epoch).orElse(Long.MAX_VALUE);
+    boolean byRecords =
+        s.view().orElseThrow().members().values().stream()
+            .flatMap(member -> member.epochs().flatMap(Epochs::joined).stream())
+            .anyMatch(theirs -> theirs.epoch() > joined && s.sync().isEmpty());
+    return byRecords
+        || (asksBeforeClaim(s)
+            && s.surveyDone()
+            && s.survey().answers().values().stream()
+                .flatMap(peer -> Copy.of(peer, own.position()).stream())
+                .anyMatch(
+                    theirs ->
+                        theirs.rank().epoch() > joined
+                            || (own.position().epoch() > 0
+                                && theirs.position().epoch() > own.position().epoch())));
   }
 
   /**
@@ -116,12 +169,42 @@ public final class SyncMembers {
         s.state().requests().shutdownRequested()
             || s.state().requests().restart().isPresent()
             || s.state().requests().rebuild().isPresent();
-    return stops
-        && s.running(Role.REPLICA)
-        && s.otherLeader().isPresent()
-        && !s.state().config().paused()
-        && !s.state().settings().tags().nosync()
-        && s.sync().filter(sync -> sync.lists(s.self())).isPresent();
+    return waitsToDiscard(s)
+        || (stops
+            && !staysListed(s)
+            && s.running(Role.REPLICA)
+            && s.otherLeader().isPresent()
+            && !s.state().config().paused()
+            && !s.state().settings().tags().nosync()
+            && s.sync().filter(sync -> sync.lists(s.self())).isPresent());
+  }
+
+  /** In strict mode the leader unlists a standby only for another one. */
+  private static boolean staysListed(Situation s) {
+    return s.epoch().isPresent()
+        && s.state().config().synchronous().strict()
+        && s.view().orElseThrow().members().values().stream()
+            .filter(member -> member.role() == Role.REPLICA && member.state() == RunState.RUNNING)
+            .allMatch(member -> member.name().equals(s.self()) || member.tags().nosync());
+  }
+
+  /** This node is to get a new copy, and the document rests on its present one. */
+  public static boolean waitsToDiscard(Situation s) {
+    ResourceReport report = s.report().orElse(null);
+    if (report == null || s.epoch().isEmpty() || s.otherLeader().isEmpty()) {
+      return false;
+    }
+    boolean diverged =
+        !report.realignPossible()
+            && s.state()
+                .resource()
+                .verdict()
+                .filter(verdict -> verdict.divergence() == Divergence.DIVERGED)
+                .isPresent();
+    return (diverged || s.state().requests().rebuild().isPresent())
+        && report.data() == ResourceReport.DataState.PRESENT
+        && !report.spoiled()
+        && isListed(s, s.self());
   }
 
   /** When it stops all the same. */
@@ -145,10 +228,9 @@ public final class SyncMembers {
   /** The answers so far prove that this node has every acknowledged commit. */
   static boolean proven(Situation s) {
     return !heedsEverybody(s)
-        && s.position()
-            .filter(own -> !RequiredPosition.lacks(s, Optional.of(own)))
-            .filter(own -> missingVotes(s, own).isEmpty())
-            .isPresent();
+        && s.position().isPresent()
+        && !RequiredPosition.lacksOwn(s)
+        && missingVotes(s).isEmpty();
   }
 
   static Optional<String> objection(Situation s) {
@@ -164,31 +246,57 @@ public final class SyncMembers {
                     + " a failover by hand"));
   }
 
-  /** Who still has to say how far it is before this node may lead. */
-  static Optional<String> missingVotes(Situation s, Position own) {
+  /** The count of the answers so far; empty without a current document. */
+  static Optional<Votes> votes(Situation s) {
+    return votes(s, TakeOverVotes.counted(s));
+  }
+
+  static Optional<Votes> votes(Situation s, List<PeerStatus> answers) {
+    Copy own =
+        s.copy()
+            .orElse(new Copy(s.self(), new Position(0, 0), Optional.empty(), new Position(0, 0)));
     return s.sync()
-        .flatMap(
+        .map(
             sync ->
-                Optional.of(Votes.count(sync, s.self(), own, TakeOverVotes.counted(s)))
-                    .filter(votes -> votes.missing() > 0)
-                    .map(
-                        votes ->
-                            sync.lists(s.self())
-                                ? MAY_LACK
-                                    + "waiting for %d of the synchronous members %s"
-                                        .formatted(
-                                            votes.missing(), String.join(", ", votes.awaited()))
-                                : waitingForOne(s, sync)));
+                Votes.count(
+                    sync,
+                    own,
+                    answers.stream().filter(peer -> tellsEpochs(s, sync, peer)).toList(),
+                    s.state().sync().fetched()));
+  }
+
+  /** A member that has yet to read of the mode tells no epochs, and has closed nothing. */
+  private static boolean tellsEpochs(Situation s, Sync sync, PeerStatus peer) {
+    return sync.copyOf(peer.name().value()).isEmpty()
+        || peer.tags().values().containsKey(Copy.TAG)
+        || s.member(peer.name()).filter(member -> member.epochs().isEmpty()).isPresent();
+  }
+
+  /** Who still has to say how far it is before this node may lead. */
+  static Optional<String> missingVotes(Situation s) {
+    return votes(s)
+        .filter(votes -> votes.missing() > 0)
+        .map(
+            votes ->
+                isListed(s, s.self())
+                    ? MAY_LACK
+                        + "waiting for %d of the synchronous members %s"
+                            .formatted(votes.missing(), String.join(", ", votes.awaited()))
+                    : waitingForOne(s, s.sync().orElseThrow()));
   }
 
   private static String waitingForOne(Situation s, Sync sync) {
     List<String> listed = Votes.count(sync, s.self(), new Position(0, 0), List.of()).awaited();
-    return MAY_LACK + "waiting for one of the synchronous members " + String.join(", ", listed);
+    return MAY_LACK
+        + (sync.lists(s.self()) ? "my data is not the copy that was listed; " : "")
+        + "waiting for one of the synchronous members "
+        + String.join(", ", listed);
   }
 
+  /** Without epochs, how far it is proves nothing unless it streamed from the last leader. */
   private static boolean mayStandUnlisted(Situation s) {
     return s.sync().isPresent()
-        && RequiredPosition.streamedLastTimeline(s)
+        && (s.epoch().isPresent() || RequiredPosition.streamedLastTimeline(s))
         && !s.state().settings().tags().nosync()
         && s.leaderlessFor(LISTED_FIRST);
   }

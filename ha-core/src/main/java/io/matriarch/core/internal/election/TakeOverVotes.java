@@ -1,6 +1,5 @@
 package io.matriarch.core.internal.election;
 
-import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.ResourceReport;
@@ -10,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The votes of a synchronous election that follows a fast failover. A primary whose clock stood
+ * The votes after a fast failover, of members that close no epoch. A primary whose clock stood
  * still can go on after such a vote, and acknowledge commits through the voter that the winner
  * never gets. A replica therefore ends its stream first, and only an answer that says so is a vote.
  * After a ttl the election is an ordinary one.
@@ -22,14 +21,13 @@ public final class TakeOverVotes {
   /** With quorum 0 a listed standby needs no votes, and is not held up while it takes over. */
   private static final Duration UNOPPOSED = Duration.ofSeconds(1);
 
-  private static final Duration SHORTEST_WAIT = Duration.ofMillis(20);
-
   private TakeOverVotes() {}
 
   /** This replica has a vote, and is to end its stream. */
   public static boolean detachDue(Situation s) {
     return applies(s)
-        && replica(s).filter(TakeOverVotes::follows).isPresent()
+        && s.epoch().isEmpty()
+        && replica(s).filter(Closing::follows).isPresent()
         && s.sync()
             .filter(
                 sync -> sync.lists(s.self()) && (sync.quorum() > 0 || s.leaderlessFor(UNOPPOSED)))
@@ -41,32 +39,27 @@ public final class TakeOverVotes {
     return applies(s)
         && s.state().tasks().running().isEmpty()
         && s.state().resource().barrier().isEmpty()
-        && replica(s).filter(report -> !follows(report)).isPresent();
+        && replica(s).filter(report -> !Closing.follows(report)).isPresent();
   }
 
   /** The answers that may be counted as votes. */
   static List<PeerStatus> counted(Situation s) {
     boolean all = !applies(s);
-    return s.survey().answers().values().stream().filter(peer -> all || isDetached(peer)).toList();
+    return s.survey().answers().values().stream()
+        .filter(peer -> all || isDetached(peer) || closes(s, peer))
+        .toList();
   }
 
-  /** How soon to ask again, if a voter was still ending its stream; later with each round. */
-  static Optional<Duration> askAgainIn(Situation s) {
-    boolean awaited =
-        applies(s)
-            && s.survey().answers().values().stream()
-                .anyMatch(
-                    peer ->
-                        peer.reachable()
-                            && !isDetached(peer)
-                            && s.sync().orElseThrow().lists(peer.name()));
-    return s.state()
-        .leadership()
-        .leaderlessSince()
-        .filter(any -> awaited)
-        .map(
-            since ->
-                LeaseTimes.longer(SHORTEST_WAIT, s.survey().doneAt().since(since).dividedBy(2)));
+  /** A voter was still ending its stream. */
+  static boolean awaitsVoter(Situation s) {
+    return applies(s)
+        && s.survey().answers().values().stream()
+            .filter(peer -> peer.reachable() && !isDetached(peer) && !closes(s, peer))
+            .anyMatch(peer -> s.sync().orElseThrow().lists(peer.name()));
+  }
+
+  private static boolean closes(Situation s, PeerStatus peer) {
+    return s.epoch().isPresent() && peer.tags().values().containsKey(Copy.TAG);
   }
 
   private static boolean applies(Situation s) {
@@ -85,10 +78,6 @@ public final class TakeOverVotes {
   private static Optional<ResourceReport> replica(Situation s) {
     return s.report()
         .filter(report -> report.running() == RunPhase.RUNNING && report.role() == Role.REPLICA);
-  }
-
-  private static boolean follows(ResourceReport report) {
-    return report.streaming() || report.sourceAddress().isPresent();
   }
 
   private static boolean isDetached(PeerStatus peer) {

@@ -5,8 +5,11 @@ import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.ReplicationSource;
+import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Tags;
+import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.ResourceReport.RunPhase;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -33,6 +36,35 @@ public final class Upstream {
         .filter(member -> member.state() == RunState.RUNNING && !comesBack(s, member))
         .flatMap(s::asSource)
         .or(s::source);
+  }
+
+  /**
+   * The leader that goes on in failsafe mode, for a replica that has lost its source in a restart.
+   * The leader's commits may wait for this replica, and the store names no leader to follow.
+   */
+  public static Optional<ReplicationSource> inFailsafe(Situation s) {
+    if (!s.now().isBefore(s.state().promises().failsafeUntil())
+        || s.leader().isPresent()
+        || s.state().inStandbyCluster()
+        || s.state().settings().tags().nostream()
+        || s.report().filter(Upstream::followsNobody).isEmpty()) {
+      return Optional.empty();
+    }
+    return s.state()
+        .leadership()
+        .lastViewWithLeader()
+        .flatMap(
+            view ->
+                view.leader().filter(s::isInLineWith).flatMap(last -> view.member(last.holder())))
+        .filter(leader -> Closing.admits(s, leader))
+        .flatMap(MemberRecord::asSource);
+  }
+
+  private static boolean followsNobody(ResourceReport report) {
+    return report.running() == RunPhase.RUNNING
+        && report.role() == Role.REPLICA
+        && !report.spoiled()
+        && !Closing.follows(report);
   }
 
   /** Without the replica that it names a member streams from the leader. */

@@ -40,7 +40,7 @@ public final class Witness {
     Optional<MonoTime> wentBackAt = wentBackAt(s, document, streams);
     return new Continuity(
         copyInSight(s) && storeInSight && (before.intact() || caughtUp),
-        wentBackAt.isEmpty() && SyncMembers.replaced(s)
+        (wentBackAt.isEmpty() || s.epoch().isPresent()) && SyncMembers.replaced(s)
             ? 0
             : writtenTimeline(s, before.writtenTimeline()),
         s.view().isPresent()
@@ -68,6 +68,7 @@ public final class Witness {
                 task ->
                     !(task instanceof TaskSpec.Follow
                         || task instanceof TaskSpec.Detach
+                        || task instanceof TaskSpec.Fetch
                         || task instanceof TaskSpec.Promote))
             .isEmpty();
   }

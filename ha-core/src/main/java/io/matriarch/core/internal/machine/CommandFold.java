@@ -4,6 +4,7 @@ import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.FailsafeAnswer;
 import io.matriarch.core.internal.effect.NodeEffect;
+import io.matriarch.core.internal.election.Closing;
 import io.matriarch.core.internal.event.CommandEvent;
 import io.matriarch.core.internal.policy.ResourceFacts;
 import io.matriarch.core.internal.state.LeaseState;
@@ -96,13 +97,16 @@ final class CommandFold {
    * Whoever accepts does not race before the asking leader's right has run out. That leader may
    * still know an older, longer ttl, which this node's process may never have seen; and whom
    * another has followed it is not let go on beside it. To promise less than it counts on would
-   * have two lead: what is too long is refused.
+   * have two lead: what is too long is refused. A member that has voted confirms no commit of that
+   * leader, and must not keep it in place.
    */
   private static FailsafeAnswer answer(Draft draft, CommandEvent.FailsafePing ping) {
     if (!draft.config.failsafeMode()) {
       return new FailsafeAnswer.Disabled();
     }
-    if (leadsOrMayDoSoon(draft) || anotherLeads(draft, ping.leader())) {
+    if (leadsOrMayDoSoon(draft)
+        || anotherLeads(draft, ping.leader())
+        || Closing.hasVoted(draft.situation())) {
       return new FailsafeAnswer.RunningAsLeader();
     }
     Duration own = draft.promises.longestTtl(draft.config.timing().ttl());

@@ -5,6 +5,7 @@ import io.matriarch.core.internal.election.Hangs;
 import io.matriarch.core.internal.election.RequiredPosition;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
+import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.election.Witness;
 import io.matriarch.core.internal.policy.ResourceFacts;
 import io.matriarch.core.internal.state.Continuity;
@@ -20,6 +21,7 @@ import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
@@ -32,6 +34,7 @@ final class ConditionTimers {
   private ConditionTimers() {}
 
   static void update(Draft draft) {
+    draft.sync = draft.sync.heardOf(draft.situation().epochs().seen());
     Continuity continuity = Witness.next(draft.situation());
     if (!continuity.equals(draft.sync.continuity())) {
       draft.sync = draft.sync.withContinuity(continuity);
@@ -59,11 +62,17 @@ final class ConditionTimers {
       // What was said about an earlier question does not answer this one.
       draft.survey = SurveyState.NONE;
     }
+    if (!draft.sync.fetched().isEmpty()
+        && (newlyLeaderless || situation.otherLeader().isPresent())) {
+      draft.sync = draft.sync.withFetched(Map.of());
+    }
     MonoTime now = draft.now;
     draft.leadership =
         ifChanged(
             draft.leadership,
-            old -> old.withLeaderlessSince(since(old.leaderlessSince(), leaderless, now)));
+            old ->
+                old.withLeaderlessSince(since(old.leaderlessSince(), leaderless, now))
+                    .withLeaderGuarded(UnledPrimary.leaderGuarded(situation)));
     draft.isolation =
         ifChanged(
             draft.isolation,
@@ -96,7 +105,9 @@ final class ConditionTimers {
       draft.watchdog = draft.watchdog.settled();
     }
     boolean looksBehind =
-        newlyLeaderless && RequiredPosition.lacks(situation, situation.position());
+        newlyLeaderless
+            && (RequiredPosition.lacks(situation, situation.position())
+                || UnledPrimary.feedsThisNode(draft.situation()));
     if (looksBehind || seesSourceReturn(healthBefore, situation)) {
       draft.resource = draft.resource.dirty(draft.now);
     }

@@ -17,6 +17,7 @@ import io.matriarch.core.internal.state.ResourceState;
 import io.matriarch.core.internal.state.Returning;
 import io.matriarch.core.internal.state.StoreState;
 import io.matriarch.core.internal.state.StoreState.Purpose;
+import io.matriarch.core.internal.sync.EpochPlanner;
 import io.matriarch.core.internal.sync.SyncPlanner;
 import io.matriarch.core.internal.sync.SyncStep;
 import io.matriarch.core.model.Call;
@@ -58,6 +59,7 @@ final class Maintenance {
     }
     configure(draft);
     if (draft.election.isEmpty()) {
+      remember(draft);
       FollowerPlanner.plan(draft.situation()).ifPresent(retention -> retain(draft, retention));
     }
   }
@@ -164,6 +166,25 @@ final class Maintenance {
           draft.maintenance.announced(Optional.of(announcement.record()), draft.now);
       draft.emit(new StoreEffect.Announce(id, announcement.record(), call));
     }
+  }
+
+  /** Not while a new leader's commits wait for orders, which take the same lane. */
+  private static void remember(Draft draft) {
+    if (draft.tasks.running().isPresent() || draft.resource.barrier().isPresent()) {
+      return;
+    }
+    EpochPlanner.toRemember(draft.situation())
+        .filter(
+            epochs ->
+                !epochs.equals(draft.sync.remembering()) || draft.reached(draft.sync.rememberAt()))
+        .filter(any -> !SyncPlanner.isOpening(draft.situation()))
+        .ifPresent(
+            epochs -> {
+              Call call = draft.call(MAINTENANCE_TIMEOUT);
+              draft.sync = draft.sync.withRemembering(epochs).withRememberAt(call.deadline());
+              draft.wakeAt(call.deadline());
+              draft.emit(new ResourceEffect.Remember(epochs, call));
+            });
   }
 
   /** A changed configuration is applied to what runs; what is started brings its own along. */

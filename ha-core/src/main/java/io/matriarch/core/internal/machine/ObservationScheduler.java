@@ -5,6 +5,7 @@ import io.matriarch.core.internal.effect.ResourceEffect;
 import io.matriarch.core.internal.effect.StoreEffect;
 import io.matriarch.core.internal.election.OtherCandidates;
 import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.internal.state.ResourceState;
@@ -103,8 +104,11 @@ final class ObservationScheduler {
         draft.routineAfter(
             resource.endedAt(),
             draft.capabilities.synchronous() && SyncPlanner.awaits(draft.situation())
-                ? UNTIL_CONFIRMED
-                : restless(resource) || lacksStandbys(draft) || mayInheritPromotion(draft)
+                ? (SyncPlanner.isOpening(draft.situation()) ? SMALLEST_GAP : UNTIL_CONFIRMED)
+                : restless(resource)
+                        || lacksStandbys(draft)
+                        || mayInheritPromotion(draft)
+                        || UnledPrimary.feedsThisNode(draft.situation())
                     ? AFTER_FAILURE
                     : loopWait(draft));
     MonoTime sooner = MonoTime.earlier(surveyed(draft), Isolation.lookDue(draft));

@@ -13,6 +13,7 @@ import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.StoreState;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Versioned;
@@ -107,6 +108,14 @@ final class StoreFold {
       draft.leadership = draft.leadership.withDeposed(Optional.of(deposed));
     }
     draft.leader = draft.leader.seen(view, draft.now);
+    draft
+        .store
+        .documents()
+        .sync()
+        .ifPresent(sync -> draft.sync = draft.sync.heardOf(sync.number()));
+    for (MemberRecord member : view.members().values()) {
+      member.epochs().ifPresent(epochs -> draft.sync = draft.sync.heardOf(epochs.seen()));
+    }
     readConfig(draft, view);
     if (view.failover().isEmpty()) {
       draft.switchover = draft.switchover.withAnsweredRequest(Optional.empty());

@@ -1,6 +1,8 @@
 package io.matriarch.core.internal.machine;
 
 import io.matriarch.core.internal.effect.PeerEffect;
+import io.matriarch.core.internal.election.Copy;
+import io.matriarch.core.internal.election.Fetching;
 import io.matriarch.core.internal.election.Hangs;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
@@ -15,6 +17,7 @@ import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.peer.PeerStatus;
+import io.matriarch.core.wire.EpochsCodec;
 import io.matriarch.core.wire.PeerLeaseCodec;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,6 +61,7 @@ final class Surveyor {
           former
                   || draft.situation().awaitsVotesOfSwitchover()
                   || delaysHandOver(draft, member.name())
+                  || isOnlyASource(draft.situation(), member)
               ? FORMER_LEADER_TIMEOUT
               : usual;
       questions.add(new PeerEffect.Question(member, timeout));
@@ -88,6 +92,8 @@ final class Surveyor {
   static void answered(Draft draft, PeerEvent.Answered event) {
     if (event.surveyId() == draft.survey.id()) {
       draft.survey = draft.survey.answered(event.status(), draft.now);
+      EpochsCodec.decode(event.status().tags().values().get(Copy.TAG))
+          .ifPresent(epochs -> draft.sync = draft.sync.heardOf(epochs.seen()));
       heed(draft);
     }
   }
@@ -161,7 +167,7 @@ final class Surveyor {
   /**
    * Also those whose records have expired: they may be alive and ahead. Who must not lead is asked
    * if it was primary: it may have been told so while it led, and lead still. It is also asked
-   * where its position is a vote or evidence.
+   * where its position is a vote or evidence, or its WAL could be fetched.
    */
   private static SortedMap<NodeName, MemberRecord> worthAsking(Draft draft) {
     SortedMap<NodeName, MemberRecord> members = new TreeMap<>();
@@ -176,10 +182,16 @@ final class Surveyor {
         .removeIf(
             m ->
                 m.apiUrl().isEmpty()
-                    || m.tags().nofailover()
-                        && m.role() != Role.PRIMARY
-                        && !positionCounts(draft.situation(), m.name()));
+                    || (isOnlyASource(draft.situation(), m)
+                        && !Fetching.isPossible(draft.situation())));
     return members;
+  }
+
+  /** No election waits long for a member that can neither lead nor vote. */
+  private static boolean isOnlyASource(Situation s, MemberRecord member) {
+    return member.tags().nofailover()
+        && member.role() != Role.PRIMARY
+        && !positionCounts(s, member.name());
   }
 
   /**

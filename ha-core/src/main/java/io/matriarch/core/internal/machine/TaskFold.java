@@ -5,6 +5,7 @@ import io.matriarch.core.internal.event.TaskEvent;
 import io.matriarch.core.internal.event.TaskEvent.Outcome;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.FailsafeState;
+import io.matriarch.core.internal.state.Fetched;
 import io.matriarch.core.internal.state.ResourceState;
 import io.matriarch.core.internal.state.Returning;
 import io.matriarch.core.internal.state.TaskSlot;
@@ -52,7 +53,10 @@ final class TaskFold {
             stage.position().or(task::finalPosition),
             task.cancelledAt(),
             task.advanced());
-    if (stage.kind() != TaskStage.Kind.ADVANCED || task.spec() instanceof TaskSpec.Stop) {
+    boolean bounded =
+        task.spec() instanceof TaskSpec.Stop
+            || (task.spec() instanceof TaskSpec.Fetch fetch && !fetch.needed());
+    if (stage.kind() != TaskStage.Kind.ADVANCED || bounded) {
       return next;
     }
     Duration limit = TaskLimits.of(task.spec(), draft.config, draft.election.isPresent());
@@ -115,7 +119,17 @@ final class TaskFold {
   /** What somebody asked for has come about, or has not. */
   private static void ordered(Draft draft, TaskSlot.Running task, Outcome outcome) {
     boolean done = outcome instanceof Outcome.Done;
-    if (outcome instanceof Outcome.Refused) {
+    if (task.spec() instanceof TaskSpec.Fetch fetch) {
+      Divergence result =
+          done
+              ? Divergence.IN_LINE
+              : outcome instanceof Outcome.Refused ? Divergence.DIVERGED : Divergence.UNKNOWN;
+      draft.sync =
+          draft.sync.fetched(
+              fetch.request().source().name(), new Fetched(fetch.upTo(), result, draft.now));
+      // The copy may have left the history on which it was compared.
+      draft.resource = draft.resource.judged(Optional.empty());
+    } else if (outcome instanceof Outcome.Refused) {
       draft.leadership =
           draft.leadership.withRefusedUntil(draft.now.plus(draft.config.timing().ttl()));
     }
@@ -133,6 +147,8 @@ final class TaskFold {
       started(draft, start.request());
     } else if ((task.spec() instanceof TaskSpec.Follow follow
             && !follow.request().clusterConfig().equals(draft.config.text()))
+        || (task.spec() instanceof TaskSpec.Fetch fetch
+            && !fetch.request().clusterConfig().equals(draft.config.text()))
         || (task.spec() instanceof TaskSpec.Detach detach
             && !detach.clusterConfig().equals(draft.config.text()))) {
       // It wrote the server's files with a configuration that has become old meanwhile.
@@ -169,6 +185,10 @@ final class TaskFold {
   private static Optional<TaskSlot.Failures> failures(
       Draft draft, TaskSlot.Running task, Outcome outcome) {
     Optional<TaskSlot.Failures> before = draft.tasks.failures();
+    if (task.spec() instanceof TaskSpec.Fetch) {
+      // A source that fails must not delay the next one.
+      return before;
+    }
     if (outcome instanceof Outcome.Failed failed) {
       int count =
           before.filter(f -> f.of(task.spec().getClass())).map(f -> f.count() + 1).orElse(1);

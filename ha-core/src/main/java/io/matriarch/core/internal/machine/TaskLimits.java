@@ -11,6 +11,7 @@ final class TaskLimits {
   private static final Duration RECOVERING = Duration.ofDays(1);
   private static final Duration ORDERLY_STOP = Duration.ofMinutes(5);
   private static final Duration QUICK = Duration.ofMinutes(1);
+  private static final Duration FETCHING = Duration.ofSeconds(10);
   private static final Duration SHORTEST_START = TaskFacts.SHORTEST_START;
 
   private TaskLimits() {}
@@ -30,6 +31,9 @@ final class TaskLimits {
     if (spec instanceof TaskSpec.Promote) {
       Duration given = config.failover().primaryStartTimeout();
       return given.compareTo(QUICK) < 0 ? QUICK : given;
+    }
+    if (spec instanceof TaskSpec.Fetch) {
+      return FETCHING;
     }
     if (spec instanceof TaskSpec.Follow || spec instanceof TaskSpec.Detach) {
       return QUICK;

@@ -26,8 +26,9 @@ import java.util.TreeSet;
 
 /**
  * Plans for whom history is kept. A node that may lead keeps it for every other member, so that it
- * can serve them at once. A {@code nofailover} replica keeps it for its cascading replicas only. In
- * failsafe mode the last view names the members, and pings and votes bring the LSNs.
+ * can serve them at once. A {@code nofailover} replica does too if a candidate can fetch from it,
+ * and else for its cascading replicas only. In failsafe mode the last view names the members, and
+ * pings and votes bring the LSNs.
  */
 public final class FollowerPlanner {
   private final Situation s;
@@ -105,6 +106,7 @@ public final class FollowerPlanner {
   /** An operator can make a {@code nofailover} member the leader, and all stream from it then. */
   private boolean cascadesOnly() {
     return tags().nofailover()
+        && !s.state().capabilities().epochs()
         && s.state().resource().report().filter(report -> report.role() == Role.PRIMARY).isEmpty()
         && !leader().equals(Optional.of(s.self()));
   }

@@ -78,6 +78,7 @@ public final class MemberAnnouncer implements WritePlanner {
         old.scheduledRestart(),
         old.proxyUrl(),
         old.paused(),
-        old.native_());
+        old.native_(),
+        old.epochs());
   }
 }

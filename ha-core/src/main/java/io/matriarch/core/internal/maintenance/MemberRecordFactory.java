@@ -4,10 +4,13 @@ import io.matriarch.core.config.ConfigProblem;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.election.Candidacy;
+import io.matriarch.core.internal.election.Copy;
 import io.matriarch.core.internal.election.Hangs;
 import io.matriarch.core.internal.election.RequiredPosition;
 import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.election.TakeOverVotes;
+import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.NodeState;
@@ -71,7 +74,10 @@ public final class MemberRecordFactory {
         state.requests().scheduledRestart(),
         state.settings().proxyUrl(),
         state.config().paused(),
-        true);
+        true,
+        state.capabilities().epochs()
+            ? Optional.of(new Situation(state, state.now()).toldEpochs())
+            : Optional.empty());
   }
 
   /**
@@ -99,7 +105,19 @@ public final class MemberRecordFactory {
     boolean abandoned =
         state.leadership().leaderlessSince().isPresent()
             && RequiredPosition.waitsOnAbandonedTimeline(new Situation(state, state.now()));
-    if (!mustNotLead && !refused && !voting && !hung && !restarted && !abandoned) {
+    Optional<Copy> copy =
+        state.capabilities().epochs() && state.config().synchronous().mode() != Mode.OFF
+            ? new Situation(state, state.now()).copy()
+            : Optional.empty();
+    boolean unled = UnledPrimary.feedsThisNode(new Situation(state, state.now()));
+    if (!mustNotLead
+        && !refused
+        && !voting
+        && !hung
+        && !restarted
+        && !abandoned
+        && !unled
+        && copy.isEmpty()) {
       return configured;
     }
     Map<String, Object> values = new LinkedHashMap<>(configured.values());
@@ -108,6 +126,10 @@ public final class MemberRecordFactory {
     }
     if (voting && TakeOverVotes.detached(new Situation(state, state.now()))) {
       values.put(TakeOverVotes.DETACHED, true);
+    }
+    copy.ifPresent(own -> values.put(Copy.TAG, own.tag()));
+    if (unled) {
+      values.put(UnledPrimary.TAG, true);
     }
     if (restarted) {
       values.put(Candidacy.RESTARTED, true);
@@ -172,6 +194,9 @@ public final class MemberRecordFactory {
     if (leaving) {
       values.put("nosync", true);
       values.put("sync_priority", 0);
+      if (SyncMembers.waitsToDiscard(new Situation(state, state.now()))) {
+        values.put(SyncMembers.DISCARDING, true);
+      }
     }
     return new Tags(values);
   }

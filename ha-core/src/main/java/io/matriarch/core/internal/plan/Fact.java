@@ -54,6 +54,9 @@ public enum Fact {
    */
   PROMISE_FORGOTTEN,
 
+  /** This replica follows nobody, and may follow the leader that it stands still for. */
+  FAILSAFE_SOURCE_LOST,
+
   // The lease.
 
   /** We hold the lease and its validity has not passed. */
@@ -200,6 +203,14 @@ public enum Fact {
    * This primary is to stop, and the replicas that could take its last commits do not stream yet.
    */
   STREAM_AWAITED,
+  /** A member has WAL that this candidate is to fetch before it claims the lock. */
+  FETCH_DUE,
+  /** Only its LSN keeps this replica from leading, and it could fetch more. */
+  MAY_CATCH_UP,
+  /** A fetch runs, and another node has taken over meanwhile. */
+  FETCH_OVERTAKEN,
+  /** Nobody holds the lock, and this replica streams from a primary that nothing may stop. */
+  PRIMARY_UNLED,
   /** Another member that answered could take over. */
   FAILOVER_FEASIBLE,
   /** And it has everything the stopping resource had. */
@@ -228,6 +239,13 @@ public enum Fact {
   SYNC_REPLACED,
   /** It runs as primary, has not led lately, and has yet to hear the other members' timelines. */
   SYNC_UNASKED,
+
+  /** It is a primary, and an election has replaced it: it must not lead, in pause neither. */
+  SYNC_SUPERSEDED,
+  /** This replica is to end its stream and close the epoch, before it votes or takes over. */
+  CLOSE_DUE,
+  /** This copy is to be replaced, and the sync document still rests on it. */
+  COPY_LISTED,
 
   // Standby clusters.
   /** The cluster follows another one. Its lease gives no permit. */

@@ -1,7 +1,9 @@
 package io.matriarch.core.internal.plan;
 
+import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Permit;
+import io.matriarch.core.model.Position;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.StartRequest;
@@ -105,8 +107,26 @@ public sealed interface TaskSpec {
     }
   }
 
-  /** Ends a replica's stream, and makes no other. */
-  record Detach(String clusterConfig) implements TaskSpec {
+  /**
+   * Gets another replica's history before an election.
+   *
+   * @param learned what the copy is to remember once it has that
+   * @param needed this node cannot take over without it
+   */
+  record Fetch(FollowRequest request, Position upTo, Optional<Epochs> learned, boolean needed)
+      implements TaskSpec {
+    @Override
+    public String label() {
+      return "fetch from " + request.source().name();
+    }
+  }
+
+  /**
+   * Ends a replica's stream, and makes no other.
+   *
+   * @param closing what the copy is to remember once the stream has ended
+   */
+  record Detach(String clusterConfig, Optional<Epochs> closing) implements TaskSpec {
     @Override
     public String label() {
       return "stop following";

@@ -2,9 +2,11 @@ package io.matriarch.core.internal.policy;
 
 import io.matriarch.core.internal.election.Candidacy;
 import io.matriarch.core.internal.election.FailoverRequests;
+import io.matriarch.core.internal.election.Fetching;
 import io.matriarch.core.internal.election.Hangs;
 import io.matriarch.core.internal.election.OtherCandidates;
 import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.FactSet;
 import io.matriarch.core.internal.state.SurveyState;
@@ -23,6 +25,9 @@ public final class ElectionFacts implements FactFinder {
         .with(Fact.SURVEY_DONE, done)
         .with(Fact.SURVEY_FRESH, fresh)
         .with(Fact.CANDIDACY_WON, fresh && s.candidacy().yes())
+        .with(Fact.FETCH_DUE, fresh && Fetching.next(s).isPresent())
+        .with(Fact.MAY_CATCH_UP, !s.eligibility().yes() && Fetching.isPossible(s))
+        .with(Fact.PRIMARY_UNLED, UnledPrimary.feedsThisNode(s))
         .with(Fact.MOVE_FEASIBLE, FailoverRequests.feasible(s))
         .with(Fact.MOVE_IN_VAIN, FailoverRequests.inVain(s))
         .with(

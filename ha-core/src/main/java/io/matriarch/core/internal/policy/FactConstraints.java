@@ -2,11 +2,17 @@ package io.matriarch.core.internal.policy;
 
 import static io.matriarch.core.internal.plan.Fact.*;
 import static io.matriarch.core.internal.plan.Fact.CLAIM_UNPROVEN;
+import static io.matriarch.core.internal.plan.Fact.CLOSE_DUE;
+import static io.matriarch.core.internal.plan.Fact.COPY_LISTED;
 import static io.matriarch.core.internal.plan.Fact.DETACH_DUE;
+import static io.matriarch.core.internal.plan.Fact.FETCH_DUE;
+import static io.matriarch.core.internal.plan.Fact.FETCH_OVERTAKEN;
+import static io.matriarch.core.internal.plan.Fact.MAY_CATCH_UP;
 import static io.matriarch.core.internal.plan.Fact.PEER_LEASE_BINDS;
 import static io.matriarch.core.internal.plan.Fact.PEER_LEASE_FORFEITED;
 import static io.matriarch.core.internal.plan.Fact.SHUTDOWN_REQUESTED;
 import static io.matriarch.core.internal.plan.Fact.STREAM_AWAITED;
+import static io.matriarch.core.internal.plan.Fact.SYNC_SUPERSEDED;
 import static io.matriarch.core.internal.policy.Clause.whenever;
 
 import io.matriarch.core.internal.plan.FactSet;
@@ -124,6 +130,7 @@ public final class FactConstraints {
           whenever(STOP_TO_HAND_OVER).then(TASK_IS_STOP),
           whenever(HANDING_OVER).then(RETURN_PENDING, REPORT_KNOWN),
           whenever(TASK_CANCELLED).then(TASK_RUNNING),
+          whenever(FETCH_OVERTAKEN).then(TASK_RUNNING, LEADER_KNOWN),
           whenever(TASK_OVERDUE).then(TASK_RUNNING),
           whenever(TASK_STUCK).then(TASK_CANCELLED),
           whenever(TASK_OUTDATED).then(TASK_RUNNING, SOURCE_KNOWN),
@@ -150,6 +157,10 @@ public final class FactConstraints {
           whenever(SURVEY_RUNNING).neither(SURVEY_DONE),
           whenever(SURVEY_FRESH).then(SURVEY_DONE),
           whenever(CANDIDACY_WON).then(SURVEY_FRESH),
+          whenever(FETCH_DUE).then(SURVEY_FRESH, VIEW_KNOWN, ALIVE),
+          whenever(FETCH_DUE).oneOf(ELIGIBLE, MAY_CATCH_UP),
+          whenever(MAY_CATCH_UP).then(VIEW_KNOWN, ALIVE),
+          whenever(MAY_CATCH_UP).neither(ELIGIBLE, LEADER_KNOWN, LEASE_HELD),
           whenever(FAILOVER_FEASIBLE).then(SURVEY_DONE),
           // Without data nobody has to be asked: whoever is listed could lead.
           whenever(MOVE_FEASIBLE).oneOf(SURVEY_DONE, STATELESS),
@@ -190,6 +201,10 @@ public final class FactConstraints {
           whenever(SYNC_LEAVING).neither(STATELESS),
           whenever(DETACH_DUE).then(RUNNING, VIEW_KNOWN),
           whenever(DETACH_DUE).neither(STATELESS, LEADER_KNOWN),
+          whenever(CLOSE_DUE).then(RUNNING, VIEW_KNOWN),
+          whenever(CLOSE_DUE).neither(STATELESS, SOURCE_KNOWN),
+          whenever(SYNC_SUPERSEDED).then(SYNC_REPLACED, REPORT_KNOWN),
+          whenever(COPY_LISTED).then(LEADER_KNOWN, REPORT_KNOWN),
           whenever(SYNC_REPLACED).then(VIEW_KNOWN),
           whenever(SYNC_REPLACED).neither(STATELESS),
           whenever(SYNC_UNASKED).then(VIEW_KNOWN),

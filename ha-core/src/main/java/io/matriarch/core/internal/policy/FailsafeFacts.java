@@ -2,6 +2,7 @@ package io.matriarch.core.internal.policy;
 
 import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.Upstream;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.FactSet;
 import io.matriarch.core.internal.state.FailsafePromises;
@@ -23,6 +24,7 @@ public final class FailsafeFacts implements FactFinder {
     boolean forgotten = leaderless && (mayHaveForgotten(s) || isOutsider(s));
     return FactSet.found()
         .with(Fact.FAILSAFE_STANDSTILL, promised || forgotten)
+        .with(Fact.FAILSAFE_SOURCE_LOST, Upstream.inFailsafe(s).isPresent())
         .with(Fact.PROMISE_FORGOTTEN, !promised && forgotten)
         .toSet();
   }

@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.policy;
 
+import io.matriarch.core.internal.election.Closing;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.election.TakeOverVotes;
@@ -22,6 +23,9 @@ public final class SyncFacts implements FactFinder {
         .with(Fact.SYNC_PENDING, promotable && !SyncPlanner.mayOpen(s))
         .with(Fact.SYNC_LEAVING, !s.reached(SyncMembers.leavesAt(s.state())))
         .with(Fact.DETACH_DUE, TakeOverVotes.detachDue(s))
+        .with(Fact.CLOSE_DUE, Closing.isDue(s))
+        .with(Fact.COPY_LISTED, SyncMembers.waitsToDiscard(s))
+        .with(Fact.SYNC_SUPERSEDED, SyncMembers.superseded(s))
         .with(Fact.SYNC_EXCLUDED, SyncMembers.excluded(s))
         .with(
             Fact.SYNC_REPLACED,

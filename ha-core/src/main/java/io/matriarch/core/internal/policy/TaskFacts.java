@@ -68,6 +68,10 @@ public final class TaskFacts implements FactFinder {
             Fact.TASK_OUTDATED,
             // A recovery would lose its work, and can follow another member afterwards.
             task.filter(t -> !t.advanced() && needsWhoIsGone(t.spec(), s)).isPresent())
+        .with(
+            Fact.FETCH_OVERTAKEN,
+            task.filter(t -> t.spec() instanceof TaskSpec.Fetch).isPresent()
+                && s.otherLeader().isPresent())
         .with(Fact.RESTART_DELAYS_ELECTION, task.filter(t -> delaysElection(t, s)).isPresent())
         .with(Fact.TASK_HOPELESS, failures.filter(TaskSlot.Failures::fatal).isPresent())
         .with(Fact.REALIGN_FAILED, s.report().filter(ResourceReport::spoiled).isPresent())

@@ -22,6 +22,7 @@ import io.matriarch.core.peer.PeerGateway;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.ConfigurableResource;
 import io.matriarch.core.resource.Divergence;
+import io.matriarch.core.resource.EpochResource;
 import io.matriarch.core.resource.ManagedResource;
 import io.matriarch.core.resource.ReplicatedResource;
 import io.matriarch.core.resource.ResourceException;
@@ -186,6 +187,14 @@ final class Dispatcher implements AutoCloseable {
             return new ResourceEvent.Ordered(order.id(), true);
           },
           failure -> new ResourceEvent.Ordered(order.id(), false));
+    } else if (effect instanceof ResourceEffect.Remember order) {
+      maintenanceLane.submit(
+          order.call(),
+          () -> {
+            ((EpochResource) resource).remember(order.epochs(), order.call());
+            return new ResourceEvent.Hint();
+          },
+          failure -> new ResourceEvent.Hint());
     } else if (effect instanceof ResourceEffect.Configure configure) {
       maintenanceLane.submit(
           configure.call(),

@@ -4,6 +4,7 @@ import io.matriarch.core.internal.state.Capabilities;
 import io.matriarch.core.internal.state.WatchdogState;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.peer.PeerGateway;
+import io.matriarch.core.resource.EpochResource;
 import io.matriarch.core.resource.ManagedResource;
 import io.matriarch.core.resource.StandbyClusterResource;
 import io.matriarch.core.resource.Suspender;
@@ -31,7 +32,8 @@ public record Plugins(
   Capabilities capabilities() {
     return new Capabilities(
         store instanceof SynchronousStore && resource instanceof SynchronousResource,
-        resource instanceof StandbyClusterResource);
+        resource instanceof StandbyClusterResource,
+        resource instanceof EpochResource);
   }
 
   WatchdogState.Need watchdogNeed() {

@@ -5,11 +5,15 @@ import io.matriarch.core.internal.event.TaskEvent;
 import io.matriarch.core.internal.event.TaskEvent.Outcome;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.TaskSlot;
+import io.matriarch.core.model.Call;
+import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Permit;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.resource.BootstrappableResource;
+import io.matriarch.core.resource.Divergence;
+import io.matriarch.core.resource.EpochResource;
 import io.matriarch.core.resource.ManagedResource;
 import io.matriarch.core.resource.PromotionRefused;
 import io.matriarch.core.resource.ReplicatedResource;
@@ -82,8 +86,7 @@ final class TaskRunner implements AutoCloseable {
   private void run(TaskEffect.Start effect, Running running) {
     Outcome outcome;
     try {
-      perform(effect.spec(), running);
-      outcome = new Outcome.Done();
+      outcome = perform(effect.spec(), running);
     } catch (TaskCancelled e) {
       outcome = new Outcome.Cancelled(e.getMessage());
     } catch (PromotionRefused e) {
@@ -100,7 +103,7 @@ final class TaskRunner implements AutoCloseable {
     queue.completion(new TaskEvent.Finished(effect.id(), outcome));
   }
 
-  private void perform(TaskSpec spec, TaskContext task) throws ResourceException, TaskCancelled {
+  private Outcome perform(TaskSpec spec, TaskContext task) throws ResourceException, TaskCancelled {
     if (spec instanceof TaskSpec.Start start) {
       resource.start(start.request(), task);
     } else if (spec instanceof TaskSpec.Stop stop) {
@@ -113,6 +116,13 @@ final class TaskRunner implements AutoCloseable {
       replicated().follow(follow.request(), task);
     } else if (spec instanceof TaskSpec.Detach detach) {
       replicated().stopFollowing(detach.clusterConfig(), task);
+      remember(detach.closing(), task);
+    } else if (spec instanceof TaskSpec.Fetch fetch) {
+      if (((EpochResource) resource).fetch(fetch.request(), fetch.upTo(), task)
+          != Divergence.IN_LINE) {
+        return new Outcome.Refused("its history has diverged from this one");
+      }
+      remember(fetch.learned(), task);
     } else if (spec instanceof TaskSpec.Rewind realign) {
       replicated().realign(realign.request(), task);
     } else if (spec instanceof TaskSpec.Reinitialize rebuild) {
@@ -128,6 +138,14 @@ final class TaskRunner implements AutoCloseable {
             true);
       }
       creatable.bootstrap(bootstrap.permit(), bootstrap.clusterConfig(), task);
+    }
+    return new Outcome.Done();
+  }
+
+  private void remember(Optional<Epochs> epochs, TaskContext task) throws ResourceException {
+    if (epochs.isPresent()) {
+      ((EpochResource) resource)
+          .remember(epochs.get(), new Call(task.deadline(), task.deadline().since(ticker.now())));
     }
   }
 

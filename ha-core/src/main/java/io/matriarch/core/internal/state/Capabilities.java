@@ -11,9 +11,10 @@ import java.util.List;
  *
  * @param synchronous commits can wait for replicas, and the store keeps for which
  * @param standbyCluster the resource can follow another cluster
+ * @param epochs its copies remember epochs, and can fetch history from each other
  */
-public record Capabilities(boolean synchronous, boolean standbyCluster) {
-  public static final Capabilities NONE = new Capabilities(false, false);
+public record Capabilities(boolean synchronous, boolean standbyCluster, boolean epochs) {
+  public static final Capabilities NONE = new Capabilities(false, false, false);
 
   /**
    * The configuration as this node carries it out. A standby cluster has no commits to wait for.

@@ -20,6 +20,7 @@ import java.util.Optional;
  * @param refusedUntil this node is not to be promoted until then
  * @param deposed the leader whose key the voters removed last
  * @param promotion why this node last claimed the lock as a replica
+ * @param leaderGuarded a leader was seen at work outside of a pause, and no pause since
  */
 @RecordBuilder
 public record LeadershipState(
@@ -31,7 +32,8 @@ public record LeadershipState(
     MonoTime adoptedUntil,
     MonoTime refusedUntil,
     Optional<Deposed> deposed,
-    Optional<Promotion> promotion)
+    Optional<Promotion> promotion,
+    boolean leaderGuarded)
     implements LeadershipStateBuilder.With {
 
   /** A term, and when it was first seen. */

@@ -1,16 +1,20 @@
 package io.matriarch.core.internal.state;
 
+import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.resource.Confirmations;
 import io.matriarch.core.resource.ResourceReport;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
+import java.util.TreeMap;
 
 /**
  * What a node remembers of those who confirm its commits.
@@ -32,6 +36,10 @@ import java.util.SortedSet;
  * @param ordering the order to the resource under way
  * @param orderedAt when the last one ended, well or not
  * @param orderAt not to be given again before this instant
+ * @param seenEpoch the highest epoch that this process has heard of
+ * @param remembering what the copy was last told to remember
+ * @param rememberAt the same is not told again before this instant
+ * @param fetched what came of fetching from each member in the present election
  */
 @RecordBuilder
 public record SyncState(
@@ -49,7 +57,11 @@ public record SyncState(
     Optional<String> written,
     Optional<InFlight> ordering,
     MonoTime orderedAt,
-    MonoTime orderAt)
+    MonoTime orderAt,
+    long seenEpoch,
+    Epochs remembering,
+    MonoTime rememberAt,
+    Map<NodeName, Fetched> fetched)
     implements SyncStateBuilder.With {
   private static final Duration AGAIN = Duration.ofSeconds(1);
 
@@ -64,6 +76,9 @@ public record SyncState(
         .openWrite(-1)
         .orderedAt(MonoTime.MIN)
         .orderAt(MonoTime.MIN)
+        .remembering(Epochs.NONE)
+        .rememberAt(MonoTime.MIN)
+        .fetched(Map.of())
         .build();
   }
 
@@ -122,6 +137,17 @@ public record SyncState(
             .skip(setting.count() - 1L)
             .findFirst()
             .orElse(0L);
+  }
+
+  /** A document or a member has told of this epoch. */
+  public SyncState heardOf(long epoch) {
+    return epoch > seenEpoch ? withSeenEpoch(epoch) : this;
+  }
+
+  public SyncState fetched(NodeName source, Fetched result) {
+    Map<NodeName, Fetched> all = new TreeMap<>(fetched);
+    all.put(source, result);
+    return withFetched(Collections.unmodifiableMap(all));
   }
 
   /** Whether this replica is to stop and still waited for. */

@@ -2,6 +2,7 @@ package io.matriarch.core.internal.sync;
 
 import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.internal.election.Closing;
 import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
@@ -92,16 +93,20 @@ public final class SyncPlanner {
 
   private static Optional<SyncStep> leading(Situation s, Confirmations seen) {
     boolean primary = s.running(Role.PRIMARY);
-    if (!primary && SyncMembers.excluded(s)) {
+    if (primary ? SyncMembers.superseded(s) : SyncMembers.excluded(s) || Closing.isDue(s)) {
       return Optional.empty();
     }
     if (s.sync().isEmpty()) {
-      return Optional.of(put(s, Optional.of(new Sync(s.self().value(), List.of(), 0))));
+      return Optional.of(change(s, Optional.empty(), new Sync(s.self().value(), List.of(), 0)));
     }
-    SyncSet set = set(s, s.sync().get(), seen);
+    Sync listed = primary ? EpochPlanner.withoutReplaced(s, s.sync().get()) : s.sync().get();
+    SyncSet set = set(s, listed, seen);
     SyncSet.Write write = (primary ? set.next() : set.beforePromotion()).orElse(null);
     if (write instanceof SyncSet.Document document) {
-      return Optional.of(put(s, Optional.of(document.sync())));
+      return Optional.of(change(s, Optional.of(listed), document.sync()));
+    }
+    if (!listed.equals(s.sync().get()) || EpochPlanner.isOutdated(s, listed)) {
+      return Optional.of(change(s, Optional.of(listed), listed));
     }
     if (!documentIsCertain(s) && (write != null || !primary)) {
       return Optional.of(put(s, s.sync()));
@@ -164,6 +169,14 @@ public final class SyncPlanner {
             .isPresent();
   }
 
+  /** {@return whether this node leads, and its first commits are about to be confirmed} */
+  public static boolean isOpening(Situation s) {
+    return s.lease().isPresent()
+        && (s.running(Role.REPLICA)
+            || s.state().sync().ordering().isPresent()
+            || (Standbys.inGrace(s) && awaits(s)));
+  }
+
   /**
    * {@return whether fewer replicas than wanted have confirmed, and there are others} One that
    * comes gives no hint.
@@ -175,10 +188,13 @@ public final class SyncPlanner {
         && s.running(Role.PRIMARY)
         && s.view().filter(view -> view.members().size() > wanted.standbys()).isPresent()
         && confirmations(s)
-            .map(
+            .filter(
                 seen ->
-                    those(awaited(seen).names(), name -> s.state().sync().reachedMark(name, seen)))
-            .filter(confirmed -> confirmed.size() < wanted.standbys())
+                    those(awaited(seen).names(), name -> s.state().sync().reachedMark(name, seen))
+                                .size()
+                            < wanted.standbys()
+                        || awaited(seen).names().stream()
+                            .anyMatch(name -> !EpochPlanner.hasStreamed(s, name)))
             .isPresent();
   }
 
@@ -231,6 +247,10 @@ public final class SyncPlanner {
     return seen.standbys().filter(standbys -> standbys.count() > 0).orElse(SyncStandbys.NONE);
   }
 
+  private static SyncStep change(Situation s, Optional<Sync> before, Sync next) {
+    return put(s, Optional.of(EpochPlanner.stamped(s, before, next)));
+  }
+
   private static SyncStep put(Situation s, Optional<Sync> sync) {
     Expected expected =
         s.view()
@@ -252,7 +272,7 @@ public final class SyncPlanner {
         awaited(seen),
         new SyncStandbys(
             quorum, standbys.chosen().size(), quorum ? standbys.active() : standbys.chosen()),
-        s.state().sync().complete(seen),
+        those(s.state().sync().complete(seen), name -> EpochPlanner.hasStreamed(s, name)),
         s.state().sync().behind(seen),
         those(standbys.active(), name -> seen.confirmed().containsKey(name)),
         SyncStandbys.names(
@@ -260,11 +280,16 @@ public final class SyncPlanner {
                 .filter(SyncPlanner::leaves)
                 .map(member -> member.name().value())
                 .toList()),
-        config.strict());
+        config.strict(),
+        listed.epoch().filter(epoch -> !epoch.copies().containsValue("")).isPresent());
   }
 
+  /** Only members that know of epochs tell a stop from a new copy. */
   private static boolean leaves(MemberRecord member) {
-    return member.tags().nosync() || member.state() == RunState.CREATING_REPLICA;
+    return member.state() == RunState.CREATING_REPLICA
+        || (member.epochs().isPresent()
+            ? member.tags().values().containsKey(SyncMembers.DISCARDING)
+            : member.tags().nosync());
   }
 
   private static SortedSet<String> those(Collection<String> names, Predicate<String> wanted) {

@@ -24,8 +24,9 @@ import java.util.stream.Stream;
  *     effect, and all that was seen acknowledged since
  * @param behind streaming replicas that lack something that was seen acknowledged
  * @param streaming replicas that stream and may be waited for
- * @param leaving members that are about to stop or to lose their data
+ * @param leaving members that are about to lose their data
  * @param strict commits wait even if nobody could confirm them
+ * @param ranked an election orders all listed members by epochs, not by timeline numbers
  */
 record SyncSet(
     String self,
@@ -36,7 +37,8 @@ record SyncSet(
     SortedSet<String> behind,
     SortedSet<String> streaming,
     SortedSet<String> leaving,
-    boolean strict) {
+    boolean strict,
+    boolean ranked) {
 
   /** One write. */
   sealed interface Write {}
@@ -80,12 +82,13 @@ record SyncSet(
     if (goal.equals(inForce)) {
       return provenUnder(goal, goal.names(), true).filter(this::improves).map(Write.class::cast);
     }
-    // The members that a promotion took over leave the document before they can miss a commit.
-    boolean dropsSome = waitsForAll(inForce) && !goal.names().containsAll(voters());
+    // A member that a promotion took over may have a twin of the new timeline. Unless epochs
+    // tell the two apart, it leaves the document before it can miss a commit.
+    boolean dropsSome = !ranked && waitsForAll(inForce) && !goal.names().containsAll(voters());
     if (!dropsSome && lackingUnder(goal, voters()) <= listed.quorum()) {
       return Optional.of(new Setting(goal));
     }
-    return Optional.of(
+    Optional<Write> document =
         provenUnder(goal, goal.names(), true)
             .or(
                 () ->
@@ -95,7 +98,13 @@ record SyncSet(
                             ? common(voters(), goal.names())
                             : union(voters(), goal.names()),
                         true))
-            .orElse(nobody()));
+            .map(Write.class::cast);
+    if (document.isPresent() || goal.count() == 0) {
+      return document.or(() -> Optional.of(nobody()));
+    }
+    // The listed members stay the proof, and commits wait, until successors have confirmed.
+    SyncStandbys both = allOf(union(voters(), goal.names()));
+    return Optional.<Write>of(new Setting(both)).filter(any -> !both.equals(inForce));
   }
 
   /**
@@ -129,7 +138,7 @@ record SyncSet(
     }
     boolean replacing =
         !wanted.quorum() && listed.quorum() == 0 && !proven(true).containsAll(wanted.names());
-    return replacing ? allOf(union(wanted.names(), common(voters(), streaming))) : wanted;
+    return replacing ? allOf(union(wanted.names(), voters())) : wanted;
   }
 
   /** False if somebody changed the setting or the document, or if listed copies have lost WAL. */

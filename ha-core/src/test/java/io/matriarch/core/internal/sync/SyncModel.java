@@ -416,7 +416,8 @@ final class SyncModel {
         SETS.get(question.behind()),
         SETS.get(question.streaming()),
         SETS.get(leaving),
-        strict);
+        strict,
+        false);
   }
 
   private static Written after(Written before, SyncSet.Write write) {

@@ -123,7 +123,8 @@ class SyncSetTest {
             names("b"),
             names("b"),
             names("-"),
-            true);
+            true,
+            false);
     assertThat(set.next().map(SyncSetTest::text)).contains("list 0 -");
   }
 
@@ -140,6 +141,7 @@ class SyncSetTest {
         names("-"),
         SyncStandbys.names(streaming),
         names("-"),
+        false,
         false);
   }
 
@@ -153,6 +155,7 @@ class SyncSetTest {
         set.behind(),
         set.streaming(),
         set.leaving(),
+        false,
         false);
   }
 

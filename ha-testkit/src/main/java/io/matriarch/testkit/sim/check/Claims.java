@@ -39,8 +39,7 @@ public final class Claims implements Checker {
       unansweredOf(node).put(answered.status().name(), facts.now());
     }
     if (Orders.include(step, LeaseEffect.Acquire.class)) {
-      // A timeline that was given up can have the number of the present one, and then hides its
-      // age.
+
       Position own = node.server().wal().map(Wal::position).orElse(new Position(0, 0));
       positions.put(node.index(), own);
       witnesses.put(
@@ -48,7 +47,6 @@ public final class Claims implements Checker {
           facts.nodes().stream()
               .filter(other -> couldTell(other, node))
               .flatMap(other -> other.server().wal().stream())
-              .filter(wal -> wal.position().compareTo(own) > 0)
               .toList());
       required.put(
           node.index(),

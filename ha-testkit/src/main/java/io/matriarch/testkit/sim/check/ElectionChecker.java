@@ -59,9 +59,10 @@ public final class ElectionChecker implements Checker {
         && !named(node, step)
         && !goesOnInPause(step)) {
       Situation known = new Situation(step.next(), step.next().now());
+      // Under a document with an epoch a higher timeline means nothing, and S13 judges the data.
       judge(
           node,
-          listed(step),
+          known.epoch().isPresent() ? name -> false : listed(step),
           name ->
               stoodBack(step, name)
                   || unheardOf(step, name)

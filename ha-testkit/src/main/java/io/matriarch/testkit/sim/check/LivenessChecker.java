@@ -19,11 +19,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * L2: a cluster with a provably complete candidate elects one, although faults last. The candidate
- * has every promised commit, the sync document proves that with the votes of members that answer,
- * and no setting bars it. In asynchronous mode it has all that the last leader published.
+ * has every promised commit or can fetch it, the sync document proves that with the votes of
+ * members that answer, and no setting bars it. In asynchronous mode it has all that the last leader
+ * published.
  */
 public final class LivenessChecker implements Checker {
   /** These may last; what they do to a candidate or a voter is looked at here. */
@@ -49,7 +51,10 @@ public final class LivenessChecker implements Checker {
           Fault.DISK_RESTORED,
           Fault.STORE_RESTORED,
           Fault.SYNC_MODE_CHANGED,
-          Fault.SYNC_COUNT_CHANGED);
+          Fault.SYNC_COUNT_CHANGED,
+          Fault.REINITIALIZE,
+          Fault.SHARED_ARCHIVE,
+          Fault.COPY_EXCHANGED);
 
   private static final Duration SECOND = Duration.ofSeconds(1);
 
@@ -65,9 +70,6 @@ public final class LivenessChecker implements Checker {
   /** The document under which the last commits were acknowledged, as far as nodes can tell. */
   private Optional<Sync> proof = Optional.empty();
 
-  /** After a restore the document proves nothing until a primary has led for that much longer. */
-  private Duration doubt = Duration.ZERO;
-
   public LivenessChecker(
       Findings findings, ClusterFacts facts, SyncChecker commits, RecentFaults unrest) {
     this.findings = findings;
@@ -77,15 +79,10 @@ public final class LivenessChecker implements Checker {
   }
 
   @Override
-  public void storeRestored() {
-    doubt = facts.config().timing().ttl().multipliedBy(3);
-  }
-
-  @Override
   public void secondPassed() {
     if (facts.nodes().stream().anyMatch(LivenessChecker::leads)) {
       proof = facts.sync();
-      doubt = doubt.minus(SECOND);
+
       fitSince.clear();
       return;
     }
@@ -159,19 +156,31 @@ public final class LivenessChecker implements Checker {
         facts.nodes().stream()
             .filter(other -> other.index() != node.index() && other.server().alive())
             .toList();
-    boolean best =
-        others.stream()
-            .allMatch(
-                other ->
-                    other.server().wal().orElseThrow().position().compareTo(own.position()) <= 0
-                        || isNoObstacle(other, node));
-    return best
-        && (facts.synchronous()
-            ? commits.complete(node)
-                && doubt.compareTo(Duration.ZERO) <= 0
-                && hasWhatIsPublished(own)
-                && proof.filter(sync -> proves(sync, node, others)).isPresent()
-            : own.end() >= facts.image().status().position() && !missesPlannedStop(own));
+    if (!facts.synchronous()) {
+      return others.stream().allMatch(other -> wal(other).position().compareTo(own.position()) <= 0)
+          && own.end() >= facts.image().status().position()
+          && !missesPlannedStop(own);
+    }
+    Wal fetched = own;
+    for (SimNode other : others) {
+      fetched = canFetch(node, other) && fetched.isPrefixOf(wal(other)) ? wal(other) : fetched;
+    }
+    Wal most = fetched;
+    Sync sync =
+        proof.filter(any -> facts.sync().filter(commits::isCurrent).isPresent()).orElse(null);
+    return sync != null
+        && others.stream().allMatch(other -> isNoObstacle(wal(other), most))
+        && commits.complete(most)
+        && hasWhatIsPublished(most)
+        && proves(sync, node, most, others);
+  }
+
+  private static Wal wal(SimNode node) {
+    return node.server().wal().orElseThrow();
+  }
+
+  private boolean canFetch(SimNode node, SimNode source) {
+    return hears(node, source) && !node.server().pace().lags();
   }
 
   /** Its LSN may be higher on a timeline that does not come from the end of the leader's stop. */
@@ -209,50 +218,22 @@ public final class LivenessChecker implements Checker {
         && node.server().wal().orElseThrow().branch().timeline() >= timeline;
   }
 
-  /**
-   * A member that is ahead is passed over, or takes over itself. The manual names the third case:
-   * the candidate or a voter has restarted, and the last leader did not publish that member as
-   * streaming.
-   */
-  private boolean isNoObstacle(SimNode source, SimNode node) {
-    boolean passedOver =
-        facts.nodes().stream()
-            .filter(
-                each ->
-                    each.equals(node)
-                        || (facts
-                                .sync()
-                                .filter(sync -> sync.quorum() > 0 && sync.lists(each.name()))
-                                .isPresent()
-                            && !each.equals(source)))
-            .flatMap(each -> each.agent().stream())
-            .allMatch(agent -> agent.state().sync().continuity().intact());
-    LeaderBeacon status = facts.image().status();
-    boolean takesOver =
-        status.streaming().contains(source.name().value())
-            && status.required().orElseThrow().epoch()
-                == source.server().wal().orElseThrow().position().epoch()
-            && source.agent().isPresent()
-            && mayLead(source);
-    return facts.synchronous()
-        && (passedOver || takesOver)
-        && hears(node, source)
-        && !node.server().pace().lags()
-        && node.server().wal().orElseThrow().isPrefixOf(source.server().wal().orElseThrow());
+  /** The candidate contains that log, or has left its timeline behind. */
+  private static boolean isNoObstacle(Wal other, Wal own) {
+    return other.isPrefixOf(own) || other.branch().timeline() < own.branch().timeline();
   }
 
   private boolean hears(SimNode node, SimNode other) {
     return facts.answers(other, SECOND) && facts.linked(node, other, SECOND);
   }
 
-  private boolean proves(Sync sync, SimNode node, List<SimNode> others) {
-    // A voter that is ahead cannot tell whether what only it has was acknowledged.
-    long own = node.server().wal().orElseThrow().end();
-    long votes =
-        others.stream()
-            .filter(other -> sync.lists(other.name()) && hears(node, other))
-            .filter(other -> other.server().wal().orElseThrow().end() <= own)
-            .count();
-    return sync.provesComplete(node.name()) || (sync.lists(node.name()) && votes >= sync.quorum());
+  private boolean proves(Sync sync, SimNode node, Wal fetched, List<SimNode> others) {
+    List<SimNode> voters =
+        Stream.concat(Stream.of(node), others.stream().filter(other -> hears(node, other)))
+            .filter(voter -> SyncChecker.isTheListedCopy(voter, sync))
+            .filter(voter -> wal(voter).isPrefixOf(fetched))
+            .toList();
+    return voters.size() > sync.quorum()
+        || voters.stream().anyMatch(voter -> sync.provesComplete(voter.name()));
   }
 }

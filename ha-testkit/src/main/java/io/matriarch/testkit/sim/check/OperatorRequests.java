@@ -82,6 +82,8 @@ final class OperatorRequests {
     }
     boolean another = named.filter(name -> !name.equals(step.next().self())).isPresent();
     return spec instanceof TaskSpec.Follow
+        || (named.isPresent()
+            && (spec instanceof TaskSpec.Detach || spec instanceof TaskSpec.Fetch))
         || (handsOver || stops && PauseChecker.failsOverByHand(step)) && another
         || ordered && rebuild
         || back(spec);

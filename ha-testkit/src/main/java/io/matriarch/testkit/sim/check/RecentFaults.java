@@ -1,6 +1,7 @@
 package io.matriarch.testkit.sim.check;
 
 import io.matriarch.testkit.sim.world.World;
+import java.math.BigInteger;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Set;
@@ -14,17 +15,14 @@ public final class RecentFaults {
   private final long echo;
   private final int[] lasting;
   private final long[] feltUntil;
-  private long bits;
+  private BigInteger bits = BigInteger.ZERO;
   private long nextToFade = Long.MAX_VALUE;
 
   /**
-   * @param kinds how many there are, 64 at most
+   * @param kinds how many there are
    * @param echo how long a fault is felt after its end
    */
   public RecentFaults(World world, int kinds, Duration echo) {
-    if (kinds > Long.SIZE) {
-      throw new IllegalArgumentException(kinds + " kinds do not fit into one word");
-    }
     this.world = world;
     this.echo = echo.toNanos();
     this.lasting = new int[kinds];
@@ -34,7 +32,7 @@ public final class RecentFaults {
   /** One of that kind began. */
   public void began(Enum<?> kind) {
     lasting[kind.ordinal()]++;
-    bits |= 1L << kind.ordinal();
+    bits = bits.setBit(kind.ordinal());
   }
 
   /** One of that kind ended. */
@@ -45,7 +43,7 @@ public final class RecentFaults {
   }
 
   /** The kinds that are felt now. */
-  public long bits() {
+  public BigInteger bits() {
     if (world.nanos() >= nextToFade) {
       fade();
     }
@@ -54,18 +52,18 @@ public final class RecentFaults {
 
   /** Whether all kinds that are felt now are among those. */
   boolean onlyOf(Set<? extends Enum<?>> kinds) {
-    long others = bits();
+    BigInteger others = bits();
     for (Enum<?> kind : kinds) {
-      others &= ~(1L << kind.ordinal());
+      others = others.testBit(kind.ordinal()) ? others.clearBit(kind.ordinal()) : others;
     }
-    return others == 0;
+    return others.signum() == 0;
   }
 
   private void fade() {
     long now = world.nanos();
-    bits = 0;
+    bits = BigInteger.ZERO;
     for (int kind = 0; kind < lasting.length; kind++) {
-      bits |= lasting[kind] > 0 || now < feltUntil[kind] ? 1L << kind : 0;
+      bits = lasting[kind] > 0 || now < feltUntil[kind] ? bits.setBit(kind) : bits;
     }
     nextToFade = Arrays.stream(feltUntil).filter(end -> end > now).min().orElse(Long.MAX_VALUE);
   }

@@ -5,6 +5,7 @@ import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.policy.Rule;
 import io.matriarch.core.internal.policy.rules.RuleTable;
 import io.matriarch.testkit.sim.node.SimNode;
+import java.math.BigInteger;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +20,7 @@ public final class RowCoverage implements Checker {
 
   private static final class Count {
     private long decided;
-    private long met;
+    private BigInteger met = BigInteger.ZERO;
   }
 
   public RowCoverage(RecentFaults unrest) {
@@ -37,7 +38,7 @@ public final class RowCoverage implements Checker {
       Count count =
           counts.computeIfAbsent(step.next().decision().get().rule().id(), id -> new Count());
       count.decided++;
-      count.met |= unrest.bits();
+      count.met = count.met.or(unrest.bits());
     }
   }
 

@@ -1,14 +1,8 @@
 package io.matriarch.testkit.sim.check;
 
 import io.matriarch.core.config.SynchronousReplication.Mode;
-import io.matriarch.core.internal.event.Event;
-import io.matriarch.core.internal.machine.Step;
-import io.matriarch.core.internal.state.LeaseState;
-import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.SyncStandbys;
-import io.matriarch.core.model.Term;
 import io.matriarch.core.wire.SyncCodec.Sync;
-import io.matriarch.testkit.sim.node.Agent;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.Wal;
 import io.matriarch.testkit.store.StoreImage;
@@ -16,19 +10,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
- * S13: in a synchronous mode no leader lacks a commit that an earlier one acknowledged. The promise
- * begins when a leader that knows of the mode stands in the sync document, and ends with the mode.
- * The manual names each exception: a failover by hand, a primary that takes the lock in pause, a
- * commit on a primary that has lost the lock to anybody but its voters, and a restored disk or
+ * S13: in a synchronous mode no leader lacks a commit that was acknowledged, with or without the
+ * lock. The promise begins when a leader that knows of the mode stands in the sync document, and
+ * ends with the mode. The manual names each exception: a failover by hand, and a restored disk or
  * store that neither a member nor the store gives away.
  *
  * <p>S16: the sync document never promises too much, whether a failover follows or not: at most
- * {@code quorum} of its standbys lack an acknowledged commit.
+ * {@code quorum} of the copies that it lists lack an acknowledged commit.
  */
 public final class SyncChecker implements Checker {
   private final Findings findings;
@@ -40,18 +31,16 @@ public final class SyncChecker implements Checker {
   /** By node, what it lacked when it won the lock because a restore had gone unnoticed. */
   private final Map<Integer, List<Wal>> electedWithout = new TreeMap<>();
 
-  /** Nodes whose key the voters removed under the promise, while nobody has led by hand since. */
-  private final Set<Integer> takenOver = new TreeSet<>();
+  /** Primaries that were replaced by hand, or under a restored document, with their processes. */
+  private final Map<Integer, Long> overruled = new TreeMap<>();
 
-  private final Map<Integer, MonoTime> validUntil = new TreeMap<>();
   private boolean inForce;
   private boolean documentRestored;
 
   /**
    * @param had the node's log before its disk was restored
-   * @param cloning the nodes without a whole copy at that time, which may clone the restored one
    */
-  private record Restore(SimNode node, Wal had, List<SimNode> cloning) {
+  private record Restore(SimNode node, Wal had) {
     boolean took(Wal commit) {
       return commit.isPrefixOf(had) && !has(node, commit);
     }
@@ -77,38 +66,13 @@ public final class SyncChecker implements Checker {
 
   @Override
   public void acknowledged(SimNode node, Wal commit) {
-    if (facts.synchronous() && leads(node, facts) && !outlivesItsLease(node)) {
-      inForce = inForce || carriesTheModeOut(node);
-      if (inForce) {
-        promised.add(commit);
+    inForce = inForce || (facts.synchronous() && leads(node, facts) && carriesTheModeOut(node));
+    if (inForce && overruled.getOrDefault(node.index(), -1L) != node.server().instance()) {
+      if (!complete(node)) {
+        judgeLeader(node);
       }
-    } else if (takenOver.contains(node.index())) {
       promised.add(commit);
       facts.nodes().stream().filter(other -> other.server().writable()).forEach(this::writable);
-    }
-  }
-
-  @Override
-  public void stepped(SimNode node, Event event, Step step) {
-    if (step.next().lease() instanceof LeaseState.Held held) {
-      validUntil.put(node.index(), held.times().validUntil());
-    }
-  }
-
-  /**
-   * Nothing has fenced it. Where observers judge, its expired key stays until somebody claims it.
-   */
-  private boolean outlivesItsLease(SimNode node) {
-    return node.fenceAt().isEmpty()
-        && node.agent().filter(Agent::running).isEmpty()
-        && facts.holdsLock(node)
-        && node.clock().now().isAfter(validUntil.getOrDefault(node.index(), MonoTime.MAX));
-  }
-
-  @Override
-  public void takenOver(SimNode holder, Term term) {
-    if (inForce) {
-      takenOver.add(holder.index());
     }
   }
 
@@ -124,16 +88,14 @@ public final class SyncChecker implements Checker {
   public void configured() {
     if (!facts.synchronous()) {
       inForce = false;
-      takenOver.clear();
+      overruled.clear();
       promised.clear();
     }
   }
 
   @Override
   public void restoringDisk(SimNode node) {
-    List<SimNode> cloning =
-        facts.nodes().stream().filter(other -> !other.server().hasWholeCopy()).toList();
-    node.server().wal().ifPresent(had -> restores.add(new Restore(node, had, cloning)));
+    node.server().wal().ifPresent(had -> restores.add(new Restore(node, had)));
   }
 
   @Override
@@ -154,20 +116,26 @@ public final class SyncChecker implements Checker {
     List<SimNode> lacking =
         facts.nodes().stream()
             .filter(node -> sync.standbys().contains(node.name().value()))
-            .filter(node -> node.server().hasWholeCopy() && !has(node, commit))
+            .filter(node -> isTheListedCopy(node, sync) && !has(node, commit))
             .filter(
                 node ->
                     restores.stream()
-                        .noneMatch(
-                            restore ->
-                                (restore.node().equals(node) || restore.cloning().contains(node))
-                                    && restore.took(commit)))
+                        .noneMatch(restore -> restore.node().equals(node) && restore.took(commit)))
             .filter(node -> !electedWithout.getOrDefault(node.index(), List.of()).contains(commit))
             .toList();
     if (lacking.size() > sync.quorum()) {
       findings.violated(
           "S16", lacking + " lack an acknowledged commit, and the store says " + sync);
     }
+  }
+
+  /** Any other copy under its name has no vote. */
+  static boolean isTheListedCopy(SimNode node, Sync sync) {
+    String listed = sync.copyOf(node.name().value());
+    return sync.lists(node.name())
+        && (listed.isEmpty()
+            ? node.server().hasWholeCopy()
+            : listed.equals(node.server().epochs().copy()));
   }
 
   /** Its leader waits for those that it lists, and they have everything. */
@@ -185,6 +153,23 @@ public final class SyncChecker implements Checker {
         && facts.nodes().stream().filter(node -> sync.lists(node.name())).allMatch(this::complete);
   }
 
+  /** No node has heard of a newer document, as it could after a restore of the store. */
+  boolean isCurrent(Sync sync) {
+    return sync.epoch().isPresent()
+        && facts.nodes().stream()
+            .allMatch(
+                node ->
+                    node.server().epochs().seen() <= sync.number()
+                        && node.agent()
+                            .filter(agent -> agent.state().sync().seenEpoch() > sync.number())
+                            .isEmpty());
+  }
+
+  /** This log has every promised commit. */
+  boolean complete(Wal wal) {
+    return promised.isEmpty() || promised.get(promised.size() - 1).isPrefixOf(wal);
+  }
+
   /** The node has every promised commit. */
   boolean complete(SimNode node) {
     return promised.isEmpty() || has(node, promised.get(promised.size() - 1));
@@ -194,12 +179,12 @@ public final class SyncChecker implements Checker {
   public void leaderKeyChanged(StoreImage before, StoreImage after) {
     for (SimNode node : facts.nodes()) {
       if (facts.holdsLock(node) && node.server().hasData()) {
-        takenOver.removeIf(former -> former == node.index() || claims.byHand(node));
-        if (claims.byHand(node) || (facts.config().paused() && node.server().writable())) {
+        if (claims.byHand(node) || documentRestored) {
+          overruleAllBut(node);
+        }
+        if (claims.byHand(node)) {
           // What this one lacks is given up, whoever is promoted in the end.
           promised.removeIf(commit -> !has(node, commit));
-        } else if (node.server().writable()) {
-          writable(node);
         } else if (before.lease().filter(held -> held.holder().equals(node.name())).isEmpty()) {
           // Its successor lists it as the former leader, even if it was never promoted.
           electedWithout.put(
@@ -212,20 +197,33 @@ public final class SyncChecker implements Checker {
     }
   }
 
-  /** A promotion that ends after the lock is gone is fenced, or judged when it takes the lock. */
+  private void overruleAllBut(SimNode leader) {
+    facts.nodes().stream()
+        .filter(node -> node.server().onTheWayToWritable())
+        .forEach(node -> overruled.put(node.index(), node.server().instance()));
+    overruled.remove(leader.index());
+  }
+
+  /** A primary that the document does not name is judged when it acknowledges a commit. */
   @Override
   public void writable(SimNode node) {
-    if (facts.holdsLock(node)) {
-      long lost =
-          promised.stream()
-              .filter(commit -> !has(node, commit) && !forgottenUnseen(node, commit))
-              .count();
-      if (lost > 0 && !claims.byHand(node)) {
-        findings.violated(
-            "S13", node + " leads without " + lost + " commits that were acknowledged");
-      }
-      promised.removeIf(commit -> !has(node, commit));
+    if (facts.holdsLock(node)
+        && !complete(node)
+        && facts.sync().filter(sync -> sync.leader().equals(node.name().value())).isPresent()) {
+      judgeLeader(node);
     }
+  }
+
+  private void judgeLeader(SimNode node) {
+    long lost =
+        promised.stream()
+            .filter(commit -> !has(node, commit) && !forgottenUnseen(node, commit))
+            .count();
+    if (lost > 0 && !claims.byHand(node)) {
+      findings.violated("S13", node + " leads without " + lost + " commits that were acknowledged");
+    }
+    promised.removeIf(commit -> !has(node, commit));
+    overruleAllBut(node);
   }
 
   private boolean forgottenUnseen(SimNode leader, Wal commit) {

@@ -22,7 +22,9 @@ final class EpisodePlanner {
           Fault.SLOW_REPLAY,
           Fault.NOFAILOVER,
           Fault.REFUSED_PROMOTION,
-          Fault.PARTITION);
+          Fault.PARTITION,
+          Fault.SHARED_ARCHIVE,
+          Fault.STRAY_TIMELINE);
   private static final List<Fault> LAGS =
       List.of(
           Fault.STALLED_STREAM,
@@ -66,7 +68,8 @@ final class EpisodePlanner {
           Fault.SHUTDOWN,
           Fault.SERVER_CRASH,
           Fault.STORE_CUT,
-          Fault.AGENT_CRASH);
+          Fault.AGENT_CRASH,
+          Fault.AGENT_PAUSE);
   private static final List<Fault> DURING_THE_ELECTION =
       List.of(
           Fault.NOFAILOVER,
@@ -74,6 +77,8 @@ final class EpisodePlanner {
           Fault.SERVER_CRASH,
           Fault.SERVER_CRASH,
           Fault.RESTART,
+          Fault.REINITIALIZE,
+          Fault.COPY_EXCHANGED,
           Fault.SYNC_VANISHED);
   private static final double WITH_SITES = 0.15;
 

@@ -311,7 +311,13 @@ public enum Fault {
       1,
       40,
       (field, node) -> Operator.listPatroni(field, true),
-      (field, node) -> Operator.listPatroni(field, false));
+      (field, node) -> Operator.listPatroni(field, false)),
+  /** Replicas without a stream restore what any primary has archived. */
+  SHARED_ARCHIVE(90, 90, (field, node) -> Archive.open(field), Fault::nothing),
+  /** The same, and the archive has the timeline of a backup that somebody has promoted. */
+  STRAY_TIMELINE(90, 90, Archive::openWithStray, Fault::nothing),
+  /** The node restarts with a backup of its neighbour in place of its own data. */
+  COPY_EXCHANGED(1, 1, Operator::exchangeCopy, Fault::nothing);
 
   private final Duration least;
   private final Duration most;

@@ -1,10 +1,12 @@
 package io.matriarch.testkit.sim.fault;
 
+import io.matriarch.core.wire.SyncCodec;
 import io.matriarch.testkit.sim.net.SimNetwork;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.RemoteSite;
 import io.matriarch.testkit.sim.store.SimStore;
 import io.matriarch.testkit.sim.world.World;
+import io.matriarch.testkit.store.StoreKeys;
 import java.util.List;
 import java.util.Optional;
 
@@ -55,6 +57,17 @@ public interface FaultTargets {
 
   /** The node that leads, if one does. */
   Optional<SimNode> leader();
+
+  /** The sync document names each of its members by a copy. */
+  default boolean listsCopies() {
+    return store()
+        .image()
+        .document(StoreKeys.SYNC)
+        .flatMap(document -> SyncCodec.decode(document.value()))
+        .flatMap(SyncCodec.Sync::epoch)
+        .filter(epoch -> !epoch.copies().containsValue(""))
+        .isPresent();
+  }
 
   /** Cuts the node's links to the other nodes and to the store, or heals them. */
   default void cutOff(SimNode node, boolean begin) {

@@ -96,6 +96,21 @@ final class Operator {
     }
   }
 
+  /** Only a member that the sync document names by its copy is known to have lost its data. */
+  static void exchangeCopy(FaultTargets field, SimNode node) {
+    SimPostgres backup = field.nodes().get(field.next(node)).server();
+    if (field.listsCopies()
+        && node.up()
+        && !backup.equals(node.server())
+        && backup.hasWholeCopy()
+        && !isForeign(field, backup)
+        && node.server().accessible()) {
+      node.crash();
+      node.server().replaceByBackupOf(backup);
+      node.boot();
+    }
+  }
+
   /** Writes a megabyte each second on whoever is primary, and commits none of it. */
   static void load(FaultTargets field, int seconds) {
     field.nodes().forEach(node -> node.server().load(1 << 20));

@@ -168,6 +168,8 @@ public final class Agent {
       lanes.probe().retain(retain);
     } else if (effect instanceof ResourceEffect.WaitFor order) {
       lanes.probe().waitFor(order);
+    } else if (effect instanceof ResourceEffect.Remember order) {
+      lanes.probe().remember(order);
     } else if (effect instanceof ResourceEffect.Configure configure) {
       lanes.probe().configure(configure);
     } else if (effect instanceof ResourceEffect.Fence) {

@@ -127,6 +127,21 @@ final class ProbeLane {
         failure -> new ResourceEvent.Ordered(effect.id(), false));
   }
 
+  void remember(ResourceEffect.Remember effect) {
+    chores.submit(
+        effect.call(),
+        (askedAt, answer) ->
+            bench
+                .thread()
+                .run(
+                    dice.chance(0.05) ? dice.millis(100, 4000) : dice.millis(2, 20),
+                    () -> {
+                      bench.server().remember(effect.epochs());
+                      answer.accept(new ResourceEvent.Hint());
+                    }),
+        failure -> new ResourceEvent.Hint());
+  }
+
   void retain(ResourceEffect.Retain effect) {
     chores.submit(
         effect.call(),

@@ -203,7 +203,7 @@ public final class SimNode {
     NodeState initial =
         NodeState.initial(local(settings), around.store().flavour().traits(), config, clock.now())
             .watchedBy(watchdog)
-            .capableOf(new Capabilities(true, followsOtherClusters));
+            .capableOf(new Capabilities(true, followsOtherClusters, true));
     Agent started =
         new Agent(
             this,

@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.postgres;
 
+import io.matriarch.core.model.Epochs;
 import java.util.Optional;
 
 /** What pg_rewind and pg_basebackup leave behind. Their duration is their caller's matter. */
@@ -8,7 +9,7 @@ public final class CopyTools {
 
   /** From now until the end the folder cannot be used. */
   public static void beginRealigning(SimPostgres server) {
-    server.replaceData(server.data().broken(true));
+    server.replaceData(server.data().broken(true).remembering(Epochs.NONE));
   }
 
   /** False if both have nothing in common. */
@@ -17,7 +18,8 @@ public final class CopyTools {
     common.ifPresent(
         wal ->
             server.replaceData(
-                new DataFolder(Optional.of(wal), server.data().systemId(), true, true, false)));
+                new DataFolder(
+                    Optional.of(wal), server.data().systemId(), true, true, false, Epochs.NONE)));
     return common.isPresent();
   }
 

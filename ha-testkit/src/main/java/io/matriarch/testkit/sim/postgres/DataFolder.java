@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.postgres;
 
+import io.matriarch.core.model.Epochs;
 import java.util.Optional;
 
 /**
@@ -10,36 +11,47 @@ import java.util.Optional;
  * @param standby it would start as a replica
  * @param clean it was stopped in an orderly way
  * @param broken a realignment was interrupted; it cannot start any more
+ * @param epochs what it remembers of synchronous replication
  */
 record DataFolder(
-    Optional<Wal> wal, String systemId, boolean standby, boolean clean, boolean broken) {
-  static final DataFolder EMPTY = new DataFolder(Optional.empty(), "", true, true, false);
+    Optional<Wal> wal,
+    String systemId,
+    boolean standby,
+    boolean clean,
+    boolean broken,
+    Epochs epochs) {
+  static final DataFolder EMPTY =
+      new DataFolder(Optional.empty(), "", true, true, false, Epochs.NONE);
 
   static DataFolder created(String systemId) {
-    return new DataFolder(Optional.of(Wal.first()), systemId, false, false, false);
+    return new DataFolder(Optional.of(Wal.first()), systemId, false, false, false, Epochs.NONE);
   }
 
   static DataFolder copyOf(DataFolder other) {
-    return new DataFolder(other.wal, other.systemId, true, true, false);
+    return new DataFolder(other.wal, other.systemId, true, true, false, Epochs.NONE);
   }
 
   DataFolder systemId(String newId) {
-    return new DataFolder(wal, newId, standby, clean, broken);
+    return new DataFolder(wal, newId, standby, clean, broken, epochs);
   }
 
   DataFolder with(Wal newWal) {
-    return new DataFolder(Optional.of(newWal), systemId, standby, clean, broken);
+    return new DataFolder(Optional.of(newWal), systemId, standby, clean, broken, epochs);
   }
 
   DataFolder standby(boolean newStandby) {
-    return new DataFolder(wal, systemId, newStandby, clean, broken);
+    return new DataFolder(wal, systemId, newStandby, clean, broken, epochs);
   }
 
   DataFolder clean(boolean newClean) {
-    return new DataFolder(wal, systemId, standby, newClean, broken);
+    return new DataFolder(wal, systemId, standby, newClean, broken, epochs);
   }
 
   DataFolder broken(boolean newBroken) {
-    return new DataFolder(wal, systemId, standby, clean, newBroken);
+    return new DataFolder(wal, systemId, standby, clean, newBroken, epochs);
+  }
+
+  DataFolder remembering(Epochs newEpochs) {
+    return new DataFolder(wal, systemId, standby, clean, broken, newEpochs);
   }
 }

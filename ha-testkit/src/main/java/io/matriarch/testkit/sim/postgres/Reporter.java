@@ -58,7 +58,7 @@ public final class Reporter {
         server.receiver().hasReceived() ? end : OptionalLong.empty(),
         end.isPresent() ? OptionalLong.of(server.replay().end()) : end,
         !server.alive() && data.clean(),
-        server.receiver().source().map(ReplicationSource::address),
+        server.receiver().followed().map(ReplicationSource::address),
         server.streaming(),
         server.streaming() ? Optional.of("streaming") : Optional.empty(),
         server.checkpointPending(),
@@ -74,7 +74,8 @@ public final class Reporter {
         false,
         server.phase() == ServerPhase.RUNNING
             ? Optional.of(new Confirmations(server.standbys(), server.confirmed()))
-            : Optional.empty());
+            : Optional.empty(),
+        data.epochs());
   }
 
   /** It goes on, and what it is now cannot be told: the worst is said. */

@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.postgres;
 
+import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.resource.ResourceReport;
@@ -42,6 +43,7 @@ public final class SimPostgres {
   private long instance;
   private long activity;
   private long fences;
+  private int copies;
   private int inaccessible;
   private int silences;
   private int diskStalls;
@@ -530,6 +532,57 @@ public final class SimPostgres {
       receiver.connect();
     }
     changed();
+  }
+
+  /** Streams from another replica, and confirms no commit. */
+  public void fetch(ReplicationSource source) {
+    receiver.fetch(source);
+    receiver.connect();
+  }
+
+  /** How far it has replayed. */
+  public long replayed() {
+    return replay.end();
+  }
+
+  /** What its folder remembers. */
+  public Epochs epochs() {
+    return data.epochs();
+  }
+
+  /** False if the folder takes no write now. */
+  public boolean remember(Epochs told) {
+    if (!hasWholeCopy() || !accessible() || diskStalls > 0) {
+      return false;
+    }
+    Epochs own = data.epochs();
+    if (own.copy().isEmpty() && told.copy().isEmpty()) {
+      own = new Epochs(name + ++copies, 0, 0, Optional.empty());
+    }
+    data = data.remembering(own.and(told));
+    return true;
+  }
+
+  /** It is a replica that has replayed all that it has, and has no stream. */
+  public boolean readsArchive() {
+    return phase == ServerPhase.RUNNING
+        && data.standby()
+        && !data.broken()
+        && !promoting
+        && !halted()
+        && !receiver.connected()
+        && !replay.behind();
+  }
+
+  /** It has restored this log from an archive. */
+  public void restore(Wal archived) {
+    flushed(archived);
+  }
+
+  /** Killed, and its folder replaced by a backup of that server. */
+  public void replaceByBackupOf(SimPostgres other) {
+    die();
+    CopyTools.endCopying(this, other);
   }
 
   /** Ends the stream, and makes no other. */

@@ -65,6 +65,11 @@ public record Wal(Branch branch, long end) {
     return limit;
   }
 
+  /** What a backup of this log has written after somebody promoted it. */
+  public Wal promotedElsewhere() {
+    return new Wal(Branch.after(this), end + FIRST_END);
+  }
+
   Wal longerBy(long bytes) {
     return new Wal(branch, end + bytes);
   }

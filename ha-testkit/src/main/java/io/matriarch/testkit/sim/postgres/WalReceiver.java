@@ -26,6 +26,9 @@ final class WalReceiver {
   private boolean confirming;
   private long generation;
 
+  /** It streams under no member's name, so no commit waits for it. */
+  private boolean fetching;
+
   /** Arrived; what of it is not flushed is lost with the connection. */
   private Optional<Wal> received = Optional.empty();
 
@@ -44,13 +47,27 @@ final class WalReceiver {
     return source;
   }
 
+  Optional<ReplicationSource> followed() {
+    return source.filter(any -> !fetching);
+  }
+
   boolean streaming() {
+    return stream.isPresent() && !fetching;
+  }
+
+  boolean connected() {
     return stream.isPresent();
+  }
+
+  void fetch(ReplicationSource from) {
+    follow(Optional.of(from));
+    fetching = true;
   }
 
   void follow(Optional<ReplicationSource> newSource) {
     disconnect();
     source = newSource;
+    fetching = false;
   }
 
   /** The source closed the connection. */
@@ -115,7 +132,7 @@ final class WalReceiver {
   }
 
   String name() {
-    return replica.name();
+    return (fetching ? "fetch/" : "") + replica.name();
   }
 
   long end() {

@@ -1,6 +1,7 @@
 package io.matriarch.testkit.sim.run;
 
 import io.matriarch.testkit.sim.check.Tally;
+import java.math.BigInteger;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -21,7 +22,7 @@ final class PairCoverage {
           + " a\nfault lasted anywhere, or within a ttl after its end.";
 
   private final List<String> kinds;
-  private final Map<String, Long> met = new TreeMap<>();
+  private final Map<String, BigInteger> met = new TreeMap<>();
 
   /**
    * @param kinds of faults, in the order of their bits
@@ -32,7 +33,7 @@ final class PairCoverage {
 
   /** The rows that decided in one more run, and the kinds that each of them met. */
   void add(Map<String, Tally> rows) {
-    rows.forEach((row, tally) -> met.merge(row, tally.met(), (a, b) -> a | b));
+    rows.forEach((row, tally) -> met.merge(row, tally.met(), BigInteger::or));
   }
 
   Set<String> rows() {
@@ -40,7 +41,7 @@ final class PairCoverage {
   }
 
   long seen() {
-    return met.values().stream().mapToLong(Long::bitCount).sum();
+    return met.values().stream().mapToLong(BigInteger::bitCount).sum();
   }
 
   long all() {
@@ -49,7 +50,7 @@ final class PairCoverage {
 
   /** The rows that met no fault at all, and for each kind the others that it never met. */
   String table() {
-    List<String> alone = met.keySet().stream().filter(row -> met.get(row) == 0).toList();
+    List<String> alone = met.keySet().stream().filter(row -> met.get(row).signum() == 0).toList();
     StringBuilder table =
         new StringBuilder("Decided only while there was no fault: ")
             .append(alone.isEmpty() ? "none" : compact(alone))
@@ -70,7 +71,7 @@ final class PairCoverage {
 
   private List<String> without(int kind) {
     return met.entrySet().stream()
-        .filter(row -> row.getValue() != 0 && (row.getValue() & 1L << kind) == 0)
+        .filter(row -> row.getValue().signum() != 0 && !row.getValue().testBit(kind))
         .map(Map.Entry::getKey)
         .toList();
   }

@@ -16,6 +16,7 @@ import io.matriarch.testkit.sim.check.PauseChecker;
 import io.matriarch.testkit.sim.check.PeerLeaseChecker;
 import io.matriarch.testkit.sim.check.PermitChecker;
 import io.matriarch.testkit.sim.check.PlannedStopChecker;
+import io.matriarch.testkit.sim.check.ProofChecker;
 import io.matriarch.testkit.sim.check.RecentFaults;
 import io.matriarch.testkit.sim.check.RowCoverage;
 import io.matriarch.testkit.sim.check.SingleWriterChecker;
@@ -91,6 +92,7 @@ public final class SeedRun {
             new ElectionChecker(findings, cluster.store(), swarm.maximumLag()),
             new LossChecker(findings, cluster.store(), swarm.maximumLag()),
             commits,
+            new ProofChecker(findings, facts, commits),
             new StrictChecker(findings, facts),
             new VoteChecker(findings, facts),
             new PlannedStopChecker(findings, facts, claims),

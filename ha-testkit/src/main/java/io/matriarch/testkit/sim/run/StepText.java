@@ -13,6 +13,7 @@ import io.matriarch.core.internal.event.SuspensionEvent;
 import io.matriarch.core.internal.event.TaskEvent;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.peerlease.PeerLeaseEffect;
+import io.matriarch.core.wire.EpochsCodec;
 import java.util.stream.Collectors;
 
 /** One step in one line. */
@@ -80,6 +81,8 @@ public final class StepText {
       return "Put " + put.document();
     } else if (effect instanceof StoreEffect.PutSync put) {
       return "Put " + put.text().orElse("no sync document");
+    } else if (effect instanceof ResourceEffect.Remember order) {
+      return "remember " + EpochsCodec.encode(order.epochs());
     } else if (effect instanceof ResourceEffect.WaitFor order) {
       return "wait for " + order.standbys().map(Object::toString).orElse("whom the server names");
     }

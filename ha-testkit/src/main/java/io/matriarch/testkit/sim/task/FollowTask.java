@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.task;
 
+import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.testkit.sim.postgres.ServerPhase;
 import java.util.Optional;
@@ -7,10 +8,16 @@ import java.util.Optional;
 /** Makes a running replica follow a source, or nobody. */
 final class FollowTask extends SimTask {
   private final Optional<ReplicationSource> source;
+  private final Optional<Epochs> closing;
 
-  FollowTask(long id, TaskEnvironment environment, Optional<ReplicationSource> source) {
+  FollowTask(
+      long id,
+      TaskEnvironment environment,
+      Optional<ReplicationSource> source,
+      Optional<Epochs> closing) {
     super(id, environment);
     this.source = source;
+    this.closing = closing;
   }
 
   @Override
@@ -24,6 +31,14 @@ final class FollowTask extends SimTask {
       return;
     }
     source.ifPresentOrElse(server::follow, server::detach);
-    done();
+    closing.ifPresentOrElse(epochs -> later(pace.instant(), () -> close(epochs)), this::done);
+  }
+
+  private void close(Epochs epochs) {
+    if (server.remember(epochs)) {
+      done();
+    } else {
+      failed("the folder takes no write");
+    }
   }
 }

@@ -39,9 +39,12 @@ public abstract class SimTask {
     } else if (spec instanceof TaskSpec.Promote promote) {
       return new PromoteTask(id, environment, promote.permit());
     } else if (spec instanceof TaskSpec.Follow follow) {
-      return new FollowTask(id, environment, Optional.of(follow.request().source()));
-    } else if (spec instanceof TaskSpec.Detach) {
-      return new FollowTask(id, environment, Optional.empty());
+      return new FollowTask(
+          id, environment, Optional.of(follow.request().source()), Optional.empty());
+    } else if (spec instanceof TaskSpec.Detach detach) {
+      return new FollowTask(id, environment, Optional.empty(), detach.closing());
+    } else if (spec instanceof TaskSpec.Fetch fetch) {
+      return new FetchTask(id, environment, fetch);
     } else if (spec instanceof TaskSpec.Rewind realign) {
       return new RewindTask(id, environment, realign.request().source());
     } else if (spec instanceof TaskSpec.Reinitialize rebuild) {

@@ -19,7 +19,7 @@ class RecentFaultsTest {
 
   private long feltAt(int second) {
     world.runUntil(Duration.ofSeconds(second));
-    return unrest.bits();
+    return unrest.bits().longValue();
   }
 
   @Test

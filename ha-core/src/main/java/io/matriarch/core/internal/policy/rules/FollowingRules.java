@@ -4,11 +4,14 @@ import static io.matriarch.core.internal.plan.LeaseGoal.NONE;
 import static io.matriarch.core.internal.policy.Rule.row;
 
 import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.Upstream;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.Intent;
 import io.matriarch.core.internal.plan.Plan;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.policy.Rule;
+import io.matriarch.core.model.ReplicationSource;
+import io.matriarch.core.resource.FollowRequest;
 import java.util.List;
 
 /** 800: another node leads and the resource runs as a replica. */
@@ -49,6 +52,9 @@ final class FollowingRules {
           row("800.35", "The timelines diverged: rewind")
               .when(Fact.DIVERGED, Fact.REALIGN_POSSIBLE)
               .then(RecoveryRules::realign),
+          row("800.38", "A listed member keeps its data")
+              .when(Fact.DIVERGED, Fact.COPY_LISTED)
+              .then(OrderRules::keepData),
           row("800.40", "Reinitialize, and keep the old data until it is done")
               .when(Fact.DIVERGED)
               .then(RecoveryRules::rebuild),
@@ -89,6 +95,14 @@ final class FollowingRules {
                               + "), a secondary, and following a leader ("
                               + s.leaderName()
                               + ")")));
+
+  static Plan inFailsafe(Situation s) {
+    ReplicationSource leader = Upstream.inFailsafe(s).orElseThrow();
+    return Plan.of(
+        NONE,
+        new Intent.Run(new TaskSpec.Follow(new FollowRequest(leader, s.state().config().text()))),
+        "failsafe: following leader (" + leader.name() + ") again");
+  }
 
   private static String through(Situation s) {
     return s.upstream()

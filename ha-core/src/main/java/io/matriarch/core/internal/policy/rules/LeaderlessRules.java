@@ -5,14 +5,18 @@ import static io.matriarch.core.internal.plan.LeaseGoal.NONE;
 import static io.matriarch.core.internal.policy.Rule.row;
 
 import io.matriarch.core.internal.election.Candidacy;
+import io.matriarch.core.internal.election.Closing;
+import io.matriarch.core.internal.election.Fetching;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.Verdict;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.Intent;
+import io.matriarch.core.internal.plan.LeaseGoal;
 import io.matriarch.core.internal.plan.Plan;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.policy.Rule;
 import java.util.List;
+import java.util.Optional;
 
 /** 600: the resource runs and nobody leads. */
 final class LeaderlessRules {
@@ -34,7 +38,8 @@ final class LeaderlessRules {
                   s ->
                       Plan.of(
                           NONE,
-                          new Intent.Run(new TaskSpec.Detach(s.state().config().text())),
+                          new Intent.Run(
+                              new TaskSpec.Detach(s.state().config().text(), Optional.empty())),
                           "fast failover: ending the stream from the former primary")),
           row(
                   "600.13",
@@ -43,9 +48,22 @@ final class LeaderlessRules {
               .unless(Fact.SURVEY_DONE, Fact.SURVEY_RUNNING)
               .then(
                   s -> Plan.of(NONE, Intent.SURVEY, "failsafe: asking whether a leader is alive")),
+          row("600.14", "Follow the leader that goes on without the store")
+              .when(Fact.FAILSAFE_SOURCE_LOST)
+              .unless(Fact.PRIMARY)
+              .then(FollowingRules::inFailsafe),
           row("600.15", "A leader without store asked to be left in peace, or may have")
               .when(Fact.FAILSAFE_STANDSTILL)
               .then(s -> Plan.hold(NONE, "failsafe: a leader may be alive without the DCS")),
+          row("600.16", "A primary has outlived its agent and a pause")
+              .when(Fact.PRIMARY_UNLED)
+              .unless(Fact.REQUEST_NAMES_ME)
+              .then(
+                  s ->
+                      Plan.hold(
+                          NONE,
+                          "not taking over: I still stream from a primary that holds no lock;"
+                              + " start its agent, or stop that server")),
           row("600.17", "Nobody is elected in pause")
               .when(Fact.ELECTION_PAUSED)
               .unless(Fact.REQUEST_NAMES_ME)
@@ -54,6 +72,12 @@ final class LeaderlessRules {
               .when(Fact.ELECTED_LATELY)
               .unless(Fact.REQUEST_NAMES_ME)
               .then(s -> Plan.hold(NONE, "waiting: the last leader began a moment ago")),
+          row(
+                  "600.19",
+                  "The former primary may still run: it must get no confirmation after a vote")
+              .when(Fact.CLOSE_DUE)
+              .unless(Fact.PRIMARY)
+              .then(s -> close(s, NONE, "")),
           row("600.20", "A claim failed or leadership was given up here a moment ago")
               .when(Fact.CLAIM_BACKOFF)
               .then(s -> Plan.hold(NONE, "leaving the leader race to others for a while")),
@@ -86,8 +110,7 @@ final class LeaderlessRules {
                       Plan.of(
                           NONE,
                           new Intent.Fence("another node has taken over"),
-                          "demoting self because another node has taken over in synchronous"
-                              + " replication")),
+                          LeadingRules.SUPERSEDED)),
           row("600.30", "A running primary takes the free lock")
               .when(Fact.PRIMARY, Fact.TIMELINE_CURRENT)
               .unless(Fact.SYNC_UNASKED)
@@ -124,6 +147,15 @@ final class LeaderlessRules {
           row("600.45", "Not ready to lead")
               .unless(Fact.RUNNING)
               .then(s -> Plan.hold(NONE, "waiting for postgres to accept connections")),
+          row("600.47", "A member that does not take over is ahead: fetch its WAL")
+              .when(Fact.FETCH_DUE)
+              .then(s -> fetch(s, "")),
+          row("600.48", "Too far behind to lead: does a member have the missing WAL?")
+              .when(Fact.MAY_CATCH_UP)
+              .unless(Fact.SURVEY_DONE, Fact.SURVEY_RUNNING)
+              .then(
+                  s ->
+                      Plan.of(NONE, Intent.SURVEY, because("allowed to promote", s.eligibility()))),
           row("600.50", "Not fit to lead")
               .unless(Fact.ELIGIBLE)
               .then(s -> Plan.hold(NONE, because("allowed to promote", s.eligibility()))),
@@ -141,6 +173,25 @@ final class LeaderlessRules {
               .then(s -> Plan.hold(CLAIM, "acquiring the leader lock: " + nobodyAhead(s))),
           row("600.90", "Somebody else is better")
               .then(s -> Plan.hold(NONE, because("the healthiest node", s.candidacy()))));
+
+  static Plan close(Situation s, LeaseGoal goal, String prefix) {
+    return Plan.of(
+        goal,
+        new Intent.Run(Closing.task(s)),
+        prefix
+            + "closing epoch %d: confirming no more commits to its leader"
+                .formatted(s.state().sync().seenEpoch()));
+  }
+
+  static Plan fetch(Situation s, String prefix) {
+    TaskSpec.Fetch fetch = Fetching.next(s).orElseThrow();
+    return Plan.of(
+        NONE,
+        new Intent.Run(fetch),
+        prefix
+            + "before taking over: fetching WAL up to %s from %s"
+                .formatted(fetch.upTo(), fetch.request().source().name()));
+  }
 
   private static String nobodyAhead(Situation s) {
     List<String> passedOver = Candidacy.passedOver(s);

@@ -27,6 +27,9 @@ final class LeadingRules {
 
   static final String SPENT = "released leader key: that leadership has ended here";
 
+  static final String SUPERSEDED =
+      "demoting self because another node has taken over in synchronous replication";
+
   static final String SETTLING =
       "before promoting: writing down who may take over in synchronous replication";
 
@@ -48,6 +51,10 @@ final class LeadingRules {
                           KEEP,
                           new Intent.Run(plannedStop(StopMode.GRACEFUL, s)),
                           "stepping down as asked")),
+          row("700.03", "Another node had taken over before this primary got the lock")
+              .when(Fact.LEASE_HELD, Fact.PRIMARY, Fact.SYNC_SUPERSEDED)
+              .then(
+                  s -> Plan.of(KEEP, new Intent.Fence("another node has taken over"), SUPERSEDED)),
           row("700.04", "It recovers for too long, and somebody else could lead: stop it first")
               .when(Fact.LEASE_HELD, Fact.PRIMARY, Fact.START_GIVEN_UP, Fact.FAILOVER_FEASIBLE)
               .then(
@@ -145,6 +152,9 @@ final class LeadingRules {
                           Intent.SURVEY,
                           "postgres did not start within primary_start_timeout: looking for a"
                               + " candidate")),
+          row("700.37", "Close the former leader's epoch first")
+              .when(Fact.LEASE_HELD, Fact.CLOSE_DUE)
+              .then(s -> LeaderlessRules.close(s, KEEP, "")),
           row("700.38", "The watchdog first")
               .when(Fact.LEASE_HELD, Fact.PERMIT_VALID, Fact.RUNNING, Fact.WATCHDOG_PENDING)
               .then(s -> Plan.hold(KEEP, "arming the watchdog before promoting")),

@@ -45,6 +45,9 @@ final class OrderRules {
 
   static final List<Rule> REBUILD =
       List.of(
+          row("560.70", "A listed member keeps its data")
+              .when(Fact.COPY_LISTED)
+              .then(OrderRules::keepData),
           row("560.80", "A replica that commits wait for leaves the set first")
               .when(Fact.SYNC_LEAVING)
               .then(s -> Plan.hold(NONE, "reinitialize: " + ShutdownRules.LEAVING)),
@@ -56,6 +59,12 @@ final class OrderRules {
                           new Intent.Run(
                               new TaskSpec.Reinitialize(s.copyRequest(fromLeader(s)), true)),
                           "reinitializing from " + s.copyRequest(fromLeader(s)).source().name())));
+
+  static Plan keepData(Situation s) {
+    return Plan.hold(
+        NONE,
+        "reinitialize: keeping my data until the leader no longer lists me as a synchronous standby");
+  }
 
   private static boolean fromLeader(Situation s) {
     return s.state().requests().rebuild().map(ReinitializeOrder::fromLeader).orElse(false);

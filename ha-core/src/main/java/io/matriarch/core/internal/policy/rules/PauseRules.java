@@ -17,6 +17,10 @@ import java.util.List;
 final class PauseRules {
   private PauseRules() {}
 
+  private static final String SUPERSEDED =
+      "PAUSE: not leading, because another node has taken over and may have acknowledged commits"
+          + " that I lack; stop this server, or name me in a failover";
+
   static final List<Rule> ROWS =
       List.of(
           row("900.02", "Nobody leads a cluster with another cluster's data")
@@ -26,6 +30,9 @@ final class PauseRules {
                       Plan.hold(
                           RELEASE,
                           "PAUSE: released leader key: my data belongs to a different cluster")),
+          row("900.03", "Another node had taken over before this primary got the lock")
+              .when(Fact.LEASE_HELD, Fact.PRIMARY, Fact.SYNC_SUPERSEDED)
+              .then(s -> Plan.hold(RELEASE, SUPERSEDED)),
           row("900.04", "Step aside for the member that was named")
               .when(Fact.LEASE_HELD, Fact.PRIMARY, Fact.STARTED, Fact.MOVE_DUE, Fact.MOVE_FEASIBLE)
               .then(LeadingRules::stepAside),
@@ -46,6 +53,10 @@ final class PauseRules {
                       Plan.hold(
                           KEEP,
                           "PAUSE: no action. I am (" + s.self() + "), the leader with the lock")),
+          row("900.11", "A member is named: close the former leader's epoch")
+              .when(Fact.CLOSE_DUE)
+              .unless(Fact.PRIMARY, Fact.DATA_FOREIGN, Fact.FAILSAFE_STANDSTILL)
+              .then(s -> LeaderlessRules.close(s, KEEP, "PAUSE: ")),
           row("900.12", "Settle the synchronous standbys first")
               .when(Fact.LEASE_HELD, Fact.REQUEST_NAMES_ME, Fact.RUNNING, Fact.SYNC_PENDING)
               .unless(Fact.SYNC_EXCLUDED)
@@ -74,6 +85,12 @@ final class PauseRules {
               .when(Fact.PRIMARY, Fact.VIEW_KNOWN, Fact.MODE_NOT_BUILT)
               .unless(Fact.LEADER_KNOWN)
               .then(s -> Plan.hold(NONE, "PAUSE: " + LeadingRules.modes(s))),
+          row("900.27", "A primary that was replaced takes no lock")
+              .when(Fact.PRIMARY, Fact.SYNC_SUPERSEDED)
+              .then(s -> Plan.hold(NONE, SUPERSEDED)),
+          row("900.28", "A restored store may have forgotten that another node has led since")
+              .when(Fact.PRIMARY, Fact.SYNC_UNASKED)
+              .then(s -> Plan.of(NONE, Intent.SURVEY, "PAUSE: asking the other members")),
           row("900.30", "A running primary takes the free lock")
               .when(Fact.PRIMARY, Fact.RUNNING, Fact.VIEW_KNOWN)
               .unless(
@@ -86,6 +103,9 @@ final class PauseRules {
               .when(Fact.CLAIM_UNPROVEN, Fact.RUNNING)
               .unless(Fact.SURVEY_DONE, Fact.SURVEY_RUNNING, Fact.LEADER_KNOWN)
               .then(s -> Plan.of(NONE, Intent.SURVEY, "PAUSE: asking the other members")),
+          row("900.34", "A switchover names this node, and a member is ahead: fetch its WAL")
+              .when(Fact.REQUEST_NAMES_ME, Fact.CLAIM_UNPROVEN, Fact.FETCH_DUE)
+              .then(s -> LeaderlessRules.fetch(s, "PAUSE: ")),
           row("900.35", "This node was named as the next leader")
               .when(Fact.REQUEST_NAMES_ME, Fact.RUNNING, Fact.VIEW_KNOWN)
               .unless(

@@ -43,6 +43,9 @@ final class RecoveryRules {
               .when(Fact.LEASE_HELD, Fact.PROMOTE_FAILED)
               .unless(Fact.DATA_OF_PRIMARY)
               .then(s -> Plan.hold(RELEASE, "released leader key: promotion failed repeatedly")),
+          row("500.06", "Another node had taken over before this primary got the lock")
+              .when(Fact.LEASE_HELD, Fact.SYNC_SUPERSEDED)
+              .then(s -> Plan.hold(RELEASE, "released leader key: another node has taken over")),
           row("500.07", "It must not lead without a watchdog: leave the lead to others")
               .when(Fact.LEASE_HELD, Fact.WATCHDOG_MISSING)
               .then(s -> Plan.hold(RELEASE, "released leader key: " + LeadingRules.noWatchdog(s))),
@@ -117,6 +120,9 @@ final class RecoveryRules {
           row("500.60", "The timelines diverged: rewind")
               .when(Fact.SOURCE_KNOWN, Fact.DIVERGED, Fact.REALIGN_POSSIBLE)
               .then(s -> realign(s)),
+          row("500.63", "A listed member keeps its data")
+              .when(Fact.SOURCE_KNOWN, Fact.DIVERGED, Fact.COPY_LISTED)
+              .then(OrderRules::keepData),
           row("500.65", "Reinitialize, and keep the old data until it is done")
               .when(Fact.SOURCE_KNOWN, Fact.DIVERGED)
               .then(s -> rebuild(s)),

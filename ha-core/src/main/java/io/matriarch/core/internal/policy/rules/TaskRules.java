@@ -92,6 +92,15 @@ final class TaskRules {
                           KEEP,
                           Intent.SURVEY,
                           LATE + ": it goes on while no member can take over")),
+          row("200.24", "Another member has taken over: its WAL is what counts now")
+              .when(Fact.FETCH_OVERTAKEN)
+              .unless(Fact.TASK_CANCELLED)
+              .then(
+                  s ->
+                      Plan.of(
+                          KEEP,
+                          new Intent.Cancel("another member has taken over"),
+                          task(s) + ": another member has taken over, ending it")),
           row("200.25", "It waits for a member that is gone")
               .when(Fact.TASK_OUTDATED)
               .unless(Fact.TASK_CANCELLED)

@@ -60,6 +60,10 @@ final class UnknownStateRules {
                                       Optional.empty(),
                                       s.state().config().text()))),
                           "DCS is not accessible: starting as a replica of nobody")),
+          row("260.20", "Follow the leader that goes on without the store")
+              .when(Fact.FAILSAFE_SOURCE_LOST)
+              .unless(Fact.PRIMARY)
+              .then(FollowingRules::inFailsafe),
           row("260.90", "Nothing can be decided without the store")
               .then(
                   s ->

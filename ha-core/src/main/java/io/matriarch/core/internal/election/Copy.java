@@ -1,0 +1,158 @@
+package io.matriarch.core.internal.election;
+
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.Epochs;
+import io.matriarch.core.model.Epochs.Opening;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Position;
+import io.matriarch.core.peer.PeerStatus;
+import io.matriarch.core.resource.ResourceReport.HistoryEntry;
+import io.matriarch.core.wire.EpochsCodec;
+import io.matriarch.core.wire.SyncCodec.Sync;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A member's data, as an election compares it.
+ *
+ * <p>A copy notes an opening only after it has received it, so it may have more than its rank says.
+ * That rest is its <em>tail</em>: WAL on a timeline that no noted opening explains. A tail can hold
+ * acknowledged commits of a newer leader, or come from a promotion by hand. Numbers cannot tell the
+ * two apart, so a candidate compares the WAL itself where that matters.
+ *
+ * @param name the member
+ * @param position timeline and end of its WAL
+ * @param epochs what it remembers; empty if its agent knows nothing of epochs
+ * @param rank the newest opening that it is known to contain, and how far it has that leader's WAL
+ */
+public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Position rank) {
+  /** The tag with which a member tells its epochs when it is asked. */
+  public static final String TAG = "epochs";
+
+  private static final String RANK = "rank";
+  private static final Position NO_RANK = new Position(0, 0);
+
+  /**
+   * The own copy.
+   *
+   * @param history where each of its earlier timelines ended
+   * @param newest the opening in the sync document
+   */
+  public static Copy of(
+      NodeName name,
+      Position position,
+      List<HistoryEntry> history,
+      Epochs epochs,
+      Optional<Opening> newest) {
+    Position noted = epochs.joined().map(at -> rank(at, position, history)).orElse(NO_RANK);
+    Position rank =
+        newest
+            .filter(at -> at.epoch() > noted.epoch() && forksAt(at.start(), position, history))
+            .map(at -> new Position(at.epoch(), at.start().offset()))
+            .orElse(noted);
+    return new Copy(name, position, Optional.of(epochs), rank);
+  }
+
+  /** Empty if the answer tells of no usable WAL. */
+  public static Optional<Copy> of(PeerStatus peer, Position own) {
+    Object tag = peer.tags().values().get(TAG);
+    Optional<Epochs> epochs = EpochsCodec.decode(tag);
+    return peer.position()
+        .filter(position -> Candidacy.tellsItsCopy(peer) && position.offset() > 0)
+        .map(position -> Candidacy.comparable(position, own))
+        .map(position -> new Copy(peer.name(), position, epochs, rank(tag)));
+  }
+
+  private static Position rank(Object tag) {
+    List<?> parts = Json.asObject(tag).flatMap(t -> Json.asArray(t.get(RANK))).orElse(List.of());
+    return parts.size() == 2 && parts.get(0) instanceof Number e && parts.get(1) instanceof Number o
+        ? new Position(Math.max(0, e.longValue()), Math.max(0, o.longValue()))
+        : NO_RANK;
+  }
+
+  private static Position rank(Opening joined, Position position, List<HistoryEntry> history) {
+    long timeline = joined.start().epoch();
+    long end =
+        position.epoch() == timeline
+            ? position.offset()
+            : history.stream()
+                .filter(fork -> fork.epoch() == timeline)
+                .mapToLong(HistoryEntry::offset)
+                .findFirst()
+                .orElse(0);
+    return end >= joined.start().offset() ? new Position(joined.epoch(), end) : NO_RANK;
+  }
+
+  /** A copy that branches off where a leader did has all that this leader began with. */
+  private static boolean forksAt(Position start, Position position, List<HistoryEntry> history) {
+    for (int i = 0; i < history.size(); i++) {
+      long next = i + 1 < history.size() ? history.get(i + 1).epoch() : position.epoch();
+      if (next == start.epoch() && history.get(i).offset() + 1 == start.offset()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** The value of {@link #TAG}. */
+  public Map<String, Object> tag() {
+    Map<String, Object> fields = EpochsCodec.encode(epochs.orElseThrow());
+    fields.put(RANK, List.of(rank.epoch(), rank.offset()));
+    return fields;
+  }
+
+  /** The document names this member, and no other copy under its name. */
+  public boolean isListedIn(Sync sync) {
+    return sync.lists(name) && epochs.map(own -> names(sync, name, own)).orElse(true);
+  }
+
+  static boolean names(Sync sync, NodeName member, Epochs epochs) {
+    String listed = sync.copyOf(member.value());
+    return listed.isEmpty() || listed.equals(epochs.copy());
+  }
+
+  /** It confirms nothing more to the document's leader, whatever happens to its agent. */
+  boolean hasClosed(Sync sync) {
+    return epochs.filter(own -> own.closed() >= sync.number()).isPresent();
+  }
+
+  /** Both have a rank that this document gives a meaning. */
+  boolean ranksWith(Copy other, Sync sync) {
+    return sync.epoch().isPresent() && epochs.isPresent() && other.epochs.isPresent();
+  }
+
+  boolean outranks(Copy other, Sync sync) {
+    return ranksWith(other, sync)
+        ? rank.compareTo(other.rank) > 0
+        : position.compareTo(other.position) > 0;
+  }
+
+  /** The other copy may continue this one, with commits that were acknowledged. */
+  boolean isBehind(Copy other, Sync sync) {
+    boolean further = other.position.compareTo(position) > 0;
+    return other.outranks(this, sync)
+        || (further && other.position.epoch() == position.epoch())
+        || (further && other.hasTail() && !isCurrent(sync));
+  }
+
+  /** The numbers alone prove that this copy has every acknowledged commit of the other one. */
+  boolean covers(Copy other, Sync sync) {
+    return !isBehind(other, sync)
+        && (!ranksWith(other, sync) || !other.hasTail() || isCurrent(sync));
+  }
+
+  /**
+   * This copy is on the history of the last leader that acknowledged commits. Until a new leader
+   * has published its opening, its commits wait for all listed members.
+   */
+  boolean isCurrent(Sync sync) {
+    return !hasTail()
+        && sync.opening().filter(newest -> rank.epoch() >= newest.epoch()).isPresent()
+        && (sync.epoch().orElseThrow().open() || isListedIn(sync));
+  }
+
+  private boolean hasTail() {
+    return rank.offset() != position.offset();
+  }
+}

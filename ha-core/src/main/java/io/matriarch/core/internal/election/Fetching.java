@@ -1,0 +1,115 @@
+package io.matriarch.core.internal.election;
+
+import io.matriarch.core.internal.plan.TaskSpec;
+import io.matriarch.core.internal.state.Fetched;
+import io.matriarch.core.model.Epochs;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.ReplicationSource;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.peer.PeerStatus;
+import io.matriarch.core.resource.Divergence;
+import io.matriarch.core.resource.FollowRequest;
+import io.matriarch.core.wire.SyncCodec.Sync;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Optional;
+
+/**
+ * A member that is ahead and does not take over is a source: the candidate fetches its WAL, and
+ * then claims the lock. Tags choose who leads, and have no say in what survives.
+ */
+public final class Fetching {
+  private static final Duration AGAIN = Duration.ofSeconds(2);
+
+  private Fetching() {}
+
+  /** The next fetch of this candidate, by the answers of a survey that has ended. */
+  public static Optional<TaskSpec.Fetch> next(Situation s) {
+    if (!isPossible(s) || Candidacy.yields(s)) {
+      return Optional.empty();
+    }
+    Copy own = s.copy().orElseThrow();
+    return s.survey().answers().values().stream()
+        .filter(peer -> !peer.primary() && source(s, peer).isPresent())
+        .flatMap(peer -> Copy.of(peer, own.position()).filter(c -> isDue(s, peer, c)).stream())
+        .max(Comparator.comparing(Copy::rank).thenComparing(Copy::position))
+        .map(copy -> fetch(s, own, copy));
+  }
+
+  /** Nobody leads, and nothing but its LSN keeps this replica from leading. */
+  public static boolean isPossible(Situation s) {
+    return s.state().capabilities().epochs()
+        && s.view().isPresent()
+        && s.leader().isEmpty()
+        && s.lease().isEmpty()
+        && !s.state().inStandbyCluster()
+        && s.running(Role.REPLICA)
+        && s.copy().isPresent()
+        && Eligibility.bars(s).isEmpty();
+  }
+
+  private static boolean isDue(Situation s, PeerStatus peer, Copy copy) {
+    Optional<Fetched> last = result(s, peer);
+    boolean awaited = awaitsVote(s, copy);
+    if (last.isEmpty()) {
+      return awaited || (Candidacy.isAhead(s, peer) && isWanted(s, peer, copy));
+    }
+    // A member that still receives may grow without end, so only a voter is fetched from twice.
+    return switch (last.get().outcome()) {
+      case IN_LINE -> awaited && !last.get().reached(copy.position());
+      case UNKNOWN ->
+          (awaited || Candidacy.isEvidence(s, peer) || !s.eligibility().yes())
+              && s.reached(last.get().at().plus(AGAIN));
+      case DIVERGED -> false;
+    };
+  }
+
+  /** Without epochs only the store's history says that a newer timeline is the cluster's. */
+  private static boolean isWanted(Situation s, PeerStatus peer, Copy copy) {
+    long timeline = Math.max(s.clusterTimeline(), s.position().orElseThrow().epoch());
+    return (s.epoch().isPresent() && copy.epochs().isPresent())
+        || (copy.position().epoch() <= timeline
+            && !peer.tags().values().containsKey(Candidacy.ABANDONED));
+  }
+
+  /** Votes are missing, and this member's would count if its WAL were known to be here. */
+  private static boolean awaitsVote(Situation s, Copy copy) {
+    Optional<Sync> sync = s.epoch().filter(copy::isListedIn);
+    return sync.isPresent()
+        && (copy.epochs().isEmpty() || copy.hasClosed(sync.get()))
+        && SyncMembers.votes(s)
+            .filter(votes -> votes.missing() > 0)
+            .filter(v -> v.awaited().stream().anyMatch(copy.name().value()::equalsIgnoreCase))
+            .isPresent();
+  }
+
+  static Optional<Fetched> result(Situation s, PeerStatus peer) {
+    return Optional.ofNullable(s.state().sync().fetched().get(peer.name()));
+  }
+
+  /** This candidate has what the member had when it was asked in this election. */
+  static boolean succeeded(Situation s, PeerStatus peer) {
+    return result(s, peer).filter(last -> last.outcome() == Divergence.IN_LINE).isPresent();
+  }
+
+  private static TaskSpec.Fetch fetch(Situation s, Copy own, Copy copy) {
+    PeerStatus peer = s.survey().answers().get(copy.name());
+    Epochs mine = own.epochs().orElseThrow();
+    long joined = mine.joined().map(Epochs.Opening::epoch).orElse(0L);
+    Optional<Epochs> learned =
+        copy.epochs()
+            .filter(any -> s.epoch().isPresent())
+            .flatMap(Epochs::joined)
+            .filter(opening -> opening.epoch() > joined && copy.rank().epoch() >= opening.epoch())
+            .map(opening -> new Epochs(mine.copy(), opening.epoch(), 0, Optional.of(opening)));
+    return new TaskSpec.Fetch(
+        new FollowRequest(source(s, peer).orElseThrow(), s.state().config().text()),
+        copy.position(),
+        learned,
+        awaitsVote(s, copy) || Candidacy.isEvidence(s, peer) || !s.eligibility().yes());
+  }
+
+  private static Optional<ReplicationSource> source(Situation s, PeerStatus peer) {
+    return s.member(peer.name()).flatMap(MemberRecord::asSource);
+  }
+}

@@ -1,0 +1,50 @@
+package io.matriarch.core.internal.election;
+
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.ReplicationSource;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.resource.ResourceReport;
+import java.util.Optional;
+
+/**
+ * In pause no leash guards a primary. If its agent ends then, the primary outlives its lock and the
+ * pause, and only the streams of its replicas show that it is there.
+ */
+public final class UnledPrimary {
+  /** The tag with which a replica answers that streams from such a primary. */
+  public static final String TAG = "streams_from_primary";
+
+  private UnledPrimary() {}
+
+  /** Whether a leader has been seen at work outside of a pause, and no pause since. */
+  public static boolean leaderGuarded(Situation s) {
+    return !s.state().config().paused()
+        && (s.state().leadership().leaderGuarded()
+            || s.lease().isPresent()
+            || s.leaderMember().filter(leader -> !leader.paused()).isPresent());
+  }
+
+  /** Nobody holds the lock, and this replica streams from a server that nothing may stop. */
+  public static boolean feedsThisNode(Situation s) {
+    if (s.state().leadership().leaderGuarded()
+        || s.state().leadership().leaderlessSince().isEmpty()
+        || s.state().config().paused()
+        || s.state().inStandbyCluster()
+        || s.state().settings().tags().replicatefrom().isPresent()) {
+      return false;
+    }
+    return s.report()
+        .filter(report -> report.role() == Role.REPLICA && report.streaming())
+        .flatMap(ResourceReport::sourceAddress)
+        .filter(address -> !isReplica(s, address))
+        .isPresent();
+  }
+
+  private static boolean isReplica(Situation s, String address) {
+    return s.view().stream()
+        .flatMap(view -> view.members().values().stream())
+        .filter(member -> member.role() == Role.REPLICA)
+        .map(MemberRecord::asSource)
+        .anyMatch(source -> source.map(ReplicationSource::address).equals(Optional.of(address)));
+  }
+}

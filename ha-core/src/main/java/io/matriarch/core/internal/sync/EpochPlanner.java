@@ -1,0 +1,168 @@
+package io.matriarch.core.internal.sync;
+
+import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.model.Epochs;
+import io.matriarch.core.model.Epochs.Opening;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.Position;
+import io.matriarch.core.model.ReplicationSource;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.ResourceReport.HistoryEntry;
+import io.matriarch.core.resource.ResourceReport.RunPhase;
+import io.matriarch.core.wire.SyncCodec.Epoch;
+import io.matriarch.core.wire.SyncCodec.Sync;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** What the leader writes of epochs into the sync document, and what each copy notes of that. */
+public final class EpochPlanner {
+  private EpochPlanner() {}
+
+  /**
+   * The document without the standbys whose listed copies have been replaced. A new copy under the
+   * same name is listed as any other replica is, once it has confirmed.
+   */
+  static Sync withoutReplaced(Situation s, Sync sync) {
+    List<String> kept =
+        sync.standbys().stream()
+            .filter(
+                name ->
+                    sync.copyOf(name).isEmpty()
+                        || published(s, name).isEmpty()
+                        || published(s, name).equals(sync.copyOf(name)))
+            .toList();
+    return new Sync(sync.leader(), kept, sync.quorum(), sync.epoch());
+  }
+
+  /**
+   * The confirmations under this name can be those of the copy in the member's record. A primary
+   * may still show the connection of a machine that is gone.
+   */
+  static boolean hasStreamed(Situation s, String name) {
+    return member(s, name)
+        .filter(member -> member.epochs().filter(own -> own.joined().isEmpty()).isPresent())
+        .map(member -> member.replicationState().equals(Optional.of("streaming")))
+        .orElse(true);
+  }
+
+  /**
+   * The next document, with an epoch above all that this node has heard of.
+   *
+   * @param before the document that it follows; members that stay listed keep their copies
+   */
+  static Sync stamped(Situation s, Optional<Sync> before, Sync next) {
+    if (!s.state().capabilities().epochs()) {
+      return new Sync(next.leader(), next.standbys(), next.quorum());
+    }
+    long number = s.state().sync().seenEpoch() + 1;
+    SortedMap<String, String> copies = new TreeMap<>();
+    for (String name : next.standbys()) {
+      boolean stays =
+          before.stream()
+              .flatMap(sync -> Stream.concat(Stream.of(sync.leader()), sync.standbys().stream()))
+              .anyMatch(name::equalsIgnoreCase);
+      String listed = stays ? before.get().copyOf(name) : "";
+      copies.put(name, listed.isEmpty() ? published(s, name) : listed);
+    }
+    copies.put(next.leader(), s.epochs().copy());
+    boolean open = s.running(Role.PRIMARY) && s.position().isPresent();
+    Optional<Opening> opening =
+        open ? Optional.of(opening(s, before, number)) : before.flatMap(Sync::opening);
+    return new Sync(
+        next.leader(),
+        next.standbys(),
+        next.quorum(),
+        Optional.of(new Epoch(number, opening, open, copies)));
+  }
+
+  /** This leader's document needs a new epoch, though its standbys stay the same. */
+  static boolean isOutdated(Situation s, Sync sync) {
+    Optional<Epoch> next = stamped(s, Optional.of(sync), sync).epoch();
+    return next.isPresent()
+        && (sync.epoch().isEmpty()
+            || !sync.epoch().get().equals(numbered(next.get(), sync.number()))
+            || remembered(s).anyMatch(epochs -> epochs.closed() >= sync.number()));
+  }
+
+  private static Epoch numbered(Epoch epoch, long number) {
+    return new Epoch(number, epoch.opening(), epoch.open(), epoch.copies());
+  }
+
+  /** A promotion opens at its fork. A primary that was not promoted opens where it is now. */
+  private static Opening opening(Situation s, Optional<Sync> before, long number) {
+    Position own = s.position().orElseThrow();
+    Optional<Epoch> mine =
+        before
+            .filter(sync -> sync.leader().equalsIgnoreCase(s.self().value()))
+            .flatMap(Sync::epoch);
+    List<HistoryEntry> history = s.report().orElseThrow().history();
+    if (mine.isPresent() && !mine.get().open() && !history.isEmpty()) {
+      long fork = history.get(history.size() - 1).offset();
+      return new Opening(number, new Position(own.epoch(), fork + 1));
+    }
+    long highest =
+        remembered(s).flatMap(e -> e.joined().stream()).mapToLong(Opening::epoch).max().orElse(0);
+    return mine.filter(Epoch::open)
+        .flatMap(Epoch::opening)
+        .filter(kept -> kept.start().epoch() == own.epoch() && kept.epoch() >= highest)
+        .orElse(new Opening(number, own));
+  }
+
+  /**
+   * {@return what this node's copy is to remember, if it does not yet} Nothing waits for that: a
+   * copy that has noted too little is compared by its WAL.
+   */
+  public static Optional<Epochs> toRemember(Situation s) {
+    if (!s.state().capabilities().epochs()
+        || s.state().config().synchronous().mode() == Mode.OFF
+        || s.report().filter(r -> r.running() == RunPhase.RUNNING && !r.spoiled()).isEmpty()
+        || !s.dataOfThisCluster()) {
+      return Optional.empty();
+    }
+    Epochs own = s.epochs();
+    Epochs wanted = own.and(new Epochs(own.copy(), s.state().sync().seenEpoch(), 0, joined(s)));
+    return Optional.of(wanted).filter(any -> own.copy().isEmpty() || !wanted.equals(own));
+  }
+
+  /** The document's opening, if this copy is its leader's or has that leader's WAL beyond it. */
+  private static Optional<Opening> joined(Situation s) {
+    Sync sync = s.epoch().filter(it -> it.epoch().orElseThrow().open()).orElse(null);
+    if (sync == null || s.position().isEmpty()) {
+      return Optional.empty();
+    }
+    Position own = s.position().get();
+    ResourceReport report = s.report().orElseThrow();
+    boolean onItsHistory =
+        report.role() == Role.PRIMARY
+            ? s.lease().isPresent() && sync.leader().equalsIgnoreCase(s.self().value())
+            : report.streaming()
+                && s.source().isPresent()
+                && report.sourceAddress().equals(s.source().map(ReplicationSource::address))
+                && s.isInLineWith(s.otherLeader().orElseThrow());
+    return sync.opening()
+        .filter(at -> at.start().epoch() == own.epoch() && at.start().offset() <= own.offset())
+        .filter(any -> onItsHistory);
+  }
+
+  private static Stream<Epochs> remembered(Situation s) {
+    return Stream.concat(
+        Stream.of(s.epochs()),
+        s.view().orElseThrow().members().values().stream()
+            .flatMap(member -> member.epochs().stream()));
+  }
+
+  private static String published(Situation s, String name) {
+    return member(s, name).flatMap(MemberRecord::epochs).map(Epochs::copy).orElse("");
+  }
+
+  private static Optional<MemberRecord> member(Situation s, String name) {
+    return s.view().orElseThrow().members().values().stream()
+        .filter(member -> member.name().value().equalsIgnoreCase(name))
+        .findFirst();
+  }
+}

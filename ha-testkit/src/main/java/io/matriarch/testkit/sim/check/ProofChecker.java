@@ -1,0 +1,84 @@
+package io.matriarch.testkit.sim.check;
+
+import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.internal.effect.StoreEffect;
+import io.matriarch.core.internal.effect.TaskEffect;
+import io.matriarch.core.internal.event.Event;
+import io.matriarch.core.internal.machine.Step;
+import io.matriarch.core.internal.plan.TaskSpec;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.wire.SyncCodec;
+import io.matriarch.core.wire.SyncCodec.Sync;
+import io.matriarch.testkit.sim.node.SimNode;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * S19: a proof is not given up before its replacement exists. A leader does not empty the list of
+ * standbys while it knows of a successor, and a member does not discard a copy that is listed.
+ */
+public final class ProofChecker implements Checker {
+  private final Findings findings;
+  private final ClusterFacts facts;
+  private final SyncChecker commits;
+
+  public ProofChecker(Findings findings, ClusterFacts facts, SyncChecker commits) {
+    this.findings = findings;
+    this.facts = facts;
+    this.commits = commits;
+  }
+
+  @Override
+  public void stepped(SimNode node, Event event, Step step) {
+    if (step.effects().isEmpty() || !facts.synchronous()) {
+      return;
+    }
+    Sync sync = facts.sync().filter(it -> commits.isCurrent(it) && isRead(it, step)).orElse(null);
+    if (sync == null) {
+      return;
+    }
+    for (TaskEffect.Start start : Orders.of(step, TaskEffect.Start.class)) {
+      if (start.spec() instanceof TaskSpec.Reinitialize
+          && node.server().hasWholeCopy()
+          && SyncChecker.isTheListedCopy(node, sync)) {
+        findings.violated("S19", node + " discards its data, and the store says " + sync);
+      }
+    }
+    for (StoreEffect.PutSync put : Orders.of(step, StoreEffect.PutSync.class)) {
+      boolean empties =
+          put.text().flatMap(SyncCodec::decode).filter(it -> it.standbys().isEmpty()).isPresent();
+      if (empties
+          && sync.leader().equals(node.name().value())
+          && isWhole(sync)
+          && hasSuccessor(step)) {
+        findings.violated("S19", node + " lists nobody although a replica streams, after " + sync);
+      }
+    }
+  }
+
+  private static boolean isRead(Sync sync, Step step) {
+    return step.next().config().synchronous().mode() != Mode.OFF
+        && step.next().store().documents().sync().equals(Optional.of(sync));
+  }
+
+  /** It lists standbys, and each of them has every commit. */
+  private boolean isWhole(Sync sync) {
+    List<SimNode> listed =
+        facts.nodes().stream().filter(n -> sync.standbys().contains(n.name().value())).toList();
+    return !listed.isEmpty()
+        && listed.stream().allMatch(n -> SyncChecker.isTheListedCopy(n, sync))
+        && listed.stream().allMatch(commits::complete);
+  }
+
+  private static boolean hasSuccessor(Step step) {
+    ClusterView view = step.next().store().view().orElseThrow();
+    return step.next().resource().report().flatMap(report -> report.confirmations()).stream()
+        .anyMatch(
+            seen ->
+                view.members().values().stream()
+                    .filter(member -> !member.tags().nosync())
+                    .map(MemberRecord::name)
+                    .anyMatch(name -> seen.confirmed().containsKey(name.value())));
+  }
+}

@@ -1,0 +1,56 @@
+package io.matriarch.testkit.scenario;
+
+import io.matriarch.core.internal.event.StoreEvent;
+import io.matriarch.core.model.Epochs;
+import io.matriarch.core.model.Epochs.Opening;
+import io.matriarch.core.wire.SyncCodec;
+import io.matriarch.core.wire.SyncCodec.Epoch;
+import io.matriarch.core.wire.SyncCodec.Sync;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * A sync document with an epoch: {@code epoch 3 leader a [standbys b,c] [quorum 1] opening
+ * 2@1:0/100}. It lists the copies a1, b1 and so on.
+ */
+final class EpochCommand implements Command {
+  @Override
+  public void run(Stage stage, Words words) {
+    String leader = words.after("leader").orElseThrow();
+    List<String> standbys =
+        words.after("standbys").map(names -> List.of(names.split(",", -1))).orElse(List.of());
+    SortedMap<String, String> copies = new TreeMap<>();
+    copies.put(leader, leader + "1");
+    standbys.forEach(name -> copies.put(name, name + "1"));
+    Epoch epoch = new Epoch(number(words, "epoch"), opening(words, "opening"), true, copies);
+    Sync sync = new Sync(leader, standbys, number(words, "quorum"), Optional.of(epoch));
+    stage.store.sync(Optional.of(SyncCodec.encode(sync)));
+    stage.happens(new StoreEvent.Hint());
+  }
+
+  /** What a line says of a copy: {@code copy b1 [seen 3] [closed 3] [joined 2@1:0/100]}. */
+  static Optional<Epochs> epochs(Words words) {
+    return words
+        .after("copy")
+        .map(
+            copy ->
+                new Epochs(
+                    copy,
+                    number(words, "seen"),
+                    number(words, "closed"),
+                    opening(words, "joined")));
+  }
+
+  private static long number(Words words, String name) {
+    return words.after(name).map(Long::parseLong).orElse(0L);
+  }
+
+  private static Optional<Opening> opening(Words words, String name) {
+    return words
+        .after(name)
+        .map(text -> text.split("@", -1))
+        .map(parts -> new Opening(Long.parseLong(parts[0]), Words.position(parts[1])));
+  }
+}
