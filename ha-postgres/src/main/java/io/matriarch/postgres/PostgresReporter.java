@@ -1,6 +1,7 @@
 package io.matriarch.postgres;
 
 import io.matriarch.core.model.Call;
+import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.ParameterChange;
@@ -30,6 +31,7 @@ import io.matriarch.postgres.sql.SqlFailure;
 import io.matriarch.postgres.tasks.data.InterruptedWork;
 import io.matriarch.postgres.tasks.lifecycle.Checkpoints;
 import io.matriarch.postgres.tasks.lifecycle.RecoveryProgress;
+import io.matriarch.postgres.timeline.LocalPosition;
 import io.matriarch.postgres.timeline.LocalTimeline;
 import io.matriarch.postgres.wal.LocalHistory;
 import java.sql.SQLException;
@@ -109,7 +111,12 @@ final class PostgresReporter {
       interrupted.recover();
       Finding found = instance.data().inspect(instance.programs().major(call.deadline()));
       if (found.state() == DataState.PRESENT) {
-        return present(call);
+        Epochs epochs = instance.epochs().read();
+        ResourceReport report = present(call);
+        // A task may have put another copy in place during the look.
+        return epochs.copy().equals(instance.epochs().read().copy())
+            ? report.withEpochs(epochs)
+            : report;
       }
       if (instance.state().isFilling() || found.state() == DataState.EMPTY && !serves()) {
         return absent(Finding.of(DataState.EMPTY));
@@ -128,7 +135,9 @@ final class PostgresReporter {
 
   /** What cannot be looked at may run and write all the same: it is not taken for stopped. */
   private ResourceReport failed(String problem) {
-    return serves() ? blind(RunPhase.UNRESPONSIVE, problem) : absent(Finding.inaccessible(problem));
+    return serves()
+        ? blind(RunPhase.UNRESPONSIVE, problem).withEpochs(instance.epochs().read())
+        : absent(Finding.inaccessible(problem));
   }
 
   private boolean serves() {
@@ -218,7 +227,8 @@ final class PostgresReporter {
     Map<String, Object> attributes = attributes(status);
     attributes.putAll(recovery.ofRunning(primary ? lsn : status.replayLsn(), lsn));
     attributes.putAll(unconfirmed.seen(status, awaits));
-    List<ResourceReport.HistoryEntry> forks = history.upTo(epoch);
+    List<ResourceReport.HistoryEntry> forks =
+        history.upTo(Math.max(epoch, position.map(Position::epoch).orElse(epoch)));
     attributes.put("abandoned_slots", replicationSlots.abandoned());
     addUnusedSettings(attributes, true);
     attributes.putAll(

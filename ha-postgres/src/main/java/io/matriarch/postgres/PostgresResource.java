@@ -1,9 +1,11 @@
 package io.matriarch.postgres;
 
 import io.matriarch.core.model.Call;
+import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MemberReview;
 import io.matriarch.core.model.Permit;
+import io.matriarch.core.model.Position;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.SyncStandbys;
@@ -11,6 +13,7 @@ import io.matriarch.core.model.Ticker;
 import io.matriarch.core.resource.BootstrappableResource;
 import io.matriarch.core.resource.ConfigurableResource;
 import io.matriarch.core.resource.Divergence;
+import io.matriarch.core.resource.EpochResource;
 import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.Follower;
 import io.matriarch.core.resource.Registration;
@@ -22,7 +25,6 @@ import io.matriarch.core.resource.Retention;
 import io.matriarch.core.resource.StandbyClusterResource;
 import io.matriarch.core.resource.StartRequest;
 import io.matriarch.core.resource.StopMode;
-import io.matriarch.core.resource.SynchronousResource;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
 import io.matriarch.postgres.hang.HangWatch;
@@ -39,6 +41,7 @@ import io.matriarch.postgres.tasks.bootstrap.BootstrapTask;
 import io.matriarch.postgres.tasks.clone.ReinitializeTask;
 import io.matriarch.postgres.tasks.data.InterruptedWork;
 import io.matriarch.postgres.tasks.lifecycle.Checkpoints;
+import io.matriarch.postgres.tasks.lifecycle.FetchTask;
 import io.matriarch.postgres.tasks.lifecycle.FollowTask;
 import io.matriarch.postgres.tasks.lifecycle.PromoteTask;
 import io.matriarch.postgres.tasks.lifecycle.RestartTask;
@@ -61,10 +64,7 @@ import org.slf4j.LoggerFactory;
  * server that runs already is adopted as it is. Threads as the interfaces say.
  */
 public final class PostgresResource
-    implements SynchronousResource,
-        StandbyClusterResource,
-        BootstrappableResource,
-        ConfigurableResource {
+    implements EpochResource, StandbyClusterResource, BootstrappableResource, ConfigurableResource {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresResource.class);
 
   private final List<ResourceListener> listeners = new CopyOnWriteArrayList<>();
@@ -76,6 +76,7 @@ public final class PostgresResource
   private final PostgresReporter reporter;
   private final HangWatch hangWatch;
   private final Reconnector reconnector;
+  private final LocalTimeline timeline;
   private final Comparison comparison;
   private final ReplicationSlots slots;
   private final StopTask stop;
@@ -97,7 +98,7 @@ public final class PostgresResource
     exitWatch = new ExitWatch(instance.connections(), ticker, this::hint);
     senderWatch = new SenderWatch(this::hint, new StallProbe(instance.admin(), ticker));
     hangWatch = new HangWatch(instance);
-    LocalTimeline timeline = new LocalTimeline(instance.connections(), config.dataDir());
+    timeline = new LocalTimeline(instance.connections(), config.dataDir());
     slots = new ReplicationSlots(instance);
     interrupted = new InterruptedWork(instance);
     reporter =
@@ -162,7 +163,11 @@ public final class PostgresResource
 
   @Override
   public void promote(Permit permit, TaskContext task) throws ResourceException, TaskCancelled {
-    interruptible(() -> promote.run(permit, task));
+    interruptible(
+        () -> {
+          new FollowTask(instance).endAbandonedFetch();
+          promote.run(permit, task);
+        });
   }
 
   @Override
@@ -178,15 +183,38 @@ public final class PostgresResource
   }
 
   @Override
+  public void remember(Epochs epochs, Call call) throws ResourceException {
+    try {
+      instance.epochs().remember(epochs, call.remaining(instance.ticker().now()));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new ResourceException("interrupted while an epoch was written", e);
+    }
+  }
+
+  @Override
+  public Divergence fetch(FollowRequest request, Position upTo, TaskContext task)
+      throws ResourceException, TaskCancelled {
+    try {
+      return new FetchTask(instance, timeline, request, upTo, task).run();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new TaskCancelled("interrupted");
+    } finally {
+      hint();
+    }
+  }
+
+  @Override
   public void realign(FollowRequest request, TaskContext task)
       throws ResourceException, TaskCancelled {
-    interruptible(() -> new RewindTask(instance, interrupted, stop, comparison).run(request, task));
+    replacing(() -> new RewindTask(instance, interrupted, stop, comparison).run(request, task));
   }
 
   @Override
   public void rebuild(FollowRequest request, TaskContext task)
       throws ResourceException, TaskCancelled {
-    interruptible(
+    replacing(
         () -> {
           new ReinitializeTask(instance, interrupted, stop).run(request, task);
           new ForeignTimelines(instance, comparison).keepOut(request.source(), task);
@@ -196,14 +224,13 @@ public final class PostgresResource
   @Override
   public void restore(String clusterConfig, TaskContext task)
       throws ResourceException, TaskCancelled {
-    interruptible(
-        () -> new ReinitializeTask(instance, interrupted, stop).restore(clusterConfig, task));
+    replacing(() -> new ReinitializeTask(instance, interrupted, stop).restore(clusterConfig, task));
   }
 
   @Override
   public void bootstrap(Permit permit, String clusterConfig, TaskContext task)
       throws ResourceException, TaskCancelled {
-    interruptible(
+    replacing(
         () ->
             new BootstrapTask(instance, interrupted, start, stop).run(permit, clusterConfig, task));
   }
@@ -339,6 +366,15 @@ public final class PostgresResource
 
   private interface Task {
     void run() throws ResourceException, TaskCancelled, InterruptedException;
+  }
+
+  private void replacing(Task task) throws ResourceException, TaskCancelled {
+    instance.epochs().replacing(true);
+    try {
+      interruptible(task);
+    } finally {
+      instance.epochs().replacing(false);
+    }
   }
 
   private void interruptible(Task task) throws ResourceException, TaskCancelled {

@@ -1,15 +1,24 @@
 package io.matriarch.postgres;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import io.matriarch.core.model.Call;
+import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Permit;
+import io.matriarch.core.model.Position;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Term;
 import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.Follower;
+import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.StartRequest;
 import io.matriarch.core.resource.StopMode;
+import io.matriarch.postgres.os.CommandResult;
+import io.matriarch.postgres.os.CommandRunner;
+import io.matriarch.postgres.os.OsUser;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,6 +28,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -156,9 +166,44 @@ final class TestNode {
     Figures.note("start as replica", Figures.millisSince(begin));
   }
 
+  void startByHand() throws Exception {
+    run("pg_ctl", "start", "-w", "-D", dataDir.toString(), "-l", dataDir + "/by-hand.log");
+  }
+
+  /** Runs one of PostgreSQL's programs as the server's user. */
+  void run(String program, String... arguments) throws Exception {
+    List<String> command = new ArrayList<>(List.of(PostgresHarness.binDir() + "/" + program));
+    command.addAll(List.of(arguments));
+    CommandResult result =
+        new CommandRunner(OsUser.forThisProcess(config.osUser()), TestTicker.REAL)
+            .run(command, Map.of("PGPASSWORD", "repl-secret"), new TestTask().deadline());
+    assertThat(result.succeeded()).as(result.output()).isTrue();
+  }
+
+  /** The file that has {@code primary_conninfo}. */
+  Path sourceFile() {
+    return dataDir.resolve("postgresql.conf");
+  }
+
   void startAsPrimary() throws Exception {
     resource.start(
         new StartRequest(Optional.of(permit()), Optional.empty(), cluster), new TestTask());
+  }
+
+  /** Lets the copy remember that it has joined this epoch. */
+  Epochs join(long epoch) throws ResourceException {
+    resource.remember(Epochs.NONE, call());
+    Optional<Epochs.Opening> opening = Optional.of(new Epochs.Opening(epoch, new Position(1, 1)));
+    resource.remember(new Epochs(look().epochs().copy(), epoch, epoch - 1, opening), call());
+    return look().epochs();
+  }
+
+  /** Returns when this replica has flushed all that the primary has. */
+  void awaitWalOf(TestNode primary) throws SQLException {
+    String lsn = primary.ask("SELECT pg_current_wal_flush_lsn()");
+    await()
+        .pollInterval(Duration.ofMillis(20))
+        .until(() -> "t".equals(ask("SELECT pg_last_wal_receive_lsn() >= '" + lsn + "'")));
   }
 
   void promote() throws Exception {

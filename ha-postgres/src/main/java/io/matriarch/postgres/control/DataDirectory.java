@@ -205,22 +205,31 @@ public final class DataDirectory {
 
   /** Likewise. */
   public void write(Path file, byte[] content) throws IOException {
-    replace(file, content, PRIVATE);
+    replace(file, content, PRIVATE, false);
   }
 
   /** Likewise, but the group can read it if it can read the data directory. */
   public void writeForServer(Path file, byte[] content) throws IOException {
+    replace(file, content, serverMode(), false);
+  }
+
+  /** Likewise, and the content is on the disk before it gets the name. */
+  void writeSynced(Path file, String content) throws IOException {
+    replace(file, bytes(content), serverMode(), true);
+  }
+
+  private String serverMode() throws IOException {
     boolean shared =
         Files.exists(path)
             && Files.getPosixFilePermissions(path).contains(PosixFilePermission.GROUP_READ);
-    replace(file, content, shared ? "rw-r-----" : PRIVATE);
+    return shared ? "rw-r-----" : PRIVATE;
   }
 
   public static byte[] bytes(String content) {
     return content.getBytes(StandardCharsets.UTF_8);
   }
 
-  private void replace(Path file, byte[] content, String mode) throws IOException {
+  private void replace(Path file, byte[] content, String mode, boolean sync) throws IOException {
     Path fresh = file.resolveSibling(file.getFileName() + ".new");
     Files.createDirectories(file.toAbsolutePath().getParent());
     Files.deleteIfExists(fresh);
@@ -239,6 +248,9 @@ public final class DataDirectory {
     if (!mode.equals(PRIVATE)) {
       // Not at creation, where the umask may take it away.
       Files.setPosixFilePermissions(fresh, PosixFilePermissions.fromString(mode));
+    }
+    if (sync) {
+      Disk.sync(fresh);
     }
     Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }

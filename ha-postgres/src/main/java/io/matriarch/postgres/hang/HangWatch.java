@@ -71,7 +71,8 @@ public final class HangWatch implements AutoCloseable {
         return ResourceReport.builder(DataState.PRESENT, RunPhase.UNRESPONSIVE, Role.PRIMARY)
             .identity(known.orElseThrow().systemId())
             .problem(FILES)
-            .build();
+            .build()
+            .withEpochs(known.orElseThrow().epochs());
       }
     }
     ResourceReport report = timed(look);

@@ -9,6 +9,7 @@ import io.matriarch.postgres.Hooks;
 import io.matriarch.postgres.PostgresConfig;
 import io.matriarch.postgres.control.ControlFileReader;
 import io.matriarch.postgres.control.DataDirectory;
+import io.matriarch.postgres.control.EpochFile;
 import io.matriarch.postgres.control.WorkMark;
 import io.matriarch.postgres.os.CommandRunner;
 import io.matriarch.postgres.os.OsUser;
@@ -44,6 +45,7 @@ public record Instance(
     ServerPrograms programs,
     DataDirectory data,
     WorkMark workMark,
+    EpochFile epochs,
     Workers workers,
     ControlFileReader control,
     Postmaster postmaster,
@@ -81,6 +83,7 @@ public record Instance(
         programs,
         data,
         new WorkMark(config.dataDir()),
+        new EpochFile(data, config.name()),
         new Workers(config.dataDir(), ticker),
         new ControlFileReader(config.dataDir(), programs, runner),
         postmaster,

@@ -163,7 +163,9 @@ public final class ChangeEffects {
   }
 
   boolean hasOwnHbaFile() {
-    ServerConf conf = new ServerConf(local, after, after.parameters(role), Optional.empty(), false);
+    ServerConf conf =
+        new ServerConf(
+            local, after, after.parameters(role), Optional.empty(), Optional.empty(), false);
     return !conf.file("hba_file", "pg_hba.conf").equals(local.configDir().resolve("pg_hba.conf"));
   }
 

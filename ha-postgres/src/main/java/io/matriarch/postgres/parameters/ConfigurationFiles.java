@@ -67,6 +67,7 @@ public final class ConfigurationFiles {
   private final LastGoodSettings lastGood;
   private final BooleanSupplier services;
   private final PreloadLibraries libraries;
+  private Optional<ReplicationSource> fetch = Optional.empty();
 
   /**
    * @param services whether the server that runs, or the next one, knows the service file
@@ -228,11 +229,12 @@ public final class ConfigurationFiles {
    * Writes the files, as far as they differ.
    *
    * @param source whom to follow; empty: nobody
+   * @return whether anything that the server reads is different now
    */
-  public synchronized void write(
+  public synchronized boolean write(
       EffectiveSettings settings, ServerRole role, Optional<ReplicationSource> source, int major)
       throws ResourceException, InterruptedException {
-    write(
+    return write(
         settings,
         role == ServerRole.PRIMARY ? role : ServerRole.following(source),
         source,
@@ -299,7 +301,7 @@ public final class ConfigurationFiles {
     lastGood.configured(configured);
     UsableSettings.Found found = found(settings);
     ServerConf conf =
-        new ServerConf(local.get(), settings, parameters, source, services.getAsBoolean());
+        new ServerConf(local.get(), settings, parameters, source, fetch, services.getAsBoolean());
     if (source.isPresent()) {
       passFile.write(source.get());
     }
@@ -459,6 +461,19 @@ public final class ConfigurationFiles {
     return data.path().resolve(file.getFileName() + ".backup");
   }
 
+  /**
+   * Files that are written from now on name this source of a fetch. Only the running agent knows
+   * it, so the next agent's first write ends a fetch that was left behind.
+   */
+  public synchronized void fetchFrom(Optional<ReplicationSource> source) {
+    fetch = source;
+  }
+
+  /** Whether the files tell the server to fetch. */
+  public synchronized boolean namesFetch() throws ResourceException {
+    return value(lines(main()), "primary_conninfo").filter(ConnInfo::isFetch).isPresent();
+  }
+
   /** Whom the server follows gets the passwords that count now, when it connects next. */
   public synchronized void renewPasswords() throws ResourceException {
     Optional<ReplicationSource> source = writtenSource();
@@ -512,7 +527,9 @@ public final class ConfigurationFiles {
   static Optional<ReplicationSource> source(List<String> conf) {
     return conf.contains(ServerConf.FOLLOWS_ARCHIVE)
         ? Optional.of(ReplicationSource.ARCHIVE)
-        : value(conf, "primary_conninfo").flatMap(ConnInfo::source);
+        : value(conf, "primary_conninfo")
+            .filter(text -> !ConnInfo.isFetch(text))
+            .flatMap(ConnInfo::source);
   }
 
   /** The last line counts. */

@@ -23,6 +23,7 @@ public final class ConnInfo {
   private static final Pattern PAIR =
       Pattern.compile(
           "\\s*(\\w+)\\s*=\\s*('[^'\\\\]*+(?:\\\\.[^'\\\\]*+)*+'|[^\\s']*)\\s*", Pattern.DOTALL);
+  private static final Pattern FETCH = Pattern.compile(" application_name='?fetch/");
   private static final List<String> FILES =
       List.of("sslcert", "sslkey", "sslpassword", "sslrootcert", "sslcrl", "sslcrldir");
 
@@ -35,11 +36,27 @@ public final class ConnInfo {
    */
   public static String replication(
       PostgresConfig config, ReplicationSource source, int major, boolean services) {
-    Credentials role = config.replication();
     // The remote cluster may have a synchronous standby of this member's name. No member has a
     // slash.
     String name =
         (source.kind() == ReplicationSource.Kind.MEMBER ? "" : "standby/") + config.name();
+    return stream(config, source, major, services, name);
+  }
+
+  /** Likewise for a fetch, whose stream must confirm no commit. */
+  static String fetch(
+      PostgresConfig config, ReplicationSource source, int major, boolean services) {
+    return stream(config, source, major, services, "fetch/" + config.name());
+  }
+
+  /** Whether this is the connection string of a fetch. */
+  public static boolean isFetch(String connInfo) {
+    return FETCH.matcher(connInfo).find();
+  }
+
+  private static String stream(
+      PostgresConfig config, ReplicationSource source, int major, boolean services, String name) {
+    Credentials role = config.replication();
     Map<String, String> pairs = new LinkedHashMap<>();
     pairs.put("dbname", config.database());
     pairs.put("user", role.user());

@@ -3,6 +3,7 @@ package io.matriarch.postgres.sql;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.postgres.parameters.ConfigurationFiles;
+import io.matriarch.postgres.parameters.ConnInfo;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -41,6 +42,7 @@ public final class StatusQuery {
                AS replayed_at
            , CASE WHEN s.recovery THEN pg_is_wal_replay_paused() ELSE false END AS paused
            , COALESCE(w.status, '') AS receiver
+           , COALESCE(w.conninfo, '') AS receiver_conninfo
            , COALESCE(pg_wal_lsn_diff(w.latest_end_lsn, '0/0'), 0)::bigint AS latest_end
            , current_setting('primary_conninfo') AS conninfo
            , current_setting('restore_command') AS restore_command
@@ -83,6 +85,8 @@ public final class StatusQuery {
     try (PreparedStatement statement = connection.prepareStatement(SQL);
         ResultSet row = statement.executeQuery()) {
       row.next();
+      // A replica that fetches follows nobody.
+      String connInfo = row.getString("conninfo");
       return new ServerStatus(
           row.getBoolean("recovery"),
           row.getInt("version"),
@@ -97,9 +101,9 @@ public final class StatusQuery {
           row.getLong("checkpoint_tli"),
           Optional.ofNullable(row.getString("replayed_at")),
           row.getBoolean("paused"),
-          row.getString("receiver"),
+          ConnInfo.isFetch(row.getString("receiver_conninfo")) ? "" : row.getString("receiver"),
           new Lsn(row.getLong("latest_end")),
-          row.getString("conninfo"),
+          ConnInfo.isFetch(connInfo) ? "" : connInfo,
           row.getString("restore_command"),
           row.getBoolean("hints"),
           slots(row.getString("slots")),

@@ -244,7 +244,7 @@ public final class Comparison {
     return new Finding(copy, own, followed, source, wal.with(source));
   }
 
-  private static Lineage lineage(Connection connection, long timeline) throws SQLException {
+  static Lineage lineage(Connection connection, long timeline) throws SQLException {
     String history = timeline > 1 ? ReplicationProtocol.history(connection, timeline) : "";
     return new Lineage(timeline, TimelineHistory.parse(history));
   }

@@ -29,6 +29,14 @@ public record Lineage(long timeline, TimelineHistory history) {
     return shared(other).size() == other.spans().size();
   }
 
+  /** The LSN up to which both have the same history; {@link Long#MAX_VALUE} if they are one. */
+  public long sharedUpTo(Lineage other) {
+    List<Span> shared = shared(other);
+    return shared.isEmpty()
+        ? 0
+        : shared.get(shared.size() - 1).end().map(Lsn::bytes).orElse(Long.MAX_VALUE);
+  }
+
   /** The lineage of a timeline, if that descends from the older timelines of this one. */
   public Lineage upTo(long number) {
     return new Lineage(

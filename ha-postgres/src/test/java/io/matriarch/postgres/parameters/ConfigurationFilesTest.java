@@ -23,7 +23,8 @@ class ConfigurationFilesTest {
   private final EffectiveSettings settings = EffectiveSettings.merge(config, "{}");
 
   private String text(Optional<ReplicationSource> source) {
-    return new ServerConf(config, settings, config.parameters(), source, true).text(15);
+    return new ServerConf(config, settings, config.parameters(), source, Optional.empty(), true)
+        .text(15);
   }
 
   @Test

@@ -83,6 +83,7 @@ public final class BootstrapTask {
           instance.config().newCluster().method().map(m -> new CustomCluster(instance, m));
       if (custom.isPresent()) {
         custom.get().make(task);
+        instance.epochs().forget();
       } else {
         initdb(place, task);
       }

@@ -105,6 +105,7 @@ public final class ReinitializeTask {
             ServerRole.REPLICA,
             source,
             instance.programs().major(task.deadline()));
+    instance.epochs().forget();
     instance.workMark().remove();
     instance.state().diverged(false);
     instance.state().rewindUndecided();

@@ -89,6 +89,7 @@ public final class StartTask {
     interrupted.recover();
     refuseUnusableData(task);
     endFormerServer(task);
+    instance.epochs().forgetIfRestored();
     ControlFile control = instance.control().read(task.deadline());
     EffectiveSettings settings = instance.configure(request.clusterConfig());
     boolean replicaData =

@@ -80,6 +80,7 @@ public final class ForeignTimelines {
     if (!finding.dataAreInLine() || !finding.isMisled()) {
       return false;
     }
+    instance.epochs().forget();
     long timeline = finding.lastSharedTimeline();
     Path wal = instance.data().path().resolve("pg_wal");
     try {

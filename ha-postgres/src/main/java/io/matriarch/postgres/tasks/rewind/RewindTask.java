@@ -68,6 +68,7 @@ public final class RewindTask {
     instance.passFile().write(request.source());
     plan(request.source(), settings, task);
     stop.run(StopMode.FAST, task);
+    instance.epochs().forgetIfRestored();
     if (!instance.control().read(task.deadline()).isShutDown()
         && !new CrashRecovery(instance).run(task)) {
       throw refused("crash recovery failed");
@@ -173,6 +174,9 @@ public final class RewindTask {
         // The source's files may have replaced ours, and whatever happened, this is no primary now.
         becomeReplica(request, settings, major);
       }
+    }
+    if (!rewind.hasChangedNothing()) {
+      instance.epochs().forget();
     }
     instance.workMark().remove();
     instance.state().rewindUndecided();

@@ -1,4 +1,4 @@
-package io.matriarch.postgres;
+package io.matriarch.postgres.timeline;
 
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MonoTime;
@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * for a candidate that lacks commits, so there is none while the end is unknown. Used by one thread
  * at a time.
  */
-final class LocalPosition {
+public final class LocalPosition {
   private static final Logger LOG = LoggerFactory.getLogger(LocalPosition.class);
   private static final long BYTES_PER_LOOK = 32L << 20;
 
@@ -39,7 +39,7 @@ final class LocalPosition {
   private final WalEnd wal;
   private boolean complained;
 
-  LocalPosition(Instance instance) {
+  public LocalPosition(Instance instance) {
     this.instance = instance;
     this.wal = new WalEnd(instance.config().dataDir());
   }
@@ -49,7 +49,7 @@ final class LocalPosition {
    *
    * @param timeline the newest one that the server has told
    */
-  Optional<Position> ofReplica(ServerStatus status, long timeline, MonoTime deadline) {
+  public Optional<Position> ofReplica(ServerStatus status, long timeline, MonoTime deadline) {
     WalEnd.Start start =
         new WalEnd.Start(
             status.startedAt(),
@@ -96,7 +96,7 @@ final class LocalPosition {
   }
 
   /** Of a server that is stopped, is starting or does not answer. */
-  Optional<Position> ofFiles(ControlFile control) {
+  public Optional<Position> ofFiles(ControlFile control) {
     if (control.isShutDownAsPrimary()) {
       return Optional.of(control.shutdownPosition());
     }

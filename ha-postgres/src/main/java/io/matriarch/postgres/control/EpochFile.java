@@ -1,0 +1,142 @@
+package io.matriarch.postgres.control;
+
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.Epochs;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.wire.EpochsCodec;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * The {@link Epochs} of the copy in the data directory. Backup tools leave the file out because of
+ * its prefix, and PostgreSQL removes such files only from its temporary folders. {@code pg_rewind}
+ * and snapshots copy it, so it names its member. Thread safe; reading takes no lock.
+ */
+public final class EpochFile {
+  static final String NAME = "pgsql_tmp.matriarch.epochs";
+  private static final String MEMBER = "member";
+  private static final int NAME_BYTES = 6;
+
+  private final SecureRandom random = new SecureRandom();
+  private final ReentrantLock lock = new ReentrantLock();
+  private final DataDirectory data;
+  private final WorkMark mark;
+  private final Path file;
+  private final String member;
+  private boolean replacing;
+
+  /** What reports go on telling while newer content has yet to reach the disk. */
+  private volatile Optional<Epochs> durable = Optional.empty();
+
+  public EpochFile(DataDirectory data, NodeName member) {
+    this.data = data;
+    this.mark = new WorkMark(data.path());
+    this.file = data.path().resolve(NAME);
+    this.member = member.value();
+  }
+
+  /** {@link Epochs#NONE} also if the file cannot be read. */
+  public Epochs read() {
+    try {
+      Epochs found = isNewCopy() ? Epochs.NONE : stored();
+      return durable.orElse(found);
+    } catch (IOException notReadable) {
+      return Epochs.NONE;
+    }
+  }
+
+  /** The work mark outlasts the agent, and is removed only after {@link #forget}. */
+  private boolean isNewCopy() {
+    return data.isUnusedBackup()
+        || mark.read().filter(entry -> entry.work() != WorkMark.Work.RECOVERING).isPresent();
+  }
+
+  private Epochs stored() throws IOException {
+    try {
+      return Json.object(new String(Files.readAllBytes(file), StandardCharsets.UTF_8))
+          .filter(fields -> member.equals(fields.get(MEMBER)))
+          .flatMap(EpochsCodec::decode)
+          .filter(epochs -> !epochs.copy().isEmpty())
+          .orElse(Epochs.NONE);
+    } catch (NoSuchFileException none) {
+      return Epochs.NONE;
+    }
+  }
+
+  /** As {@code EpochResource.remember} says. */
+  public void remember(Epochs told, Duration within)
+      throws ResourceException, InterruptedException {
+    if (!lock.tryLock(within.toMillis(), TimeUnit.MILLISECONDS)) {
+      throw new ResourceException("cannot write " + file + ": another write has not ended");
+    }
+    try {
+      if (replacing || !data.holdsData() || isNewCopy()) {
+        throw new ResourceException("cannot remember an epoch: the data are being replaced");
+      }
+      Epochs known = stored();
+      Epochs wanted = named(known.and(told));
+      if (!wanted.equals(known)) {
+        Map<String, Object> fields = new LinkedHashMap<>(EpochsCodec.encode(wanted));
+        fields.put(MEMBER, member);
+        durable = Optional.of(known);
+        data.writeSynced(file, Json.compact(fields) + "\n");
+      }
+      // Also for unchanged content, whose writer may have died before this.
+      Disk.sync(data.path());
+    } catch (IOException e) {
+      throw new ResourceException("cannot write " + file + ": " + Disk.reason(e), e);
+    } finally {
+      durable = Optional.empty();
+      lock.unlock();
+    }
+  }
+
+  private Epochs named(Epochs epochs) {
+    if (!epochs.copy().isEmpty()) {
+      return epochs;
+    }
+    byte[] name = new byte[NAME_BYTES];
+    random.nextBytes(name);
+    return new Epochs(
+        HexFormat.of().formatHex(name), epochs.seen(), epochs.closed(), epochs.joined());
+  }
+
+  /** Nothing is remembered while a task may replace the data. Waits for a write that has begun. */
+  public void replacing(boolean now) {
+    lock.lock();
+    try {
+      replacing = now;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Makes the data a new copy; on the disk when this returns. */
+  public void forget() throws ResourceException {
+    try {
+      Files.deleteIfExists(file);
+      Disk.sync(data.path());
+    } catch (IOException e) {
+      throw new ResourceException("cannot remove " + file + ": " + Disk.reason(e), e);
+    }
+  }
+
+  /** To be called before a server runs, since that renames {@code backup_label}. */
+  public void forgetIfRestored() throws ResourceException {
+    if (data.isUnusedBackup()) {
+      forget();
+    }
+  }
+}

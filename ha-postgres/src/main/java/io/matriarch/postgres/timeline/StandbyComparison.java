@@ -1,0 +1,106 @@
+package io.matriarch.postgres.timeline;
+
+import io.matriarch.core.model.Lsn;
+import io.matriarch.core.model.Position;
+import io.matriarch.postgres.control.ControlFile;
+import io.matriarch.postgres.sql.ReplicationProtocol;
+import io.matriarch.postgres.wal.Lineage;
+import io.matriarch.postgres.wal.LocalHistory;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+
+/**
+ * Compares all WAL of a running replica, replayed or not, with a standby's history up to an LSN.
+ * Either may be ahead. Changes nothing. One thread.
+ */
+public final class StandbyComparison {
+  /** How the local WAL stands to the standby's. */
+  public enum Outcome {
+    CONTAINS,
+    BEHIND,
+    DIVERGED
+  }
+
+  private final Path dataDir;
+  private final LocalHistory files;
+  private final ControlFile control;
+  private final Connection source;
+  private final Position upTo;
+  private final Lineage theirs;
+
+  /**
+   * @param source a replication connection to a server that can send the WAL up to there
+   */
+  public StandbyComparison(Path dataDir, ControlFile control, Connection source, Position upTo)
+      throws SQLException {
+    this.dataDir = dataDir;
+    this.files = new LocalHistory(dataDir);
+    this.control = control;
+    this.source = source;
+    this.upTo = upTo;
+    this.theirs = Comparison.lineage(source, upTo.epoch());
+  }
+
+  /**
+   * @param end the end of the local WAL
+   * @throws SQLException also if the replica is behind and could not stream the rest
+   */
+  public Outcome of(Position end) throws SQLException {
+    ReplicationProtocol.Identity now = ReplicationProtocol.identify(source);
+    if (!now.systemId().equals(control.systemId())) {
+      throw new SQLException("it belongs to another cluster");
+    }
+    Lineage own = own(end);
+    long common = Math.min(shared(end), upTo.offset());
+    LocalCopy copy =
+        new LocalCopy(
+            DivergenceCheck.Local.REPLICA, control, new Position(end.epoch(), common), true, false);
+    WalComparison.Result wal = new WalComparison(dataDir, copy, own, source).with(theirs);
+    // The source has WAL up to there, so a local record beyond its end is another record.
+    if (wal == WalComparison.Result.DIFFERENT || wal == WalComparison.Result.AHEAD) {
+      return Outcome.DIVERGED;
+    }
+    if (common == upTo.offset()) {
+      return Outcome.CONTAINS;
+    }
+    if (common < end.offset()) {
+      return Outcome.DIVERGED;
+    }
+    if (now.timeline() != upTo.epoch()) {
+      throw new SQLException("it has gone on to timeline " + now.timeline());
+    }
+    Lineage followed = files.newest(end.epoch()).orElse(own);
+    if (!theirs.contains(followed)) {
+      throw new SQLException("pg_wal has a timeline " + followed.timeline() + " that it never had");
+    }
+    if (wal == WalComparison.Result.UNKNOWN && !sourceHas(new Lsn(common))) {
+      throw new SQLException("it no longer has the WAL at " + new Lsn(common));
+    }
+    return Outcome.BEHIND;
+  }
+
+  /** Whether local WAL with this end has all that was asked for. Needs no connection. */
+  public boolean isReachedBy(Position end) {
+    return shared(end) >= upTo.offset();
+  }
+
+  private long shared(Position end) {
+    return Math.min(end.offset(), own(end).sharedUpTo(theirs));
+  }
+
+  /** A history file that this side lacks is taken to agree with the other side's. */
+  private Lineage own(Position end) {
+    return files.lineage(end.epoch()).orElse(theirs.upTo(end.epoch()));
+  }
+
+  private boolean sourceHas(Lsn lsn) throws SQLException {
+    long timeline =
+        theirs.spans().stream()
+            .filter(span -> span.begin().compareTo(lsn) <= 0)
+            .mapToLong(Lineage.Span::timeline)
+            .max()
+            .orElseThrow();
+    return ReplicationProtocol.wal(source, timeline, lsn, new Lsn(lsn.bytes() + 1)).isPresent();
+  }
+}

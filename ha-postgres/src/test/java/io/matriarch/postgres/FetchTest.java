@@ -1,0 +1,184 @@
+package io.matriarch.postgres;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.matriarch.core.model.Epochs;
+import io.matriarch.core.model.Position;
+import io.matriarch.core.resource.Divergence;
+import io.matriarch.core.resource.FollowRequest;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.StartRequest;
+import io.matriarch.core.resource.StopMode;
+import io.matriarch.core.resource.TaskCancelled;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** A candidate gets the WAL that another standby has, and confirms nothing meanwhile. */
+class FetchTest {
+  private static final String RECEIVERS = "SELECT count(*) FROM pg_stat_wal_receiver";
+  private static final String ROWS = "SELECT string_agg(x::text, ',' ORDER BY x) FROM t";
+
+  @RegisterExtension final PostgresHarness harness = new PostgresHarness();
+
+  private TestNode a;
+  private TestNode b;
+  private TestNode c;
+
+  @BeforeEach
+  void theCandidateHasVoted() throws Exception {
+    a = harness.node("a").primary();
+    a.sql("CREATE TABLE t (x int)");
+    b = harness.node("b").cloneFrom(a);
+    c =
+        harness
+            .node("c")
+            .with(
+                config ->
+                    config.parameters(
+                        TestNode.parameters(Map.of("wal_retrieve_retry_interval", "1min"))));
+    a.retainFor("b", "c");
+    c.rebuildFrom(a);
+    c.startFollowing(a);
+    c.awaitWalOf(a);
+    b.awaitWalOf(a);
+    c.join(1);
+    long begin = System.nanoTime();
+    c.resource.stopFollowing(c.cluster, new TestTask());
+    c.resource.remember(new Epochs("", 1, 1, Optional.empty()), TestNode.call());
+    Figures.note("vote", Figures.millisSince(begin));
+  }
+
+  @Test
+  void walIsFetchedAlsoAcrossATimeline() throws Exception {
+    write(a, 1, b);
+    b.resource.stopFollowing(b.cluster, new TestTask());
+    assertThat(fetch(b, c)).as("from one that is behind").isEqualTo(Divergence.IN_LINE);
+    assertThat(fetch(c, b)).isEqualTo(Divergence.IN_LINE);
+    await().until(() -> "1".equals(c.ask(ROWS)));
+
+    a.stop(StopMode.FAST);
+    a.startFollowing(b);
+    a.promote();
+    a.retainFor("b");
+    b.resource.follow(new FollowRequest(a.asSource(), b.cluster), new TestTask());
+    write(a, 2, b);
+    a.stop(StopMode.IMMEDIATE);
+    assertThat(fetch(c, b)).isEqualTo(Divergence.IN_LINE);
+    assertThat(c.look().position()).isEqualTo(b.look().position());
+    assertThat(c.look().history()).hasSize(1);
+    assertThat(c.ask(RECEIVERS)).isEqualTo("0");
+    assertThatThrownBy(() -> c.resource.fetch(from(a), new Position(2, 1), new TestTask()))
+        .hasMessageStartingWith("cannot fetch WAL from a: ");
+    c.promote();
+    assertThat(c.ask(ROWS)).isEqualTo("1,2");
+  }
+
+  @Test
+  void walThatIsNotReplayedCountsWhenHistoriesAreCompared() throws Exception {
+    c.promote();
+    c.sql("INSERT INTO t SELECT generate_series(1, 100)");
+    c.stop(StopMode.FAST);
+    c.resource.start(
+        new StartRequest(Optional.empty(), Optional.empty(), c.cluster), new TestTask());
+    b.sql("SELECT pg_wal_replay_pause()");
+    write(a, 1, b);
+    b.resource.stopFollowing(b.cluster, new TestTask());
+
+    assertThat(fetch(b, c)).isEqualTo(Divergence.DIVERGED);
+    assertThat(fetch(c, b)).isEqualTo(Divergence.DIVERGED);
+    assertThat(b.dataDir.resolve("pg_wal/00000002.history")).doesNotExist();
+  }
+
+  @Test
+  void otherWalOnTheSameTimelineHasDiverged() throws Exception {
+    write(a, 1, b);
+    b.resource.stopFollowing(b.cluster, new TestTask());
+    c.stop(StopMode.IMMEDIATE);
+    Files.delete(c.dataDir.resolve("standby.signal"));
+    c.startByHand();
+    c.sql("INSERT INTO t SELECT generate_series(1, 100)");
+    c.stop(StopMode.FAST);
+    c.resource.start(
+        new StartRequest(Optional.empty(), Optional.empty(), c.cluster), new TestTask());
+
+    assertThat(fetch(b, c)).isEqualTo(Divergence.DIVERGED);
+    assertThat(fetch(c, b)).isEqualTo(Divergence.DIVERGED);
+  }
+
+  @Test
+  void aFetchFollowsNobodyAlsoAfterItsAgentHasDied() throws Exception {
+    write(a, 1, b);
+    Position upTo = b.look().position().orElseThrow();
+    Map<Path, byte[]> files = new LinkedHashMap<>();
+    TestTask cancelled =
+        new TestTask() {
+          @Override
+          public void checkCancelled() throws TaskCancelled {
+            try {
+              if (Files.readString(c.sourceFile()).contains("fetch/c")) {
+                c.resource.configure(c.cluster, true, TestNode.call());
+                files.put(c.sourceFile(), Files.readAllBytes(c.sourceFile()));
+                throw new TaskCancelled("cancelled by the test");
+              }
+            } catch (IOException | ResourceException e) {
+              throw new AssertionError(e);
+            }
+          }
+        };
+    assertThatThrownBy(() -> c.resource.fetch(from(b), upTo, cancelled))
+        .isInstanceOf(TaskCancelled.class);
+    assertThat(c.ask(RECEIVERS)).isEqualTo("0");
+
+    Files.write(c.sourceFile(), files.get(c.sourceFile()));
+    c.sql("SELECT pg_reload_conf()");
+    await().until(c::streams);
+    c.adopt();
+    assertThat(b.ask("SELECT string_agg(application_name, ',') FROM pg_stat_replication"))
+        .isEqualTo("fetch/c");
+    assertThat(c.ask("SHOW primary_slot_name")).isEmpty();
+    assertThat(c.look().sourceAddress()).isEmpty();
+    assertThat(c.look().streaming()).isFalse();
+
+    c.resource.configure(c.cluster, false, TestNode.call());
+    await().until(() -> c.ask(RECEIVERS).equals("0"));
+  }
+
+  @Test
+  void pausedReplayEndsAFetch() throws Exception {
+    c.resource.follow(from(a), new TestTask());
+    c.sql("SELECT pg_wal_replay_pause()");
+    write(a, 1, c);
+    c.resource.stopFollowing(c.cluster, new TestTask());
+    write(a, 2, b);
+
+    assertThatThrownBy(() -> fetch(c, b))
+        .hasMessageContaining("nothing arrives; replay here is paused");
+    assertThat(c.ask("SHOW primary_conninfo")).isEmpty();
+  }
+
+  private static void write(TestNode primary, int row, TestNode replica) throws Exception {
+    primary.sql("INSERT INTO t VALUES (" + row + ")");
+    replica.awaitWalOf(primary);
+  }
+
+  private static FollowRequest from(TestNode source) {
+    return new FollowRequest(source.asSource(), source.cluster);
+  }
+
+  private static Divergence fetch(TestNode node, TestNode source) throws Exception {
+    Position upTo = source.look().position().orElseThrow();
+    long begin = System.nanoTime();
+    Divergence found = node.resource.fetch(from(source), upTo, new TestTask());
+    Figures.note("fetch " + found, Figures.millisSince(begin));
+    return found;
+  }
+}
