@@ -42,7 +42,7 @@ class ConsulConformanceTest extends ConnectedStoreConformanceKit implements Peer
 
       @Override
       public int edition() {
-        return 2;
+        return 3;
       }
 
       @Override

@@ -30,7 +30,7 @@ final class EtcdFixture extends LinkedFixture {
 
   @Override
   public int edition() {
-    return 2;
+    return 3;
   }
 
   @Override

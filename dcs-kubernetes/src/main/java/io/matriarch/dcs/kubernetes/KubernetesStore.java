@@ -49,7 +49,7 @@ final class KubernetesStore extends RequestStore implements PeerLeaseStore {
           "failover",
           List.of("leader", "member", "scheduled_at"),
           "sync",
-          List.of("leader", "quorum", "sync_standby"));
+          List.of("epoch", "leader", "quorum", "sync_standby"));
 
   /**
    * Before a document's name: an annotation that is new with each write. The server takes a patch
@@ -242,9 +242,15 @@ final class KubernetesStore extends RequestStore implements PeerLeaseStore {
     Map<String, Object> fields = new TreeMap<>(annotations.json());
     fields.keySet().retainAll(FIELDS.get(name));
     fields.computeIfPresent("quorum", (key, text) -> Values.integer(text, "").orElse(0));
+    fields.computeIfPresent("epoch", (key, text) -> Json.object(text.toString()).orElse(null));
     return fields.isEmpty() && mark.isEmpty()
         ? Optional.empty()
         : Optional.of(new Versioned(Json.compact(fields), object.version()));
+  }
+
+  /** Null removes the annotation. */
+  private static String annotation(Object field) {
+    return field instanceof Map ? Json.compact(field) : Objects.toString(field, null);
   }
 
   @Override
@@ -264,9 +270,7 @@ final class KubernetesStore extends RequestStore implements PeerLeaseStore {
     }
     if (FIELDS.containsKey(name)) {
       Map<String, Object> fields = text.flatMap(Json::object).orElse(Map.of());
-      FIELDS
-          .get(name)
-          .forEach(field -> annotations.put(field, Objects.toString(fields.get(field), null)));
+      FIELDS.get(name).forEach(field -> annotations.put(field, annotation(fields.get(field))));
     } else {
       annotations.put(name, text.orElse(null));
     }

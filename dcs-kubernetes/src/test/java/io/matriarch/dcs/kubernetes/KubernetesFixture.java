@@ -86,7 +86,7 @@ final class KubernetesFixture extends LinkedFixture {
 
   @Override
   public int edition() {
-    return 2;
+    return 3;
   }
 
   @Override
@@ -144,7 +144,8 @@ final class KubernetesFixture extends LinkedFixture {
       case "failover" ->
           new Place(scope, kind, scope + "-failover", List.of("leader", "member", "scheduled_at"));
       case "sync" ->
-          new Place(scope, kind, scope + "-sync", List.of("leader", "quorum", "sync_standby"));
+          new Place(
+              scope, kind, scope + "-sync", List.of("epoch", "leader", "quorum", "sync_standby"));
       default -> new Place(scope, kind, scope + "-config", List.of(parts[3]));
     };
   }

@@ -27,7 +27,7 @@ final class ZooKeeperFixture extends LinkedFixture {
 
   @Override
   public int edition() {
-    return 2;
+    return 3;
   }
 
   @Override

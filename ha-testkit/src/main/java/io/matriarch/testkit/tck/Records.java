@@ -1,5 +1,6 @@
 package io.matriarch.testkit.tck;
 
+import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
@@ -15,6 +16,10 @@ final class Records {
 
   /** A replica that streams, at that position. */
   static MemberRecord member(String node, long position) {
+    return member(node, position, Optional.empty());
+  }
+
+  static MemberRecord member(String node, long position, Optional<Epochs> epochs) {
     return new MemberRecord(
         NodeName.of(node),
         "postgres://127.0.0.1:5432/postgres",
@@ -34,6 +39,7 @@ final class Records {
         Optional.empty(),
         "",
         false,
-        false);
+        false,
+        epochs);
   }
 }

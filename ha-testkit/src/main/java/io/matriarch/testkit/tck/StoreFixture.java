@@ -25,7 +25,7 @@ public interface StoreFixture {
 
   /**
    * {@return the edition of the specification that the store follows} Rules of a later edition are
-   * skipped, so a newer kit does not fail a store that passed an older one. The latest is 2.
+   * skipped, so a newer kit does not fail a store that passed an older one. The latest is 3.
    */
   default int edition() {
     return 1;

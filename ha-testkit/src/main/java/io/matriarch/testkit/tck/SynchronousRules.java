@@ -4,13 +4,22 @@ import static io.matriarch.core.store.WriteResult.APPLIED;
 import static io.matriarch.core.store.WriteResult.CONFLICT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.matriarch.core.model.Epochs;
+import io.matriarch.core.model.Epochs.Opening;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.store.Expected;
 import io.matriarch.core.store.OutcomeUnknownException;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.SynchronousStore;
 import io.matriarch.core.wire.SyncCodec;
+import io.matriarch.core.wire.SyncCodec.Epoch;
+import io.matriarch.core.wire.SyncCodec.Sync;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -87,6 +96,29 @@ interface SynchronousRules {
     trial.await(
         "the change is applied",
         () -> trial.fixture().raw(trial.keys().sync()).equals(ownedBy("b")));
+  }
+
+  @Test
+  @DisplayName(
+      "S05 The epochs in the state and in a member's record are kept until a write lacks them.")
+  default void epochsAreKept(Trial trial) throws Exception {
+    trial.needsEdition(3);
+    SynchronousStore a = trial.synchronous("a");
+    SynchronousStore b = trial.synchronous("b");
+    Optional<Opening> opening = Optional.of(new Opening(6, new Position(2, 5_000_000_000L)));
+    Epoch epoch = new Epoch(7, opening, new TreeMap<>(Map.of("a", "0a1b", "z", "")));
+
+    for (Optional<Epoch> field : List.of(Optional.of(epoch), Optional.<Epoch>empty())) {
+      Sync state = new Sync("a", List.of("z"), 0, field);
+      MemberRecord record =
+          Records.member("a", 1, field.map(any -> new Epochs("0a1b", 7, 5, opening)));
+      a.putSync(Optional.of(SyncCodec.encode(state)), Expected.ANY, trial.call());
+      a.announce(record, trial.call());
+
+      assertThat(trial.view(b).sync().map(Versioned::value).flatMap(SyncCodec::decode))
+          .contains(state);
+      assertThat(trial.view(b).member(record.name())).contains(record);
+    }
   }
 
   private static Optional<String> ownedBy(String leader) {

@@ -7,7 +7,7 @@
  * that it asks for.
  *
  * <p>A store's fixture presents keys as {@code KeyLayout} names them, and declares its {@code
- * capabilities()}. Return 2 from {@code edition()} to be asked the newest rules, and use the
+ * capabilities()}. Return 3 from {@code edition()} to be asked the newest rules, and use the
  * shortest {@code ttl()} that the server grants.
  */
 package io.matriarch.testkit.tck;

@@ -61,7 +61,7 @@ public class MemoryFixture implements StoreFixture {
   /** A bucketed server fixes the lifetime of a session when it begins. */
   @Override
   public int edition() {
-    return bucketed ? 1 : 2;
+    return bucketed ? 1 : 3;
   }
 
   @Override
