@@ -76,7 +76,9 @@ class DiskFullTest {
           .map(p -> p.getFileName().toString())
           .filter(
               name ->
-                  !List.of("data", "data.log", "data.pgpass", ".data.postmaster").contains(name))
+                  !List.of(
+                          "data", "data.log", "data.pgpass", "data.source.conf", ".data.postmaster")
+                      .contains(name))
           .toList();
     }
   }

@@ -117,7 +117,7 @@ class KilledCreationTest {
       return files
           .map(p -> p.getFileName().toString())
           .filter(name -> name.startsWith("data."))
-          .filter(name -> !List.of("data.log", "data.pgpass").contains(name))
+          .filter(name -> !List.of("data.log", "data.pgpass", "data.source.conf").contains(name))
           .toList();
     }
   }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** A former primary comes back beside its successor. */
 class RejoinTest {
   private static final String[] BESIDE_EACH_OTHER = {
-    "data", "data.log", "data.pgpass", ".data.postmaster"
+    "data", "data.log", "data.pgpass", "data.source.conf", ".data.postmaster"
   };
 
   @RegisterExtension final PostgresHarness harness = new PostgresHarness();

@@ -26,7 +26,7 @@ class SecretsTest {
     assertThat(Files.readString(b.config.passFile()))
         .contains("127.0.0.1:" + a.port + ":*:replicator:repl-secret");
     assertThat(b.config.toString()).doesNotContain("secret");
-    assertThat(Files.readString(b.dataDir.resolve("postgresql.conf"))).doesNotContain("secret");
+    assertThat(Files.readString(b.sourceFile())).doesNotContain("secret");
     assertThat(Files.readString(a.config.serverLog())).doesNotContain("secret");
     assertThat(Files.readString(b.config.serverLog())).doesNotContain("secret");
     ProcessHandle.allProcesses()

@@ -47,7 +47,11 @@ class SecuredConnectionsTest {
     a.resource.follow(new FollowRequest(b.asSource(), TestNode.CLUSTER), new TestTask());
 
     for (TestNode node : List.of(a, b)) {
-      for (Path file : List.of(node.config.serverLog(), node.dataDir.resolve("postgresql.conf"))) {
+      for (Path file :
+          List.of(
+              node.config.serverLog(),
+              node.dataDir.resolve("postgresql.conf"),
+              node.sourceFile())) {
         assertThat(Files.readString(file)).doesNotContain(KEY_SECRET);
       }
     }

@@ -182,7 +182,7 @@ final class TestNode {
 
   /** The file that has {@code primary_conninfo}. */
   Path sourceFile() {
-    return dataDir.resolve("postgresql.conf");
+    return dataDir.resolveSibling("data.source.conf");
   }
 
   void startAsPrimary() throws Exception {

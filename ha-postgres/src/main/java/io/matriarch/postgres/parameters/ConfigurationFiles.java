@@ -67,6 +67,7 @@ public final class ConfigurationFiles {
   private final LastGoodSettings lastGood;
   private final BooleanSupplier services;
   private final PreloadLibraries libraries;
+  private final SourceFiles sourceFiles;
   private Optional<ReplicationSource> fetch = Optional.empty();
 
   /**
@@ -86,6 +87,7 @@ public final class ConfigurationFiles {
     this.lastGood = lastGood;
     this.services = services;
     this.libraries = new PreloadLibraries(data);
+    this.sourceFiles = new SourceFiles(data);
   }
 
   /** Which of {@code shared_preload_libraries} are written. */
@@ -308,7 +310,17 @@ public final class ConfigurationFiles {
     try {
       restoreMissing();
       keepBase(settings);
-      boolean changed = replace(main(), conf.text(major), always);
+      boolean changed = false;
+      for (Map.Entry<Path, String> file : sourceFiles.files(conf.stream(major)).entrySet()) {
+        changed |= replace(file.getKey(), file.getValue(), always);
+      }
+      if (replace(main(), conf.text(), always)) {
+        changed = true;
+        if (Files.exists(copyOf(main()))) {
+          // Patroni or an earlier version may have made that copy.
+          keepCopy(main(), SourceFiles.removedFrom(lines(copyOf(main()))));
+        }
+      }
       if (conf.file("hba_file", "pg_hba.conf").equals(hba())) {
 
         changed |=
@@ -431,12 +443,22 @@ public final class ConfigurationFiles {
   public synchronized void keepCopies() {
     try {
       for (Path file : List.of(main(), base(), hba(), ident())) {
-        if (Files.exists(file) && differs(copyOf(file), Files.readAllBytes(file))) {
-          data.write(copyOf(file), Files.readAllBytes(file));
+        if (Files.exists(file)) {
+          keepCopy(
+              file,
+              file.equals(main())
+                  ? SourceFiles.removedFrom(DataDirectory.lines(file))
+                  : Files.readAllBytes(file));
         }
       }
     } catch (IOException e) {
       LOG.warn("cannot keep copies of the configuration files: {}", Disk.reason(e));
+    }
+  }
+
+  private void keepCopy(Path file, byte[] content) throws IOException {
+    if (differs(copyOf(file), content)) {
+      data.write(copyOf(file), content);
     }
   }
 
@@ -471,7 +493,7 @@ public final class ConfigurationFiles {
 
   /** Whether the files tell the server to fetch. */
   public synchronized boolean namesFetch() throws ResourceException {
-    return value(lines(main()), "primary_conninfo").filter(ConnInfo::isFetch).isPresent();
+    return value(mainWithSource(), "primary_conninfo").filter(ConnInfo::isFetch).isPresent();
   }
 
   /** Whom the server follows gets the passwords that count now, when it connects next. */
@@ -500,13 +522,13 @@ public final class ConfigurationFiles {
 
   /** Whom the file that is there tells the server to follow, whoever wrote it. */
   public synchronized Optional<ReplicationSource> writtenSource() throws ResourceException {
-    return source(lines(main()));
+    return source(mainWithSource());
   }
 
   /** Likewise, and a remote primary is told from a member by its address. */
   public Optional<ReplicationSource> writtenSource(EffectiveSettings settings)
       throws ResourceException {
-    return source(lines(main()))
+    return source(mainWithSource())
         .map(
             written ->
                 settings
@@ -514,6 +536,14 @@ public final class ConfigurationFiles {
                     .map(StandbySettings::source)
                     .filter(remote -> remote.address().equals(written.address()))
                     .orElse(written));
+  }
+
+  private List<String> mainWithSource() throws ResourceException {
+    try {
+      return sourceFiles.addedTo(lines(main()));
+    } catch (IOException e) {
+      throw new ResourceException("cannot read the server's configuration: " + Disk.reason(e), e);
+    }
   }
 
   private static List<String> lines(Path file) throws ResourceException {
@@ -533,7 +563,7 @@ public final class ConfigurationFiles {
   }
 
   /** The last line counts. */
-  private static Optional<String> value(List<String> conf, String parameter) {
+  static Optional<String> value(List<String> conf, String parameter) {
     Pattern setting = Pattern.compile(SETTING.formatted(Pattern.quote(parameter)));
     return conf.stream()
         .map(setting::matcher)

@@ -55,7 +55,7 @@ record ServerConf(
   private static final Pattern SETTING = Pattern.compile("([\\w.]+) = '(.*)'", Pattern.DOTALL);
   private static final Pattern ESCAPE = Pattern.compile("[\\\\'](.)");
 
-  String text(int major) {
+  String text() {
     Map<String, String> others = new TreeMap<>(settings.controlled());
     others.putAll(parameters);
     others.keySet().removeAll(EffectiveSettings.RECOVERY);
@@ -69,7 +69,11 @@ record ServerConf(
         + lines(others)
         + "\n# recovery.conf\n"
         + (source.equals(Optional.of(ReplicationSource.ARCHIVE)) ? FOLLOWS_ARCHIVE + "\n" : "")
-        + lines(recovery(major));
+        + lines(recovery())
+        + SourceFiles.include(
+            config.configDir().equals(config.dataDir())
+                ? SourceFiles.INSIDE
+                : config.dataDir().resolve(SourceFiles.INSIDE).toString());
   }
 
   /** A relative name is one below the configuration's directory. */
@@ -78,21 +82,30 @@ record ServerConf(
     return config.configDir().resolve(set.isBlank() ? usual : set).normalize();
   }
 
-  private Map<String, String> recovery(int major) {
+  private Map<String, String> recovery() {
     Map<String, String> recovery = new LinkedHashMap<>(new TreeMap<>(parameters));
     recovery.keySet().retainAll(EffectiveSettings.RECOVERY);
     recovery.computeIfPresent("restore_command", (name, command) -> endable(command));
     recovery.put("recovery_target_timeline", "latest");
     RECOVERY_TARGETS.forEach(name -> recovery.put(name, ""));
-    recovery.put(
+    // Whatever the base file says, a server that lacks the included file follows nobody.
+    recovery.put("primary_conninfo", "");
+    recovery.put("primary_slot_name", "");
+    return recovery;
+  }
+
+  /** The lines that {@link SourceFiles} keeps. */
+  String stream(int major) {
+    Map<String, String> stream = new LinkedHashMap<>();
+    stream.put(
         "primary_conninfo",
         source
             .filter(s -> !s.servers().isEmpty())
             .map(s -> ConnInfo.replication(config, s, major, services))
             .or(() -> fetch.map(s -> ConnInfo.fetch(config, s, major, services)))
             .orElse(""));
-    recovery.put("primary_slot_name", source.map(this::slotAt).orElse(""));
-    return recovery;
+    stream.put("primary_slot_name", source.map(this::slotAt).orElse(""));
+    return lines(stream);
   }
 
   private String slotAt(ReplicationSource from) {
@@ -153,7 +166,7 @@ record ServerConf(
         .collect(Collectors.joining());
   }
 
-  private static String quoted(String value) {
+  static String quoted(String value) {
     return value.replace("\\", "\\\\").replace("'", "''").replace("\n", "\\n");
   }
 }

@@ -22,14 +22,13 @@ class ConfigurationFilesTest {
           .build();
   private final EffectiveSettings settings = EffectiveSettings.merge(config, "{}");
 
-  private String text(Optional<ReplicationSource> source) {
-    return new ServerConf(config, settings, config.parameters(), source, Optional.empty(), true)
-        .text(15);
+  private ServerConf conf(Optional<ReplicationSource> source) {
+    return new ServerConf(config, settings, config.parameters(), source, Optional.empty(), true);
   }
 
   @Test
   void theServersFileIncludesTheBaseAndDoublesQuotesAndBackslashes() {
-    String text = text(Optional.empty());
+    String text = conf(Optional.empty()).text();
 
     assertThat(text)
         .startsWith("# Do not edit")
@@ -45,7 +44,7 @@ class ConfigurationFilesTest {
   void aReplicaIsToldItsSourceAndItsSlot() {
     ReplicationSource source = new ReplicationSource(NodeName.of("a"), "10.0.0.1", 5433);
 
-    String text = text(Optional.of(source));
+    String text = conf(Optional.of(source)).stream(15);
 
     assertThat(text).contains(" host=10.0.0.1 port=5433 ").contains("primary_slot_name = 'b_1'");
   }
