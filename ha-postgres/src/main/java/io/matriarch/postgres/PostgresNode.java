@@ -102,6 +102,7 @@ public final class PostgresNode implements AutoCloseable {
     Command reload = new Command.Reload(Objects.requireNonNull(tags, "tags"));
     if (!hasEnded()) {
       resource.reconfigure(server);
+      resource.tagged(tags);
     }
     return ha.submit(reload);
   }

@@ -523,6 +523,7 @@ public final class PostgresNodeBuilder {
               .map(OwnStore::keys)
               .orElseGet(() -> named(() -> connection.cluster(cluster, name)));
       resource = named(() -> new PostgresResource(server, ticker));
+      resource.tagged(tags);
     }
 
     /** If the store cannot be read now, the dead process's leader key has to expire. */

@@ -9,6 +9,7 @@ import io.matriarch.core.model.Position;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.SyncStandbys;
+import io.matriarch.core.model.Tags;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.resource.BootstrappableResource;
 import io.matriarch.core.resource.ConfigurableResource;
@@ -47,6 +48,7 @@ import io.matriarch.postgres.tasks.lifecycle.PromoteTask;
 import io.matriarch.postgres.tasks.lifecycle.RestartTask;
 import io.matriarch.postgres.tasks.lifecycle.StartTask;
 import io.matriarch.postgres.tasks.lifecycle.StopTask;
+import io.matriarch.postgres.tasks.rewind.ArchiveGuard;
 import io.matriarch.postgres.tasks.rewind.ForeignTimelines;
 import io.matriarch.postgres.tasks.rewind.RewindTask;
 import io.matriarch.postgres.timeline.Comparison;
@@ -78,6 +80,7 @@ public final class PostgresResource
   private final Reconnector reconnector;
   private final LocalTimeline timeline;
   private final Comparison comparison;
+  private final ArchiveGuard archive;
   private final ReplicationSlots slots;
   private final StopTask stop;
   private final PromoteTask promote;
@@ -104,10 +107,11 @@ public final class PostgresResource
     reporter =
         new PostgresReporter(
             instance, interrupted, checkpoints, timeline, exitWatch, slots, senderWatch);
-    reconnector = new Reconnector(instance, slots::names);
     comparison = new Comparison(instance, timeline);
+    archive = new ArchiveGuard(instance, comparison);
+    reconnector = new Reconnector(instance, slots::names, archive);
     stop = new StopTask(instance, checkpoints);
-    promote = new PromoteTask(instance, checkpoints, slots.consumers());
+    promote = new PromoteTask(instance, checkpoints, slots.consumers(), archive);
     start = new StartTask(instance, interrupted, promote);
     live = new LiveConfiguration(instance);
     reviewer =
@@ -131,7 +135,7 @@ public final class PostgresResource
       throws ResourceException, TaskCancelled {
     interruptible(
         () -> {
-          new ForeignTimelines(instance, comparison).checkArchiveAgain(request, task);
+          archive.beforeStart(request, task);
           start.run(request, task);
         });
   }
@@ -152,10 +156,10 @@ public final class PostgresResource
       throws ResourceException, TaskCancelled {
     interruptible(
         () -> {
-          new ForeignTimelines(instance, comparison).checkArchiveAgain(request, task);
           if (hangWatch.reportedHung()) {
             instance.postmaster().fence();
           }
+          archive.beforeStart(request, task);
           instance.files().lastGood().failure(Optional.empty());
           new RestartTask(instance, stop, start).run(request, slots.logical()::installCopies, task);
         });
@@ -173,7 +177,12 @@ public final class PostgresResource
   @Override
   public void follow(FollowRequest request, TaskContext task)
       throws ResourceException, TaskCancelled {
-    interruptible(() -> new FollowTask(instance).run(request, task));
+    interruptible(
+        () -> {
+          archive.removeUnusedPlaceholders();
+          archive.open();
+          new FollowTask(instance).run(request, task);
+        });
   }
 
   @Override
@@ -186,6 +195,7 @@ public final class PostgresResource
   public void remember(Epochs epochs, Call call) throws ResourceException {
     try {
       instance.epochs().remember(epochs, call.remaining(instance.ticker().now()));
+      archive.update();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new ResourceException("interrupted while an epoch was written", e);
@@ -196,6 +206,7 @@ public final class PostgresResource
   public Divergence fetch(FollowRequest request, Position upTo, TaskContext task)
       throws ResourceException, TaskCancelled {
     try {
+      archive.removeUnusedPlaceholders();
       return new FetchTask(instance, timeline, request, upTo, task).run();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -288,6 +299,8 @@ public final class PostgresResource
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new ResourceException("interrupted while the configuration was applied", e);
+    } finally {
+      archive.update();
     }
   }
 
@@ -322,6 +335,11 @@ public final class PostgresResource
     } catch (ResourceException e) {
       LOG.warn("{}", e.getMessage());
     }
+  }
+
+  /** The member's tags; they count from the next {@link #configure} or start on. */
+  void tagged(Tags tags) {
+    archive.nostream(tags.nostream());
   }
 
   /** The same configuration with the last good values in place of unusable ones. */
@@ -374,6 +392,7 @@ public final class PostgresResource
       interruptible(task);
     } finally {
       instance.epochs().replacing(false);
+      archive.update();
     }
   }
 

@@ -12,6 +12,7 @@ import io.matriarch.postgres.parameters.SlotNames;
 import io.matriarch.postgres.parameters.StandbyNames;
 import io.matriarch.postgres.slots.SlotHolder;
 import io.matriarch.postgres.sql.SqlFailure;
+import io.matriarch.postgres.tasks.rewind.ArchiveGuard;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -51,11 +52,13 @@ final class Reconnector implements AutoCloseable {
 
   private final Instance instance;
   private final Supplier<Set<String>> memberSlots;
+  private final ArchiveGuard archive;
   private Optional<String> followed = Optional.empty();
   private Optional<Watch> watch = Optional.empty();
   private boolean closed;
 
-  Reconnector(Instance instance, Supplier<Set<String>> memberSlots) {
+  Reconnector(Instance instance, Supplier<Set<String>> memberSlots, ArchiveGuard archive) {
+    this.archive = archive;
     this.instance = instance;
     this.memberSlots = memberSlots;
   }
@@ -154,13 +157,18 @@ final class Reconnector implements AutoCloseable {
           .findFirst();
     }
 
-    private void attempt(Local local) throws SQLException, ResourceException {
+    private void attempt(Local local) throws SQLException, ResourceException, InterruptedException {
       Optional<ReplicationSource> source = instance.files().writtenSource(instance.settings());
       if (source.isEmpty() || !answers(source.get())) {
         probes++;
         return;
       }
       probes = 0;
+      if (attempts > 0 && ended.getCount() > 0) {
+        // The WAL receiver fails for good if the source lacks the file of a timeline that it
+        // skipped.
+        archive.takeHistory(source.get());
+      }
       if (attempts++ > 0 && !local.slot().isEmpty()) {
         freeSlot(source.get(), local.slot());
       }

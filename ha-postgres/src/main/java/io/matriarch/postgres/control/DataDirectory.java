@@ -214,7 +214,7 @@ public final class DataDirectory {
   }
 
   /** Likewise, and the content is on the disk before it gets the name. */
-  void writeSynced(Path file, String content) throws IOException {
+  public void writeSynced(Path file, String content) throws IOException {
     replace(file, bytes(content), serverMode(), true);
   }
 

@@ -41,6 +41,12 @@ public final class ConfigurationFiles {
   /** Present in the data directory while the archive has a timeline that would mislead recovery. */
   public static final String ARCHIVE_FOREIGN = "matriarch.archive_foreign";
 
+  /** Present in the data directory while recovery gets no history files from the archive. */
+  public static final String NO_ARCHIVED_HISTORY = "pgsql_tmp.matriarch.no_archived_history";
+
+  /** Present in the data directory while recovery gets nothing from the archive. */
+  public static final String NO_ARCHIVE = "pgsql_tmp.matriarch.no_archive";
+
   /**
    * Which member has {@code synchronous_standby_names} set, by its slot's name; unset if they are
    * the operator's. A parameter, so that the server tells at once with them whose they are.

@@ -52,6 +52,12 @@ record ServerConf(
   private static final String UNLESS_FOREIGN =
       "[ -e " + ConfigurationFiles.ARCHIVE_FOREIGN + " ] && exit 1; ";
 
+  private static final String UNLESS_CLOSED =
+      "[ -e "
+          + ConfigurationFiles.NO_ARCHIVE
+          + " ] && exit 1; case %f in *.history) [ -e "
+          + ConfigurationFiles.NO_ARCHIVED_HISTORY
+          + " ] && exit 1;; esac; ";
   private static final Pattern SETTING = Pattern.compile("([\\w.]+) = '(.*)'", Pattern.DOTALL);
   private static final Pattern ESCAPE = Pattern.compile("[\\\\'](.)");
 
@@ -120,15 +126,16 @@ record ServerConf(
    * The {@code restore_command} on one line; an empty one stays empty. The server waits for the
    * command without end, and gives up recovery if the command dies by a signal. So it is run by a
    * shell that reports "not found" if the command was killed for the sake of a promotion, and that
-   * does not even begin it once that was necessary, or while the archive has a foreign timeline.
-   * Otherwise nothing changes.
+   * does not even begin it once that was necessary, or while a marker closes the archive. Otherwise
+   * nothing changes.
    */
   static String endable(String command) {
     if (command.isBlank()) {
       return command;
     }
     String quoted = "'" + command.replace("'", "'\\''") + "'";
-    return UNLESS_FOREIGN
+    return UNLESS_CLOSED
+        + UNLESS_FOREIGN
         + UNLESS_GIVEN_UP
         + "sh -c "
         + quoted

@@ -90,6 +90,23 @@ public final class Comparison {
   }
 
   /**
+   * A source's history file; empty if it has none for that timeline.
+   *
+   * @throws ResourceException it cannot be asked
+   */
+  public Optional<String> historyFile(ReplicationSource source, long timeline, MonoTime deadline)
+      throws ResourceException {
+    try (Connection connection = connect(source, deadline)) {
+      return Optional.of(ReplicationProtocol.history(connection, timeline));
+    } catch (SQLException e) {
+      if (ReplicationProtocol.isMissingFile(e)) {
+        return Optional.empty();
+      }
+      throw new ResourceException("cannot ask " + source.name() + ": " + e.getMessage(), e);
+    }
+  }
+
+  /**
    * Where the local copy left the source's history; empty if that cannot be told.
    *
    * @throws ResourceException the source cannot be asked

@@ -9,6 +9,7 @@ import java.time.ZoneId;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The history files of the local copy. Used by one thread at a time. */
 public final class LocalHistory {
@@ -81,7 +82,19 @@ public final class LocalHistory {
     }
   }
 
-  private Path file(long number) {
+  /** The highest timeline that has a history file; 1 if there is none. */
+  public long highest() throws IOException {
+    try (Stream<Path> files = Files.list(walDir)) {
+      return files
+          .map(file -> file.getFileName().toString())
+          .filter(name -> name.matches("[0-9A-F]{8}\\.history"))
+          .mapToLong(name -> Long.parseLong(name.replace(".history", ""), 16))
+          .max()
+          .orElse(1);
+    }
+  }
+
+  public Path file(long number) {
     return walDir.resolve(String.format(Locale.ROOT, "%08X.history", number));
   }
 }

@@ -92,7 +92,9 @@ class ConfigurationFilesTest {
   void theRestoreCommandCanBeEndedAndStaysOnOneLine() {
     assertThat(ServerConf.endable("cp '/arc/%f' \"%p\""))
         .isEqualTo(
-            "[ -e matriarch.archive_foreign ] && exit 1; "
+            "[ -e pgsql_tmp.matriarch.no_archive ] && exit 1; case %f in *.history) "
+                + "[ -e pgsql_tmp.matriarch.no_archived_history ] && exit 1;; esac; "
+                + "[ -e matriarch.archive_foreign ] && exit 1; "
                 + "[ -e matriarch.archive_given_up ] && exit 1; sh -c 'cp '\\''/arc/%f'\\'' \"%p\"' ||"
                 + " { s=$?; [ -e matriarch.archive_given_up ] && exit 1; exit $s; }");
     assertThat(ServerConf.endable("")).isEmpty();

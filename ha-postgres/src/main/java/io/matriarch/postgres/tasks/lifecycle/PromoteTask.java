@@ -15,6 +15,7 @@ import io.matriarch.postgres.parameters.ServerRole;
 import io.matriarch.postgres.process.RestoreCommands;
 import io.matriarch.postgres.slots.LogicalConsumers;
 import io.matriarch.postgres.slots.WalSkip;
+import io.matriarch.postgres.tasks.rewind.ArchiveGuard;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,9 +34,15 @@ public final class PromoteTask {
   private final Instance instance;
   private final Checkpoints checkpoints;
   private final LogicalConsumers consumers;
+  private final ArchiveGuard archive;
   private final RestoreCommands restoreCommands;
 
-  public PromoteTask(Instance instance, Checkpoints checkpoints, LogicalConsumers consumers) {
+  public PromoteTask(
+      Instance instance,
+      Checkpoints checkpoints,
+      LogicalConsumers consumers,
+      ArchiveGuard archive) {
+    this.archive = archive;
     this.instance = instance;
     this.checkpoints = checkpoints;
     this.consumers = consumers;
@@ -63,8 +70,7 @@ public final class PromoteTask {
       PromotionRequest request = new PromotionRequest(instance);
       if (instance.data().hasStandbySignal()) {
         instance.asking().beforePromotion(task);
-        task.passPointOfNoReturn(permit);
-        request.send();
+        send(request, permit, givenUp, task);
       }
       instance.state().promoting(true);
       awaitWritable(request, givenUp, task);
@@ -77,6 +83,25 @@ public final class PromoteTask {
     }
     checkpoints.inBackground();
     takeRole(task);
+  }
+
+  private void send(PromotionRequest request, Permit permit, Path givenUp, TaskContext task)
+      throws IOException, TaskCancelled, InterruptedException {
+    try {
+      if (!archive.beforePromotion(task)) {
+        giveUpArchive(givenUp, task);
+      }
+      task.passPointOfNoReturn(permit);
+    } catch (IOException | TaskCancelled | InterruptedException e) {
+      archive.removeUnusedPlaceholders();
+      throw e;
+    }
+    request.send();
+  }
+
+  private void giveUpArchive(Path givenUp, TaskContext task) throws IOException {
+    task.stage(TaskStage.progress("restore_command hangs; promoting without the archive"));
+    instance.data().write(givenUp, "");
   }
 
   /** What is configured for a primary only counts from here on; it is writable whatever happens. */
@@ -143,10 +168,9 @@ public final class PromoteTask {
       List<ProcessHandle> hanging =
           restoreCommands.hanging(postmaster.getAsLong(), ARCHIVE_TIMEOUT);
       if (!hanging.isEmpty()) {
-        task.stage(TaskStage.progress("restore_command hangs; promoting without the archive"));
         try {
           // First the mark, so that the command counts as "not found" and is not begun again.
-          instance.data().write(givenUp, "");
+          giveUpArchive(givenUp, task);
         } catch (IOException e) {
           throw new ResourceException("cannot end the restore_command: " + e.getMessage(), e);
         }

@@ -35,8 +35,8 @@ public final class ForeignTimelines {
   private static final Duration ASKING = Duration.ofSeconds(10);
   private static final int TIMELINE_DIGITS = 8;
 
-  /** The server's own name for a restored history file; it removes one that is left over. */
-  private static final String RESTORED = "pg_wal/RECOVERYHISTORY";
+  /** Not the server's own name for a restored history file, since the server may be running. */
+  private static final String RESTORED = "pg_wal/pgsql_tmp.matriarch.history";
 
   private final Instance instance;
   private final Comparison comparison;
@@ -57,16 +57,14 @@ public final class ForeignTimelines {
       LOG.info("pg_wal is not checked for other timelines: {}", e.getMessage());
     }
     if (Rewind.restores(instance.settings())) {
-      checkArchive(source, task);
+      checkArchive(source, false, limit(task));
     }
   }
 
   /** Lets a server that is about to start use the archive again, if that has been put right. */
-  public void checkArchiveAgain(StartRequest request, TaskContext task)
-      throws InterruptedException {
+  void checkArchiveAgain(StartRequest request, TaskContext task) throws InterruptedException {
     if (request.source().isPresent() && Files.exists(mark())) {
-      instance.configure(request.clusterConfig());
-      checkArchive(request.source().get(), task);
+      checkArchive(request.source().get(), false, limit(task));
     }
   }
 
@@ -111,19 +109,26 @@ public final class ForeignTimelines {
         : 0;
   }
 
-  /** In a standby cluster the remote primary counts: a member may be behind the archive. */
-  private void checkArchive(ReplicationSource source, TaskContext task)
+  /**
+   * In a standby cluster the remote primary counts: a member may be behind the archive.
+   *
+   * @param guarded recovery reads no history from the archive, so only a timeline with the number
+   *     of the source's can mislead it
+   */
+  void checkArchive(ReplicationSource source, boolean guarded, MonoTime limit)
       throws InterruptedException {
     ReplicationSource primary =
         instance.settings().standby().map(StandbySettings::source).orElse(source);
     try {
       Optional<Lineage> foreign =
-          primary.servers().isEmpty() ? Optional.empty() : foreignInArchive(primary, task);
+          primary.servers().isEmpty()
+              ? Optional.empty()
+              : foreignInArchive(primary, guarded, limit);
       if (foreign.isEmpty()) {
         Files.deleteIfExists(mark());
         return;
       }
-      instance.data().write(mark(), "");
+      instance.data().write(mark(), Long.toString(foreign.get().timeline()));
       LOG.warn(
           "restore_command is not used: the archive has a timeline {} that {} never had; remove"
               + " its files from the archive or name another archive, then restart this member",
@@ -135,11 +140,12 @@ public final class ForeignTimelines {
   }
 
   /** Recovery asks for the history of its own timeline and of the next one. */
-  private Optional<Lineage> foreignInArchive(ReplicationSource primary, TaskContext task)
+  private Optional<Lineage> foreignInArchive(
+      ReplicationSource primary, boolean guarded, MonoTime limit)
       throws IOException, ResourceException, InterruptedException {
-    MonoTime limit = limit(task);
     Lineage theirs = comparison.lineage(primary, limit);
-    for (long number = Math.max(2, theirs.timeline()); number <= theirs.timeline() + 1; number++) {
+    long last = theirs.timeline() + (guarded ? 0 : 1);
+    for (long number = Math.max(2, theirs.timeline()); number <= last; number++) {
       Optional<Lineage> archived = restore(number, limit);
       // The source is asked again, since it may have changed timeline meanwhile.
       if (archived.isPresent() && !theirs.contains(archived.get())) {
@@ -151,7 +157,7 @@ public final class ForeignTimelines {
     return Optional.empty();
   }
 
-  private Optional<Lineage> restore(long timeline, MonoTime limit)
+  Optional<Lineage> restore(long timeline, MonoTime limit)
       throws IOException, ResourceException, InterruptedException {
     String command =
         instance
@@ -180,7 +186,7 @@ public final class ForeignTimelines {
     return MonoTime.earlier(task.deadline(), instance.in(ASKING));
   }
 
-  private Path mark() {
+  Path mark() {
     return instance.data().path().resolve(ConfigurationFiles.ARCHIVE_FOREIGN);
   }
 }
