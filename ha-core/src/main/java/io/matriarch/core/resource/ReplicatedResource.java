@@ -46,7 +46,8 @@ public interface ReplicatedResource extends ManagedResource {
    * Makes a running replica follow nobody; idempotent. Task lane. On return its former source can
    * get no further confirmation from it, and its reports name no source. Asked for in synchronous
    * replication after a fast failover, since the former primary's machine may only have been
-   * paused. By default the replica is stopped and started again.
+   * frozen; of an {@link EpochResource} before each synchronous election. By default the replica is
+   * stopped and started again.
    *
    * @param clusterConfig dynamic configuration, JSON text
    * @param task where to report, and whether to go on

@@ -73,6 +73,13 @@ public final class Closing {
         .isPresent();
   }
 
+  /** The leader runs as primary, and its document is all that keeps this node from following it. */
+  public static boolean barsLeader(Situation s) {
+    return s.leaderMember()
+        .filter(leader -> leader.role() == Role.PRIMARY && !admits(s, leader))
+        .isPresent();
+  }
+
   /** This replica has voted under the last document that was read. */
   public static boolean hasVoted(Situation s) {
     return s.state().config().synchronous().mode() != Mode.OFF

@@ -98,10 +98,12 @@ public final class SyncMembers {
 
   /**
    * This primary was replaced in an election, and must not lead again as it is, in pause neither.
-   * That does not hold for a member that an operator has promoted by hand or named in a failover.
+   * That does not hold for a member that an operator has promoted by hand or named in a failover,
+   * nor for a new cluster beside the document of a former one.
    */
   public static boolean superseded(Situation s) {
     if (!s.state().capabilities().epochs()
+        || !s.initialized()
         || s.report().filter(report -> report.role() == Role.PRIMARY).isEmpty()
         || FailoverRequests.decidedFor(s, s.self())) {
       return false;

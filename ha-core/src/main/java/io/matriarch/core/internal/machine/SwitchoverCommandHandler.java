@@ -101,6 +101,7 @@ final class SwitchoverCommandHandler {
                 .situation()
                 .sync()
                 .flatMap(sync -> moving.move().candidate().filter(sync::provesComplete))
+                .filter(name -> !SyncMembers.passedOver(draft.situation(), name))
                 .isEmpty();
     Moving judged = moving.judged(leader, mayLose);
     Optional<CommandResult> refusal = SwitchoverRefusals.in(view.get(), judged);

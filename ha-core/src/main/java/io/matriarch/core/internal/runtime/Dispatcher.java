@@ -194,7 +194,10 @@ final class Dispatcher implements AutoCloseable {
             ((EpochResource) resource).remember(order.epochs(), order.call());
             return new ResourceEvent.Hint();
           },
-          failure -> new ResourceEvent.Hint());
+          failure -> {
+            LOG.warn("the epochs could not be written down: {}", failure.message());
+            return new ResourceEvent.Hint();
+          });
     } else if (effect instanceof ResourceEffect.Configure configure) {
       maintenanceLane.submit(
           configure.call(),

@@ -7,16 +7,15 @@
  * write at a time. After each change of the setting it takes its own LSN as a mark. The document
  * promises more only when replicas have confirmed that mark.
  *
- * <p>A new leader keeps the former members listed and opens waiting for all of them. It unlists the
- * absent ones after its promotion, before a commit can be acknowledged. Votes count only for the
- * version of the document that they were given under.
+ * <p>A standby stays listed until a successor has confirmed, and commits wait for both meanwhile. A
+ * new leader keeps the former members listed in the same way, and opens waiting for all of them.
+ * Votes count only for the version of the document that they were given under.
  *
  * <p>{@code SyncSetTest} searches every state of planner and votes in clusters of up to four nodes.
  *
- * <p>A member that answers that it is ahead is evidence of a restored disk, listed or not, with
- * {@code nofailover} too. It holds back a candidate whose server or agent has restarted and not
- * caught up since, that was cut off from the store for a ttl, or that needs the vote of such a
- * member. A member on a newer timeline holds back every candidate, and stops a primary whose lock
- * has expired.
+ * <p>{@code EpochPlanner} adds the epoch, the opening and the names of the copies to each document.
+ * The election that goes by them is in {@code Closing}, {@code Copy}, {@code Votes} and {@code
+ * Fetching}. Under a document without an epoch, as Patroni writes it, timeline numbers order the
+ * data.
  */
 package io.matriarch.core.internal.sync;

@@ -67,7 +67,9 @@ public final class SyncChecker implements Checker {
   @Override
   public void acknowledged(SimNode node, Wal commit) {
     inForce = inForce || (facts.synchronous() && leads(node, facts) && carriesTheModeOut(node));
-    if (inForce && overruled.getOrDefault(node.index(), -1L) != node.server().instance()) {
+    // A primary from before the mode was switched on may never have heard of it.
+    boolean told = node.server().standbys().isPresent() || leads(node, facts);
+    if (inForce && told && overruled.getOrDefault(node.index(), -1L) != node.server().instance()) {
       if (!complete(node)) {
         judgeLeader(node);
       }

@@ -16,6 +16,7 @@ public final class PlantedBugs {
             RequestBugs.all(),
             SyncBugs.all(),
             LagBugs.all(),
+            EpochBugs.all(),
             ResourceBugs.all(),
             StatelessBugs.all())
         .flatMap(List::stream)

@@ -3,6 +3,7 @@ package io.matriarch.core.internal.policy.rules;
 import static io.matriarch.core.internal.plan.LeaseGoal.NONE;
 import static io.matriarch.core.internal.policy.Rule.row;
 
+import io.matriarch.core.internal.election.Closing;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.Upstream;
 import io.matriarch.core.internal.plan.Fact;
@@ -35,7 +36,12 @@ final class FollowingRules {
               .unless(Fact.SOURCE_KNOWN)
               .then(
                   s ->
-                      Plan.hold(NONE, "waiting for leader (" + s.leaderName() + ") to be primary")),
+                      Plan.hold(
+                          NONE,
+                          "waiting for leader ("
+                              + s.leaderName()
+                              + ") to "
+                              + (Closing.barsLeader(s) ? "open a new epoch" : "be primary"))),
           row("800.15", "The rewind failed: reinitialize")
               .when(Fact.REALIGN_FAILED)
               .then(RecoveryRules::rebuild),
