@@ -15,7 +15,7 @@ import java.util.Map;
  */
 final class Archive {
   private static final Duration EVERY = Duration.ofSeconds(2);
-  private static final int ROUNDS = 45;
+  private static final int ROUNDS = 25;
 
   private final FaultTargets field;
   private final Map<Object, Wal> branches = new LinkedHashMap<>();

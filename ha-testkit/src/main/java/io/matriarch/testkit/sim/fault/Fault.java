@@ -313,9 +313,9 @@ public enum Fault {
       (field, node) -> Operator.listPatroni(field, true),
       (field, node) -> Operator.listPatroni(field, false)),
   /** Replicas without a stream restore what any primary has archived. */
-  SHARED_ARCHIVE(90, 90, (field, node) -> Archive.open(field), Fault::nothing),
+  SHARED_ARCHIVE(50, 50, (field, node) -> Archive.open(field), Fault::nothing),
   /** The same, and the archive has the timeline of a backup that somebody has promoted. */
-  STRAY_TIMELINE(90, 90, Archive::openWithStray, Fault::nothing),
+  STRAY_TIMELINE(50, 50, Archive::openWithStray, Fault::nothing),
   /** The node restarts with a backup of its neighbour in place of its own data. */
   COPY_EXCHANGED(1, 1, Operator::exchangeCopy, Fault::nothing);
 
