@@ -175,7 +175,7 @@ final class SyncModel {
   }
 
   /** The document and the setting. */
-  private record Written(int documentLeader, int voters, int quorum, int awaited, int count) {}
+  record Written(int documentLeader, int voters, int quorum, int awaited, int count) {}
 
   /** A look at the primary; a replica that does not stream has the offset 0. */
   private record Look(int awaited, int count, int mark, int acknowledged, List<Integer> offsets) {}
@@ -184,13 +184,13 @@ final class SyncModel {
   private record Seen(int mark, int acknowledged, int complete, int behind) {}
 
   /** All that the planner is given, but for what is wanted. */
-  private record Question(Written written, int complete, int behind, int streaming, int fit) {}
+  record Question(Written written, int complete, int behind, int streaming, int fit) {}
 
   /** A look and the write that it leads to. */
   private record Step(int mark, int acknowledged, Written written) {}
 
-  private static final List<String> NAMES = List.of("a", "b", "c", "d");
-  private static final List<SortedSet<String>> SETS =
+  static final List<String> NAMES = List.of("a", "b", "c", "d");
+  static final List<SortedSet<String>> SETS =
       IntStream.range(0, 16)
           .mapToObj(set -> NAMES.stream().filter(name -> has(set, NAMES.indexOf(name))).toList())
           .map(SyncStandbys::names)
@@ -387,27 +387,37 @@ final class SyncModel {
     return all;
   }
 
-  /** Whatever the configuration and the members' tags can make of a look. */
   private List<SyncSet> sets(Question question) {
+    return sets(question, 0, (1 << nodes) - 2, false);
+  }
+
+  /** Whatever the configuration and the members' tags can make of a look. */
+  static List<SyncSet> sets(Question question, int self, int others, boolean ranked) {
     List<SyncSet> all = new ArrayList<>();
     for (int names : subsets(question.fit())) {
       int size = Integer.bitCount(names);
       for (int count = Math.min(1, size); count <= size; count++) {
         for (boolean any : count == size ? List.of(false, true) : List.of(true)) {
           SyncStandbys wanted = new SyncStandbys(any, count, SETS.get(names));
-          all.add(set(question, wanted, 0, false));
-          subsets(names == 0 ? (1 << nodes) - 2 : 0)
-              .forEach(leaving -> all.add(set(question, wanted, leaving, true)));
+          all.add(set(question, self, wanted, 0, false, ranked));
+          subsets(names == 0 ? others : 0)
+              .forEach(leaving -> all.add(set(question, self, wanted, leaving, true, ranked)));
         }
       }
     }
     return all;
   }
 
-  private static SyncSet set(Question question, SyncStandbys wanted, int leaving, boolean strict) {
+  private static SyncSet set(
+      Question question,
+      int self,
+      SyncStandbys wanted,
+      int leaving,
+      boolean strict,
+      boolean ranked) {
     Written written = question.written();
     return new SyncSet(
-        "a",
+        NAMES.get(self),
         document(written),
         new SyncStandbys(
             wanted.quorum() && written.count() > 0, written.count(), SETS.get(written.awaited())),
@@ -417,10 +427,10 @@ final class SyncModel {
         SETS.get(question.streaming()),
         SETS.get(leaving),
         strict,
-        false);
+        ranked);
   }
 
-  private static Written after(Written before, SyncSet.Write write) {
+  static Written after(Written before, SyncSet.Write write) {
     if (write instanceof SyncSet.Document document) {
       Sync sync = document.sync();
       return new Written(
@@ -469,11 +479,11 @@ final class SyncModel {
     return wal.substring(0, wal.length() - 1);
   }
 
-  private static boolean has(int set, int member) {
+  static boolean has(int set, int member) {
     return ((set >> member) & 1) == 1;
   }
 
-  private static List<Integer> subsets(int set) {
+  static List<Integer> subsets(int set) {
     return IntStream.rangeClosed(0, set).filter(some -> (some & set) == some).boxed().toList();
   }
 
@@ -481,7 +491,7 @@ final class SyncModel {
     return mask(NAMES.size(), i -> names.contains(NAMES.get(i)));
   }
 
-  private static int mask(int size, IntPredicate member) {
+  static int mask(int size, IntPredicate member) {
     int set = 0;
     for (int i = 0; i < size; i++) {
       set |= member.test(i) ? 1 << i : 0;

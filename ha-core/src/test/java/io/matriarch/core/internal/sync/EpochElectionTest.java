@@ -1,0 +1,51 @@
+package io.matriarch.core.internal.sync;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.matriarch.core.internal.sync.EpochModel.Flaw;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+class EpochElectionTest {
+  /**
+   * Nodes, commits, elections and promotions by hand; {@code -Depoch.search=4,1,1,0} asks for
+   * another size. The winners of one further election are checked, and do not lead.
+   */
+  static Stream<Arguments> sizes() {
+    return Stream.of(System.getProperty("epoch.search", "2,1,1,1 3,1,1,1 3,1,2,0").split(" ", -1))
+        .map(size -> Arguments.of((Object[]) size.split(",", -1)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("sizes")
+  void nobodyWinsWithoutEveryAcknowledgedCommit(int nodes, int commits, int elections, int byHand) {
+    EpochModel model = new EpochModel(nodes, commits, elections, byHand, Flaw.NONE);
+    assertThat(model.findLoss()).isEmpty();
+    assertThat(model.states()).isGreaterThan(1000);
+    System.out.printf(
+        "%d nodes, %d commits, %d elections, %d promotions by hand: %d states%n",
+        nodes, commits, elections, byHand, model.states());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "VOTERS_KEEP_STREAMING, the former primary",
+    "CLOSED_FORGOTTEN, the former primary",
+    "ORDER_BY_TIMELINE, wins without",
+    "LISTED_BY_NAME, wins without",
+    "TAIL_NOT_COMPARED, wins without"
+  })
+  void theSearchFindsAPlantedFlaw(Flaw flaw, String ending) {
+    assertThat(new EpochModel(3, 1, 1, 1, flaw).findLoss()).get().asString().contains(ending);
+  }
+
+  /** These are losses of the real rules. The search above holds only without these events. */
+  @ParameterizedTest
+  @CsvSource({"LEAVES_TIMELINE_UNNOTED", "NEW_COPY_READS_OLD_DOCUMENT", "EXCHANGED_BETWEEN_LOOKS"})
+  void aKnownGapLosesACommit(Flaw gap) {
+    assertThat(new EpochModel(3, 1, 1, 0, gap).findLoss()).isPresent();
+  }
+}
