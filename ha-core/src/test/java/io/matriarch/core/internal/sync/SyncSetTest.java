@@ -16,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each letter is a member, and a leads. */
 class SyncSetTest {
@@ -63,10 +64,34 @@ class SyncSetTest {
     "0 bc,  any 2 bc,  any 1 b,   -,   list 0 b; wait 1 b",
     "1 bc,  any 1 bc,  any 1 bd,  -,   list 2 bcd; wait 1 bd",
     "1 bc,  any 1 bc,  1 b,       bc,  wait 1 b",
+    // b has stopped or died, and stays listed until c has confirmed.
+    "0 b,   1 b,       1 c,       -,   wait 2 bc",
+    "0 b,   2 bc,      1 c,       -,   none",
+    "0 b,   2 bc,      1 c,       c,   list 0 c; wait 1 c",
+    "0 b,   any 1 b,   any 1 c,   -,   wait 2 bc",
+    "0 b,   any 2 bc,  any 1 c,   -,   none",
+    "0 b,   any 2 bc,  any 1 c,   c,   list 0 c; wait 1 c",
+    "1 bc,  any 1 c,   any 1 c,   -,   none",
+    "1 bc,  any 1 c,   any 1 c,   c,   list 0 c",
+    // After a promotion c may have a twin timeline. Only with epochs may commits go on without c.
+    "1 bc,  any 2 bc,  any 1 b,   -,   none",
+    "1 bc ranked,  any 2 bc,  any 1 b,  -,  wait 1 b",
+    "1 bc ranked,  any 2 bc,  1 b,      -,  wait 1 b",
+    "1 bc ranked,  any 1 b,   any 1 b,  b,  list 0 b",
+    "0 bc ranked,  any 2 bc,  any 1 b,  -,  list 0 b; wait 1 b",
+    "0 b ranked,   1 b,       1 c,      -,  wait 2 bc",
+    "0 b ranked,   any 1 b,   any 1 c,  -,  wait 2 bc",
   })
   void theWritesUntilReplicasHaveToConfirm(
       String document, String setting, String wanted, String complete, String expected) {
-    SyncSet set = set(document(document), setting(setting), setting(wanted), names(complete));
+    Sync listed = document(document.replace(" ranked", ""));
+    SyncSet set =
+        set(
+            listed,
+            setting(setting),
+            setting(wanted),
+            names(complete),
+            document.endsWith("ranked"));
     List<String> writes = new ArrayList<>();
     for (Optional<SyncSet.Write> next = set.next(); next.isPresent(); next = set.next()) {
       writes.add(text(next.get()));
@@ -76,8 +101,9 @@ class SyncSetTest {
   }
 
   /** Also from what somebody has written by hand. */
-  @Test
-  void onceReplicasConfirmAllIsAsWanted() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void onceReplicasConfirmAllIsAsWanted(boolean ranked) {
     List<SyncStandbys> settings = new ArrayList<>(List.of(SyncStandbys.NONE));
     List<Sync> documents = new ArrayList<>();
     for (String set : SETS) {
@@ -94,7 +120,7 @@ class SyncSetTest {
     for (Sync document : documents) {
       for (SyncStandbys inForce : settings) {
         for (SyncStandbys wanted : settings) {
-          SyncSet first = set(document, inForce, wanted, wanted.names());
+          SyncSet first = set(document, inForce, wanted, wanted.names(), ranked);
           SyncSet set = first;
           for (int i = 0; i < MOST_WRITES && set.next().isPresent(); i++) {
             set = after(set, set.next().orElseThrow(), letters(wanted.names()));
@@ -129,7 +155,11 @@ class SyncSetTest {
   }
 
   private static SyncSet set(
-      Sync listed, SyncStandbys inForce, SyncStandbys wanted, SortedSet<String> complete) {
+      Sync listed,
+      SyncStandbys inForce,
+      SyncStandbys wanted,
+      SortedSet<String> complete,
+      boolean ranked) {
     List<String> streaming = new ArrayList<>(wanted.names());
     streaming.addAll(complete);
     return new SyncSet(
@@ -142,7 +172,7 @@ class SyncSetTest {
         SyncStandbys.names(streaming),
         names("-"),
         false,
-        false);
+        ranked);
   }
 
   private static SyncSet after(SyncSet set, SyncSet.Write write, String complete) {
@@ -156,7 +186,7 @@ class SyncSetTest {
         set.streaming(),
         set.leaving(),
         false,
-        false);
+        set.ranked());
   }
 
   private static Sync document(String text) {
