@@ -55,6 +55,8 @@ class EpochsTest {
     TestNode a = harness.node("a").primary();
     TestNode b = harness.node("b").cloneFrom(a);
     b.join(1);
+    b.resource.remember(new Epochs("", 4, 4, Optional.empty()), TestNode.call());
+    Epochs voted = new Epochs("", 0, 4, Optional.empty());
     byte[] former = Files.readAllBytes(b.dataDir.resolve(FILE));
     List<Throwable> late = new ArrayList<>();
     b.resource.rebuild(
@@ -70,12 +72,13 @@ class EpochsTest {
 
     // A backup tool that leaves nothing out.
     Files.write(b.dataDir.resolve(FILE), former);
-    assertThat(b.look().epochs()).isEqualTo(Epochs.NONE);
+    assertThat(b.look().epochs()).as("only its vote outlives a copy").isEqualTo(voted);
     b.startFollowing(a);
-    assertThat(b.look().epochs()).isEqualTo(Epochs.NONE);
+    assertThat(b.look().epochs()).isEqualTo(voted);
 
     await().until(b::streams);
     Epochs known = b.join(1);
+    assertThat(known.closed()).isEqualTo(4);
     b.resource.realign(new FollowRequest(a.asSource(), b.cluster), new TestTask());
     assertThat(b.look().epochs()).as("nothing to rewind").isEqualTo(known);
 

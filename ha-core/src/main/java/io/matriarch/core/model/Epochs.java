@@ -6,7 +6,8 @@ import java.util.Optional;
  * What one copy of the data remembers of synchronous replication, on the disk that holds the copy.
  *
  * <p>An epoch is the number of a {@code sync} document. Only a leader raises it: when it begins to
- * lead, and whenever it changes the document.
+ * lead, and whenever it changes the document. It is not the {@link Position#epoch} of a position,
+ * which anybody can raise by a promotion.
  *
  * @param copy names this copy, and no other that was made from it; empty until it has remembered
  *     anything

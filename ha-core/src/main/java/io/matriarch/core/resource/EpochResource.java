@@ -10,7 +10,8 @@ import io.matriarch.core.model.Position;
  *
  * <p>Every report of a present copy has {@link ResourceReport#epochs}, read before the position.
  * The report of a running replica has its {@link ResourceReport#history}. A copy that was rebuilt,
- * realigned or restored from a backup is a new one, and reports {@link Epochs#NONE}.
+ * realigned or restored from a backup is a new one, and reports {@link Epochs#NONE}, but for the
+ * epoch that the copy before it had closed.
  *
  * <p>The node calls {@link #stopFollowing} before each synchronous election, so that method should
  * be quick.

@@ -18,6 +18,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The {@link Epochs} of the copy in the data directory. Backup tools leave the file out because of
@@ -25,6 +27,8 @@ import java.util.concurrent.locks.ReentrantLock;
  * and snapshots copy it, so it names its member. Thread safe; reading takes no lock.
  */
 public final class EpochFile {
+  private static final Logger LOG = LoggerFactory.getLogger(EpochFile.class);
+
   static final String NAME = "pgsql_tmp.matriarch.epochs";
   private static final String MEMBER = "member";
   private static final int NAME_BYTES = 6;
@@ -34,6 +38,7 @@ public final class EpochFile {
   private final DataDirectory data;
   private final WorkMark mark;
   private final Path file;
+  private final Path closedFile;
   private final String member;
   private boolean replacing;
 
@@ -44,13 +49,14 @@ public final class EpochFile {
     this.data = data;
     this.mark = new WorkMark(data.path());
     this.file = data.path().resolve(NAME);
+    this.closedFile = data.path().resolveSibling(data.path().getFileName() + ".closed");
     this.member = member.value();
   }
 
   /** {@link Epochs#NONE} also if the file cannot be read. */
   public Epochs read() {
     try {
-      Epochs found = isNewCopy() ? Epochs.NONE : stored();
+      Epochs found = isNewCopy() ? inherited() : stored();
       return durable.orElse(found);
     } catch (IOException notReadable) {
       return Epochs.NONE;
@@ -69,9 +75,31 @@ public final class EpochFile {
           .filter(fields -> member.equals(fields.get(MEMBER)))
           .flatMap(EpochsCodec::decode)
           .filter(epochs -> !epochs.copy().isEmpty())
-          .orElse(Epochs.NONE);
+          .orElseGet(this::inherited);
     } catch (NoSuchFileException none) {
+      return inherited();
+    }
+  }
+
+  /** A vote outlives the copy that gave it: the next copy begins with the same closed epoch. */
+  private Epochs inherited() {
+    try {
+      return new Epochs(
+          "", 0, Long.parseLong(Files.readString(closedFile).strip()), Optional.empty());
+    } catch (IOException | NumberFormatException none) {
       return Epochs.NONE;
+    }
+  }
+
+  private void bequeath() {
+    long closed = read().closed();
+    try {
+      if (closed > inherited().closed()) {
+        data.writeSynced(closedFile, closed + "\n");
+        Disk.sync(closedFile.getParent());
+      }
+    } catch (IOException e) {
+      LOG.warn("the next copy will not know of epoch {}: {}", closed, Disk.reason(e));
     }
   }
 
@@ -95,6 +123,9 @@ public final class EpochFile {
       }
       // Also for unchanged content, whose writer may have died before this.
       Disk.sync(data.path());
+      if (known.copy().isEmpty() && !wanted.copy().isEmpty()) {
+        Files.deleteIfExists(closedFile);
+      }
     } catch (IOException e) {
       throw new ResourceException("cannot write " + file + ": " + Disk.reason(e), e);
     } finally {
@@ -118,6 +149,9 @@ public final class EpochFile {
     lock.lock();
     try {
       replacing = now;
+      if (now) {
+        bequeath();
+      }
     } finally {
       lock.unlock();
     }

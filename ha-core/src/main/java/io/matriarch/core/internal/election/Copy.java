@@ -49,6 +49,7 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
     Position rank =
         newest
             .filter(at -> at.epoch() > noted.epoch() && forksAt(at.start(), position, history))
+            .filter(at -> epochs.joined().isEmpty() || noted.offset() + 1 == at.start().offset())
             .map(at -> new Position(at.epoch(), at.start().offset()))
             .orElse(noted);
     return new Copy(name, position, Optional.of(epochs), rank);
@@ -138,8 +139,21 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
 
   /** The numbers alone prove that this copy has every acknowledged commit of the other one. */
   boolean covers(Copy other, Sync sync) {
-    return !isBehind(other, sync)
-        && (!ranksWith(other, sync) || !other.hasTail() || isCurrent(sync));
+    if (isBehind(other, sync) || !ranksWith(other, sync)) {
+      return !isBehind(other, sync);
+    }
+    if (!other.hasTail()) {
+      // A rank that only a fork suggests may be a twin's, and outranks no opening that was noted.
+      return other.noted() <= noted();
+    }
+    // A copy that has left the newest timeline unnoted may have had more of it than this one.
+    return isCurrent(sync)
+        && (other.position.epoch() <= position.epoch()
+            || other.epochs.orElseThrow().joined().equals(sync.opening()));
+  }
+
+  private long noted() {
+    return epochs.flatMap(Epochs::joined).map(Opening::epoch).orElse(0L);
   }
 
   /**

@@ -15,6 +15,7 @@ import io.matriarch.core.internal.state.Returning;
 import io.matriarch.core.internal.state.StandingClaim;
 import io.matriarch.core.internal.state.SurveyState;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
@@ -34,7 +35,8 @@ final class ConditionTimers {
   private ConditionTimers() {}
 
   static void update(Draft draft) {
-    draft.sync = draft.sync.heardOf(draft.situation().epochs().seen());
+    Epochs own = draft.situation().epochs();
+    draft.sync = draft.sync.heardOf(Math.max(own.seen(), own.closed()));
     Continuity continuity = Witness.next(draft.situation());
     if (!continuity.equals(draft.sync.continuity())) {
       draft.sync = draft.sync.withContinuity(continuity);

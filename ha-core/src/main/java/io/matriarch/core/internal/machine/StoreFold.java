@@ -13,6 +13,7 @@ import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.StoreState;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
@@ -100,6 +101,11 @@ final class StoreFold {
   }
 
   private static void seen(Draft draft, ClusterView view, LeaseManager leases) {
+    if (draft.sync.mark().isPresent() && showsNewCopy(draft.store.view().orElse(view), view)) {
+      // The former copy may have confirmed commits beyond the mark, unseen.
+      draft.sync = draft.sync.withMark(Optional.empty()).withOrderedAt(draft.now);
+      draft.resourceDirty();
+    }
     Optional<PeerLease> before = draft.store.documents().peerLease();
     draft.store = draft.store.seen(view, draft.now, draft.wallClock);
     Optional<PeerLease> peerLease = draft.store.documents().peerLease();
@@ -132,6 +138,18 @@ final class StoreFold {
     if (draft.situation().leader().isPresent()) {
       draft.leadership = draft.leadership.withLastViewWithLeader(Optional.of(view));
     }
+  }
+
+  private static boolean showsNewCopy(ClusterView before, ClusterView view) {
+    return view.members().values().stream()
+        .anyMatch(
+            member ->
+                !copy(Optional.of(member)).isEmpty()
+                    && !copy(Optional.of(member)).equals(copy(before.member(member.name()))));
+  }
+
+  private static String copy(Optional<MemberRecord> member) {
+    return member.flatMap(MemberRecord::epochs).map(Epochs::copy).orElse("");
   }
 
   private static SortedMap<NodeName, MonoTime> missingSince(Draft draft, ClusterView view) {

@@ -158,9 +158,8 @@ public final class FactConstraints {
           whenever(SURVEY_FRESH).then(SURVEY_DONE),
           whenever(CANDIDACY_WON).then(SURVEY_FRESH),
           whenever(FETCH_DUE).then(SURVEY_FRESH, VIEW_KNOWN, ALIVE),
-          whenever(FETCH_DUE).oneOf(ELIGIBLE, MAY_CATCH_UP),
           whenever(MAY_CATCH_UP).then(VIEW_KNOWN, ALIVE),
-          whenever(MAY_CATCH_UP).neither(ELIGIBLE, LEADER_KNOWN, LEASE_HELD),
+          whenever(MAY_CATCH_UP).neither(LEADER_KNOWN, LEASE_HELD),
           whenever(FAILOVER_FEASIBLE).then(SURVEY_DONE),
           // Without data nobody has to be asked: whoever is listed could lead.
           whenever(MOVE_FEASIBLE).oneOf(SURVEY_DONE, STATELESS),

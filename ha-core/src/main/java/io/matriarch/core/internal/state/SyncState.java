@@ -139,9 +139,9 @@ public record SyncState(
             .orElse(0L);
   }
 
-  /** A document or a member has told of this epoch. */
+  /** A document or a member has told of this epoch. A newer one begins another election. */
   public SyncState heardOf(long epoch) {
-    return epoch > seenEpoch ? withSeenEpoch(epoch) : this;
+    return epoch > seenEpoch ? with().seenEpoch(epoch).fetched(Map.of()).build() : this;
   }
 
   public SyncState fetched(NodeName source, Fetched result) {

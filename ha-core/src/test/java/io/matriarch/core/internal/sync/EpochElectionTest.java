@@ -36,16 +36,11 @@ class EpochElectionTest {
     "CLOSED_FORGOTTEN, the former primary",
     "ORDER_BY_TIMELINE, wins without",
     "LISTED_BY_NAME, wins without",
-    "TAIL_NOT_COMPARED, wins without"
+    "TAIL_NOT_COMPARED, wins without",
+    "NEW_COPY_READS_OLD_DOCUMENT, the former primary",
+    "EXCHANGED_BETWEEN_LOOKS, wins without"
   })
   void theSearchFindsAPlantedFlaw(Flaw flaw, String ending) {
     assertThat(new EpochModel(3, 1, 1, 1, flaw).findLoss()).get().asString().contains(ending);
-  }
-
-  /** These are losses of the real rules. The search above holds only without these events. */
-  @ParameterizedTest
-  @CsvSource({"LEAVES_TIMELINE_UNNOTED", "NEW_COPY_READS_OLD_DOCUMENT", "EXCHANGED_BETWEEN_LOOKS"})
-  void aKnownGapLosesACommit(Flaw gap) {
-    assertThat(new EpochModel(3, 1, 1, 0, gap).findLoss()).isPresent();
   }
 }

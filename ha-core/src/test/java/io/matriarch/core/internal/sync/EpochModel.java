@@ -60,11 +60,9 @@ final class EpochModel {
     ORDER_BY_TIMELINE,
     LISTED_BY_NAME,
     TAIL_NOT_COMPARED,
-    /** Not planted: a copy leaves a leader's timeline before it has noted the opening. */
-    LEAVES_TIMELINE_UNNOTED,
-    /** Not planted: a new copy has no epochs, and its restarted agent reads an old document. */
+    /** A new copy forgets what the former one had closed, and reads an old document. */
     NEW_COPY_READS_OLD_DOCUMENT,
-    /** Not planted: a copy confirms a commit and is exchanged between two looks of the leader. */
+    /** The leader keeps its mark when a member has a new copy. */
     EXCHANGED_BETWEEN_LOOKS
   }
 
@@ -337,7 +335,7 @@ final class EpochModel {
     if (flaw != Flaw.EXCHANGED_BETWEEN_LOOKS) {
       next.mark = Math.max(s.mark, s.acknowledged.length());
     }
-    // Otherwise the agent's highest epoch keeps the new copy from former primaries.
+    // Otherwise the new copy keeps the epoch that the former one had closed.
     reach(flaw == Flaw.NEW_COPY_READS_OLD_DOCUMENT ? forget(next, i) : next);
   }
 
@@ -555,9 +553,6 @@ final class EpochModel {
       if (at > 0 && letter != '.') {
         Position fork = position(wal.substring(0, at));
         history.add(new HistoryEntry(fork.epoch(), fork.offset(), "", ""));
-        if (flaw != Flaw.LEAVES_TIMELINE_UNNOTED) {
-          notes.subList(0, notes.size() - 1).clear();
-        }
       }
       if (Character.isUpperCase(letter) && has(d.published(), letter - 'A')) {
         notes.add(Optional.of(opening(wal.substring(0, at + 1))));

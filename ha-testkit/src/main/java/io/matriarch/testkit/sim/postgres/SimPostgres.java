@@ -557,7 +557,7 @@ public final class SimPostgres {
     }
     Epochs own = data.epochs();
     if (own.copy().isEmpty() && told.copy().isEmpty()) {
-      own = new Epochs(name + ++copies, 0, 0, Optional.empty());
+      own = new Epochs(name + ++copies, 0, own.closed(), Optional.empty());
     }
     data = data.remembering(own.and(told));
     return true;
@@ -581,7 +581,7 @@ public final class SimPostgres {
 
   /** Killed, and its folder replaced by a backup of that server. */
   public void replaceByBackupOf(SimPostgres other) {
-    die();
+    loseData();
     CopyTools.endCopying(this, other);
   }
 
