@@ -116,7 +116,7 @@ public final class SyncMembers {
                 last -> s.position().filter(own -> own.epoch() > last.start().epoch()).isPresent())
             .filter(last -> joined.map(own -> own.epoch() >= last.epoch()).orElse(true))
             .isPresent();
-    return (s.epoch().isPresent() && replaced(s) && !byHand) || (joined.isPresent() && outlived(s));
+    return (s.epoch().isPresent() && replaced(s) && !byHand) || (s.sync().isEmpty() && outlived(s));
   }
 
   /**

@@ -8,6 +8,7 @@ import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.wire.SyncCodec;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import io.matriarch.testkit.sim.node.SimNode;
@@ -51,7 +52,7 @@ public final class ProofChecker implements Checker {
       if (empties
           && sync.leader().equals(node.name().value())
           && isWhole(sync)
-          && hasSuccessor(step)) {
+          && hasSuccessor(step, sync)) {
         findings.violated("S19", node + " lists nobody although a replica streams, after " + sync);
       }
     }
@@ -71,9 +72,12 @@ public final class ProofChecker implements Checker {
         && listed.stream().allMatch(commits::complete);
   }
 
-  private static boolean hasSuccessor(Step step) {
+  /** A restored standby that the leader has seen behind is unlisted in any case. */
+  private static boolean hasSuccessor(Step step, Sync sync) {
     ClusterView view = step.next().store().view().orElseThrow();
-    return step.next().resource().report().flatMap(report -> report.confirmations()).stream()
+    return step.next().resource().report().flatMap(ResourceReport::confirmations).stream()
+        .filter(
+            seen -> step.next().sync().behind(seen).stream().noneMatch(sync.standbys()::contains))
         .anyMatch(
             seen ->
                 view.members().values().stream()
