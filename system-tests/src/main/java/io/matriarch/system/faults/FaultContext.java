@@ -86,6 +86,22 @@ final class FaultContext {
     writers.add(NodeWriter.start(cluster.database(), member.node().spec(), writers.size()));
   }
 
+  /** In a synchronous mode, only a listed standby may take over. */
+  void awaitSynchronousStandbys() throws InterruptedException {
+    if (cluster.replication().keepsAll()) {
+      Wait.until("the listing of synchronous standbys", SOON, this::standbysAreListed);
+    }
+  }
+
+  private boolean standbysAreListed() throws InterruptedException {
+    int listed = 0;
+    boolean quorum = cluster.replication() == Replication.QUORUM;
+    for (FaultCluster.Member member : cluster.members()) {
+      listed += member.node().rest().isOk(quorum ? "/quorum" : "/sync") ? 1 : 0;
+    }
+    return listed >= (quorum ? cluster.members().size() - 1 : 1);
+  }
+
   /** It begins now. */
   void strike() {
     struck = System.nanoTime();

@@ -53,7 +53,8 @@ record FaultReport(FaultOptions options, String store, String machine) {
             "*Not promised here*: nothing outside of the agent watches, so what was measured is what that costs.",
             ""));
     lines.addAll(Tally.HEADER);
-    tallies.forEach(tally -> lines.add(tally.row(options.isLeashed())));
+    tallies.forEach(
+        tally -> lines.add(tally.row(options.isLeashed(), options.replication().keepsAll())));
     lines.addAll(List.of("", "## What each fault is", ""));
     tallies.forEach(
         tally -> lines.add("- `%s`: %s.".formatted(tally.fault().name(), tally.fault().what())));

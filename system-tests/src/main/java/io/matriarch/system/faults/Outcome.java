@@ -119,7 +119,7 @@ record Outcome(
     if (promise.oneWriter(leash) && lateWrites > 0) {
       breaches.add("two nodes accepted writes for %d ms".formatted(overlap.toMillis()));
     }
-    if ((promise.lossless() || keepsAll && promise.oneWriter(leash)) && lost > 0) {
+    if (promise.keepsCommits(keepsAll) && lost > 0) {
       breaches.add(lost + " acknowledged writes are lost");
     }
     return breaches;

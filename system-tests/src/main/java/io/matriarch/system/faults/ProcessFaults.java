@@ -150,8 +150,9 @@ final class ProcessFaults {
   }
 
   private static void freezeAgent(FaultContext context) throws InterruptedException {
+    context.awaitSynchronousStandbys();
     freeze(agent(context.primary().node()), context);
-    context.untilSomebodyElseLeads();
+    context.requireAnotherPrimary();
     context.cluster().signals().thaw();
     context.over();
   }

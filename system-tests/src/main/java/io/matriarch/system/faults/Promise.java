@@ -24,6 +24,11 @@ enum Promise {
     return this == NOTHING_HAPPENS || this == NOTHING_LOST;
   }
 
+  /** Commits that waited for a standby survive a second primary, so the leash has no part in it. */
+  boolean keepsCommits(boolean synchronous) {
+    return lossless() || (synchronous && this != MEASURED);
+  }
+
   /** For the report. */
   String text() {
     return switch (this) {

@@ -71,8 +71,9 @@ final class Tally {
    * A line of the report's table.
    *
    * @param leash whether a guard outside of the agents watched
+   * @param synchronous whether commits waited for replicas
    */
-  String row(boolean leash) {
+  String row(boolean leash, boolean synchronous) {
     List<Duration> healthy = outcomes.stream().flatMap(o -> o.healthy().stream()).toList();
     return "| `%s` | %d | %s | %s | %s | %d | %s | %s | %s |"
         .formatted(
@@ -84,14 +85,17 @@ final class Tally {
             outcomes.stream().mapToLong(Outcome::confirmed).sum(),
             times(healthy, 50, 100),
             fault.promise().text(),
-            kept(leash));
+            kept(leash, synchronous));
   }
 
-  private String kept(boolean leash) {
+  private String kept(boolean leash, boolean synchronous) {
     if (broken > 0) {
       return "**no**, %d times".formatted(broken);
     }
-    return fault.promise().oneWriter(leash) ? "yes" : "not promised here";
+    if (fault.promise().oneWriter(leash)) {
+      return "yes";
+    }
+    return fault.promise().keepsCommits(synchronous) ? "no commit lost" : "not promised here";
   }
 
   private String overlaps() {

@@ -91,6 +91,15 @@ class OutcomeTest {
   }
 
   @Test
+  void synchronousCommitsMustSurviveWithoutTheLeash() {
+    Outcome outcome = judge(Set.of(1L), session("node1", "1", 10, 20));
+
+    assertThat(outcome.breaches(Promise.ONE_WRITER_WITH_LEASH, false, false)).isEmpty();
+    assertThat(outcome.breaches(Promise.ONE_WRITER_WITH_LEASH, false, true))
+        .containsExactly("1 acknowledged writes are lost");
+  }
+
+  @Test
   void membersOutOfOrderAndOtherRowsAreBreachesOfEveryPromise() {
     Outcome outcome = Outcome.of(List.of(), 0, Set.of(), Optional.empty(), false, false);
 

@@ -20,7 +20,7 @@ class TallyTest {
     tally.add(outcome(300, 40, 2, 7, 1000), List.of("two nodes accepted writes for 40 ms"));
     tally.add(outcome(200, 0, 0, 1, 2000), List.of());
 
-    assertThat(tally.row(false))
+    assertThat(tally.row(false, false))
         .isEqualTo(
             "| `storm` | 3 | 0.20 s, 0.30 s, 0.30 s | 1, 0.04 s | 1, 7 | 0 | 2.00 s, 3.00 s"
                 + " | one writer | **no**, 1 times |");
@@ -53,7 +53,7 @@ class TallyTest {
     tally.failed(List.of("a primary: did not happen within 90 s"));
 
     assertThat(tally.breaches()).hasSize(1);
-    assertThat(tally.row(false))
+    assertThat(tally.row(false, false))
         .isEqualTo("| `storm` | 0 | - | none | - | 0 | - | one writer | **no**, 1 times |");
   }
 
@@ -62,8 +62,10 @@ class TallyTest {
     Tally guarded = new Tally(Fault.of("fog", "fog", Promise.ONE_WRITER_WITH_LEASH, context -> {}));
     guarded.add(outcome(100, 40, 2, 7, 1000), List.of());
 
-    assertThat(guarded.row(false)).endsWith("| one writer with the leash | not promised here |");
-    assertThat(guarded.row(true)).endsWith("| one writer with the leash | yes |");
+    assertThat(guarded.row(false, false))
+        .endsWith("| one writer with the leash | not promised here |");
+    assertThat(guarded.row(false, true)).endsWith("| no commit lost |");
+    assertThat(guarded.row(true, false)).endsWith("| one writer with the leash | yes |");
   }
 
   private static Outcome outcome(long silence, long overlap, long late, long lost, long healthy) {
