@@ -65,7 +65,8 @@ final class MixedCluster {
     return prepare(TIMING, store, programs);
   }
 
-  private static MixedCluster prepare(Timing timing, StoreKind store, List<AgentProgram> programs)
+  /** The same with other times on another store; ZooKeeper's tick allows no short ttl. */
+  static MixedCluster prepare(Timing timing, StoreKind store, List<AgentProgram> programs)
       throws IOException, InterruptedException {
     MixedCluster mixed = new MixedCluster(RunningCluster.prepare(timing, programs.size(), store));
     for (int i = 0; i < programs.size(); i++) {
@@ -170,6 +171,17 @@ final class MixedCluster {
         wanted.name() + " as primary",
         longest,
         () -> cluster.primary().equals(Optional.of(wanted)));
+  }
+
+  /** Blocks until this node is listed, and the leader's commits wait for no other. */
+  void awaitOnlyStandby(DemoNode leader, DemoNode standby) throws InterruptedException {
+    String waitedFor =
+        "SELECT string_agg(application_name, ',') FROM pg_stat_replication"
+            + " WHERE sync_state <> 'async'";
+    Wait.until(
+        standby.name() + " as the only synchronous standby",
+        SOON,
+        () -> standby.rest().isOk("/sync") && standby.name().equals(value(leader, waitedFor)));
   }
 
   /** Orders pause or its end through this node; blocks until all nodes obey. */
