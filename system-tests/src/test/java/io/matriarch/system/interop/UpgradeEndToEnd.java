@@ -3,9 +3,11 @@ package io.matriarch.system.interop;
 import static io.matriarch.system.interop.MixedCluster.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.matriarch.system.cluster.AgentProgram;
 import io.matriarch.system.cluster.DemoNode;
+import io.matriarch.system.cluster.StoreKind;
 import io.matriarch.system.cluster.Timing;
 import io.matriarch.system.cluster.Wait;
 import java.nio.file.Path;
@@ -15,6 +17,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -49,9 +52,7 @@ class UpgradeEndToEnd {
   @MethodSource("released")
   void agentByAgentWithoutALostWrite(String released) throws Exception {
     assumeFalse(released.isEmpty(), "not in this clone: a released version, built by ./verify");
-    String program = Path.of(released, "matriarch", "bin", "matriarch").toString();
-    mixed =
-        MixedCluster.prepare(TIMING, Collections.nCopies(3, new AgentProgram(List.of(program))));
+    mixed = MixedCluster.prepare(TIMING, Collections.nCopies(3, agentOf(released)));
     mixed.startAll();
     DemoNode first = mixed.cluster().awaitPrimary(SOON);
     List<DemoNode> others =
@@ -71,6 +72,46 @@ class UpgradeEndToEnd {
       }
       assertThat(load.audit(Optional.empty()).lost()).isEmpty();
     }
+  }
+
+  /** Leadership passes from an agent without epochs to one with them, and back. */
+  @Test
+  void synchronousFailoversInAMixedClusterLoseNoWrite() throws Exception {
+    Optional<String> released = released().stream().filter(r -> r.endsWith("f63307b")).findAny();
+    assumeTrue(released.isPresent(), "not in this clone: the version f63307b, built by ./verify");
+    AgentProgram todays = AgentProgram.launcher();
+    mixed =
+        MixedCluster.prepare(
+            new Timing(8, 1, 3),
+            StoreKind.ETCD,
+            List.of(agentOf(released.orElseThrow()), todays, todays));
+    DemoNode old = mixed.node(0);
+    MixedCluster.edit(List.of(old), "restapi:", "tags: {sync_priority: 3}\nrestapi:");
+    MixedCluster.edit(List.of(mixed.node(1)), "restapi:", "tags: {sync_priority: 2}\nrestapi:");
+    MixedCluster.edit(List.of(old), "  dcs:\n", "  dcs:\n    synchronous_mode: true\n");
+    old.start();
+    mixed.awaitPrimary(old, SOON);
+    mixed.startAll();
+    try (Load load = Load.on(mixed.cluster())) {
+      failOver(old, mixed.node(1), load);
+      failOver(mixed.node(1), old, load);
+
+      assertThat(load.audit(Optional.empty()).lost()).isEmpty();
+    }
+  }
+
+  private void failOver(DemoNode leader, DemoNode standby, Load load) throws Exception {
+    mixed.awaitOnlyStandby(leader, standby);
+    load.awaitMore(50);
+    leader.kill();
+    mixed.awaitPrimary(standby, SOON);
+    load.awaitMore(50);
+    load.slowDown();
+    mixed.startAll();
+  }
+
+  private static AgentProgram agentOf(String released) {
+    return new AgentProgram(List.of(Path.of(released, "matriarch", "bin", "matriarch").toString()));
   }
 
   /** Something that is done to the agents. */
