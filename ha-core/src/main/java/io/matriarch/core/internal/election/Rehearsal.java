@@ -17,6 +17,7 @@ import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.Tags;
+import io.matriarch.core.model.Versioned;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.ResourceReport;
@@ -161,6 +162,7 @@ public final class Rehearsal {
         ResourceReport.builder(
             ResourceReport.DataState.PRESENT, ResourceReport.RunPhase.RUNNING, Role.REPLICA);
     self.position().ifPresent(report::position);
+    report.identity(view.initialize().map(Versioned::value));
     SurveyState survey = SurveyState.begun(1, new TreeSet<>(), now, now);
     Map<NodeName, Fetched> fetched = new TreeMap<>();
     for (PeerStatus peer : members) {

@@ -1,0 +1,65 @@
+package io.matriarch.core.internal.election;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.Epochs;
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Position;
+import io.matriarch.core.model.Tags;
+import io.matriarch.core.model.Versioned;
+import io.matriarch.core.peer.PeerStatus;
+import io.matriarch.core.wire.SyncCodec;
+import io.matriarch.core.wire.SyncCodec.Epoch;
+import io.matriarch.core.wire.SyncCodec.Sync;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+class RehearsalTest {
+  private static final Optional<Epochs.Opening> OPENING =
+      Optional.of(new Epochs.Opening(1, new Position(1, 1)));
+
+  @Test
+  void theListedCopyWinsBesideAMemberThatIsAhead() {
+    assertThat(winners("b1")).containsExactly(NodeName.of("b"));
+  }
+
+  @Test
+  void anotherCopyUnderTheListedNameNeitherWinsNorVotes() {
+    assertThat(winners("b2")).isEmpty();
+  }
+
+  private static List<NodeName> winners(String copyOfB) {
+    Epoch epoch = new Epoch(3, OPENING, true, new TreeMap<>(Map.of("a", "a1", "b", "b1")));
+    String sync = SyncCodec.encode(new Sync("a", List.of("b"), 0, Optional.of(epoch)));
+    ClusterView empty = ClusterView.empty(new MonoTime(0));
+    ClusterView view =
+        new ClusterView(
+            empty.sentAt(),
+            empty.leader(),
+            empty.members(),
+            empty.config(),
+            Optional.of(new Versioned("7000", "1")),
+            empty.failover(),
+            empty.history(),
+            Optional.of(new Versioned(sync, "1")),
+            empty.failsafe(),
+            empty.status());
+    ClusterConfig config = ClusterConfig.parse("{\"synchronous_mode\": true}");
+    return Rehearsal.of(view, config, List.of(answer("b", copyOfB, 100), answer("c", "c1", 200)))
+        .winners();
+  }
+
+  private static PeerStatus answer(String member, String copy, long lsn) {
+    NodeName name = NodeName.of(member);
+    Position end = new Position(1, lsn);
+    Copy own = Copy.of(name, end, List.of(), new Epochs(copy, 3, 0, OPENING), OPENING);
+    Tags tags = new Tags(Map.of(Copy.TAG, own.tag()));
+    return new PeerStatus(name, true, false, Optional.of(end), tags, false, Optional.of(true));
+  }
+}
