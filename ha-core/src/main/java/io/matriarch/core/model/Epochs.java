@@ -26,7 +26,10 @@ public record Epochs(String copy, long seen, long closed, Optional<Opening> join
    * @param epoch the epoch in which it began
    * @param start the leader's branch of history, and the least offset that belongs to it
    */
-  public record Opening(long epoch, Position start) {}
+  public record Opening(long epoch, Position start) {
+    /** Tells a copy to forget the opening that it has joined. */
+    public static final Opening NONE = new Opening(0, new Position(0, 0));
+  }
 
   /**
    * {@return what the copy remembers after it was told more} Numbers never fall, and the copy keeps
@@ -42,6 +45,9 @@ public record Epochs(String copy, long seen, long closed, Optional<Opening> join
         copy,
         Math.max(seen, told.seen),
         Math.max(closed, told.closed),
-        told.joined.filter(any -> !told.copy.isEmpty()).or(() -> joined));
+        told.joined
+            .filter(any -> !told.copy.isEmpty())
+            .or(() -> joined)
+            .filter(at -> at.epoch() > 0));
   }
 }

@@ -3,9 +3,12 @@ package io.matriarch.core.internal.election;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.LeaseTimes;
+import io.matriarch.core.internal.state.SurveyState;
 import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.model.RunState;
+import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
 import io.matriarch.core.wire.SyncCodec.Sync;
@@ -71,6 +74,34 @@ public final class Closing {
         .filter(sync -> sync.number() > s.epochs().closed())
         .filter(sync -> sync.number() >= s.state().sync().seenEpoch())
         .isPresent();
+  }
+
+  /** A record from before this node's last vote may hide that its member has led since. */
+  static boolean admitsCascade(Situation s, MemberRecord replica) {
+    long closed = s.epochs().closed();
+    return closed == 0
+        || s.epoch().isEmpty()
+        || replica.epochs().map(theirs -> theirs.seen() > closed).orElse(true);
+  }
+
+  /**
+   * The lock is gone, and the leader may be well and about to take it again. A stream that has
+   * ended comes back only after replay has caught up, so that leader is asked first.
+   */
+  public static boolean leaderMayLive(Situation s) {
+    if (s.epoch().isEmpty()
+        || s.leader().isPresent()
+        || s.move().isPresent()
+        || TakeOverVotes.applies(s)) {
+      return false;
+    }
+    SurveyState survey = s.survey();
+    boolean ended = survey.id() != 0 && !survey.running();
+    return s.view().orElseThrow().members().values().stream()
+        .filter(member -> member.name().value().equals(s.epoch().orElseThrow().leader()))
+        .filter(member -> member.role() == Role.PRIMARY && member.state() == RunState.RUNNING)
+        .map(member -> Optional.ofNullable(survey.answers().get(member.name())))
+        .anyMatch(answer -> answer.map(PeerStatus::primary).orElse(!ended));
   }
 
   /** The leader runs as primary, and its document is all that keeps this node from following it. */

@@ -25,7 +25,7 @@ public final class Fetching {
 
   /** The next fetch of this candidate, by the answers of a survey that has ended. */
   public static Optional<TaskSpec.Fetch> next(Situation s) {
-    if (!isPossible(s) || Candidacy.yields(s)) {
+    if (!isPossible(s) || Candidacy.yields(s) || Closing.isDue(s)) {
       return Optional.empty();
     }
     Copy own = s.copy().orElseThrow();

@@ -114,9 +114,20 @@ public final class SyncMembers {
             .flatMap(Sync::opening)
             .filter(
                 last -> s.position().filter(own -> own.epoch() > last.start().epoch()).isPresent())
-            .filter(last -> joined.map(own -> own.epoch() >= last.epoch()).orElse(true))
+            .filter(
+                last ->
+                    joined.map(own -> own.epoch() >= last.epoch()).orElse(true)
+                        || continues(s, last))
             .isPresent();
     return (s.epoch().isPresent() && replaced(s) && !byHand) || (s.sync().isEmpty() && outlived(s));
+  }
+
+  private static boolean continues(Situation s, Opening opening) {
+    return s.report().orElseThrow().history().stream()
+        .anyMatch(
+            fork ->
+                fork.epoch() == opening.start().epoch()
+                    && fork.offset() >= opening.start().offset());
   }
 
   /**

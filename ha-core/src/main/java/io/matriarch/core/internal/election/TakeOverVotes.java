@@ -62,7 +62,7 @@ public final class TakeOverVotes {
     return s.epoch().isPresent() && peer.tags().values().containsKey(Copy.TAG);
   }
 
-  private static boolean applies(Situation s) {
+  static boolean applies(Situation s) {
     return s.state()
             .store()
             .documents()

@@ -5,6 +5,7 @@ import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * In pause no leash guards a primary. If its agent ends then, the primary outlives its lock and the
@@ -29,8 +30,7 @@ public final class UnledPrimary {
     if (s.state().leadership().leaderGuarded()
         || s.state().leadership().leaderlessSince().isEmpty()
         || s.state().config().paused()
-        || s.state().inStandbyCluster()
-        || s.state().settings().tags().replicatefrom().isPresent()) {
+        || s.state().inStandbyCluster()) {
       return false;
     }
     return s.report()
@@ -41,8 +41,9 @@ public final class UnledPrimary {
   }
 
   private static boolean isReplica(Situation s, String address) {
-    return s.view().stream()
-        .flatMap(view -> view.members().values().stream())
+    return Stream.concat(s.view().stream(), s.state().leadership().lastViewWithLeader().stream())
+        .flatMap(view -> view.members().keySet().stream())
+        .flatMap(name -> s.member(name).stream())
         .filter(member -> member.role() == Role.REPLICA)
         .map(MemberRecord::asSource)
         .anyMatch(source -> source.map(ReplicationSource::address).equals(Optional.of(address)));

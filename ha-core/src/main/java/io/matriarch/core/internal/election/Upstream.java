@@ -20,8 +20,8 @@ public final class Upstream {
 
   /**
    * Nobody, if it lives on the archive alone; the member that the tag {@code replicatefrom} names,
-   * if that one runs and does not in the end stream from this node; else the leader. Absent, too,
-   * as long as no leader is ready. A standby leader follows the remote cluster.
+   * if that one runs as a replica and does not in the end stream from this node; else the leader.
+   * Absent, too, as long as no leader is ready. A standby leader follows the remote cluster.
    */
   public static Optional<ReplicationSource> of(Situation s) {
     if (s.state().inStandbyCluster() && s.lease().isPresent()) {
@@ -33,7 +33,11 @@ public final class Upstream {
     }
     return tags.replicatefrom()
         .flatMap(name -> member(s, name))
-        .filter(member -> member.state() == RunState.RUNNING && !comesBack(s, member))
+        .filter(
+            member ->
+                isRunningReplica(member)
+                    && Closing.admitsCascade(s, member)
+                    && !comesBack(s, member))
         .flatMap(s::asSource)
         .or(s::source);
   }
@@ -75,8 +79,13 @@ public final class Upstream {
         .replicatefrom()
         .filter(name -> !leader.equals(Optional.of(name)))
         .flatMap(view::member)
-        .filter(source -> source.state() == RunState.RUNNING)
+        .filter(Upstream::isRunningReplica)
         .isPresent();
+  }
+
+  /** A former primary that still runs would get its commits confirmed by a follower. */
+  private static boolean isRunningReplica(MemberRecord member) {
+    return member.state() == RunState.RUNNING && member.role() == Role.REPLICA;
   }
 
   private static Optional<MemberRecord> member(Situation s, NodeName name) {

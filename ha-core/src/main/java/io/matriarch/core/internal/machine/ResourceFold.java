@@ -9,6 +9,7 @@ import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
 import java.util.Optional;
+import java.util.Set;
 
 /** Takes in what looking at the resource brings. */
 final class ResourceFold {
@@ -20,7 +21,14 @@ final class ResourceFold {
     } else if (event instanceof ResourceEvent.Reported reported) {
       if (awaited(draft.resource.observing(), reported.id())) {
         Optional<String> before = streamsFrom(draft);
+        Set<String> known = followers(draft);
         draft.resource = draft.resource.reported(reported.report(), reported.askedAt(), draft.now);
+        if (draft.capabilities.epochs()
+            && draft.config.synchronous().mode() != SynchronousReplication.Mode.OFF
+            && !known.containsAll(followers(draft))) {
+          // A replica that comes may be a new copy, which only a newer record names.
+          draft.storeDirty();
+        }
         if (draft.config.standbyCluster().isPresent()
             && streamsFrom(draft).isPresent()
             && !streamsFrom(draft).equals(before)) {
@@ -81,6 +89,16 @@ final class ResourceFold {
             new Lsn(report.position().get().offset()),
             reported.askedAt(),
             draft.now);
+  }
+
+  private static Set<String> followers(Draft draft) {
+    return draft
+        .resource
+        .report()
+        .filter(report -> report.role() == Role.PRIMARY)
+        .flatMap(ResourceReport::confirmations)
+        .map(seen -> seen.confirmed().keySet())
+        .orElse(Set.of());
   }
 
   private static Optional<String> streamsFrom(Draft draft) {

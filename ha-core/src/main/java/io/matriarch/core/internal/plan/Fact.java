@@ -244,6 +244,8 @@ public enum Fact {
   SYNC_SUPERSEDED,
   /** This replica is to end its stream and close the epoch, before it votes or takes over. */
   CLOSE_DUE,
+  /** The last leader has no lock, says that it runs as primary, and was not found silent yet. */
+  LEADER_MAY_LIVE,
   /** This copy is to be replaced, and the sync document still rests on it. */
   COPY_LISTED,
 

@@ -125,7 +125,10 @@ public final class EpochPlanner {
       return Optional.empty();
     }
     Epochs own = s.epochs();
-    Epochs wanted = own.and(new Epochs(own.copy(), s.state().sync().seenEpoch(), 0, joined(s)));
+    Epochs wanted =
+        own.and(
+            new Epochs(
+                own.copy(), s.state().sync().seenEpoch(), 0, joined(s).or(() -> leftBehind(s))));
     return Optional.of(wanted).filter(any -> own.copy().isEmpty() || !wanted.equals(own));
   }
 
@@ -147,6 +150,19 @@ public final class EpochPlanner {
     return sync.opening()
         .filter(at -> at.start().epoch() == own.epoch() && at.start().offset() <= own.offset())
         .filter(any -> onItsHistory);
+  }
+
+  /**
+   * An unlisted copy that has missed a promotion proves nothing. While nobody leads it leaves its
+   * epoch, so that it may take the newer timeline from an archive.
+   */
+  private static Optional<Opening> leftBehind(Situation s) {
+    return s.epoch()
+        .filter(sync -> s.leader().isEmpty() && s.running(Role.REPLICA) && !sync.lists(s.self()))
+        .flatMap(Sync::opening)
+        .filter(
+            newest -> s.position().filter(own -> own.epoch() < newest.start().epoch()).isPresent())
+        .map(any -> Opening.NONE);
   }
 
   private static Stream<Epochs> remembered(Situation s) {

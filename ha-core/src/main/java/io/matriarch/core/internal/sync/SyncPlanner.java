@@ -46,6 +46,10 @@ public final class SyncPlanner {
       return Optional.empty();
     }
     if (s.state().config().synchronous().mode() == Mode.OFF) {
+      if (s.running(Role.PRIMARY) && s.lease().isEmpty()) {
+        // It may have been replaced, and its waiting commits must not be acknowledged.
+        return Optional.empty();
+      }
       return s.lease().isPresent() && s.state().store().documents().sync().isPresent()
           ? Optional.of(put(s, Optional.empty()))
           : seen.get().standbys().map(any -> new SyncStep.Order(Optional.empty()));

@@ -41,6 +41,12 @@ public final class FollowTask {
       WHERE current_setting('primary_conninfo') = ''
       """;
 
+  private static final String UNREADABLE_LINES =
+      """
+      SELECT format('line %s of %s: %s; correct it', sourceline, sourcefile, error)
+        FROM pg_file_settings WHERE error IS NOT NULL AND name IS NULL
+      """;
+
   private final Instance instance;
 
   public FollowTask(Instance instance) {
@@ -115,8 +121,21 @@ public final class FollowTask {
     }
     reload();
     if (!Poll.until(() -> cancelled.met() || endReceiver(limit), limit, instance.ticker())) {
-      throw new ResourceException(
-          "the WAL receiver did not end: " + instance.postmaster().complaint());
+      throw new ResourceException("the WAL receiver did not end: " + whyNotReloaded());
+    }
+  }
+
+  /** One syntax error in any file makes the server ignore the whole reload. */
+  private String whyNotReloaded() {
+    try {
+      return instance
+          .admin()
+          .query(instance.in(APPLIED_WITHIN), UNREADABLE_LINES, row -> row.getString(1))
+          .stream()
+          .findFirst()
+          .orElseGet(instance.postmaster()::complaint);
+    } catch (SQLException unanswered) {
+      return instance.postmaster().complaint();
     }
   }
 

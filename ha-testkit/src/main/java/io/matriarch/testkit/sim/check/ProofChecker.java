@@ -8,6 +8,7 @@ import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.wire.SyncCodec;
 import io.matriarch.core.wire.SyncCodec.Sync;
@@ -47,8 +48,12 @@ public final class ProofChecker implements Checker {
       }
     }
     for (StoreEffect.PutSync put : Orders.of(step, StoreEffect.PutSync.class)) {
-      boolean empties =
-          put.text().flatMap(SyncCodec::decode).filter(it -> it.standbys().isEmpty()).isPresent();
+      Optional<Sync> next = put.text().flatMap(SyncCodec::decode);
+      if (node.server().standby()
+          && next.filter(it -> !it.lists(NodeName.of(sync.leader()))).isPresent()) {
+        findings.violated("S19", node + " unlists the former leader before its own promotion");
+      }
+      boolean empties = next.filter(it -> it.standbys().isEmpty()).isPresent();
       if (empties
           && sync.leader().equals(node.name().value())
           && isWhole(sync)

@@ -58,7 +58,7 @@ final class LagBugs {
         PlantedBug.inCluster(
             "a candidate drops the former leader from the list before it is promoted",
             () -> SyncBugs.documents(LagBugs::withoutFormerLeader),
-            "L2"),
+            "S19"),
         PlantedBug.inCluster(
             "a complete standby is refused for maximum_lag_on_failover",
             () -> PlantedBug.finding(ElectionFacts.class, LagBugs::limitingLag),

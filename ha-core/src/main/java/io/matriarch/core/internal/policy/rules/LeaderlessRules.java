@@ -42,6 +42,16 @@ final class LeaderlessRules {
                               new TaskSpec.Detach(s.state().config().text(), Optional.empty())),
                           "fast failover: ending the stream from the former primary")),
           row(
+                  "600.12",
+                  "The last leader may only have lost its key: ask before the stream is ended")
+              .when(Fact.CLOSE_DUE, Fact.LEADER_MAY_LIVE)
+              .unless(
+                  Fact.SURVEY_DONE,
+                  Fact.SURVEY_RUNNING,
+                  Fact.FAILSAFE_STANDSTILL,
+                  Fact.PRIMARY_UNLED)
+              .then(s -> Plan.of(NONE, Intent.SURVEY, "asking the other members")),
+          row(
                   "600.13",
                   "A leader may be alive without the store, and nobody here knows: does anybody lead?")
               .when(Fact.PROMISE_FORGOTTEN)
@@ -76,7 +86,7 @@ final class LeaderlessRules {
                   "600.19",
                   "The former primary may still run: it must get no confirmation after a vote")
               .when(Fact.CLOSE_DUE)
-              .unless(Fact.PRIMARY)
+              .unless(Fact.PRIMARY, Fact.LEADER_MAY_LIVE)
               .then(s -> close(s, NONE, "")),
           row("600.20", "A claim failed or leadership was given up here a moment ago")
               .when(Fact.CLAIM_BACKOFF)
