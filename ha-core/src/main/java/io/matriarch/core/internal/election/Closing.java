@@ -20,7 +20,7 @@ import java.util.Optional;
  * writes down that the document's epoch is closed. It then follows only a leader of a newer one.
  */
 public final class Closing {
-  private static final Duration SHORTEST_WAIT = Duration.ofMillis(10);
+  private static final Duration SHORTEST_WAIT = Duration.ofMillis(20);
 
   private Closing() {}
 
@@ -130,7 +130,7 @@ public final class Closing {
         .filter(any -> awaitsVoter(s) || TakeOverVotes.awaitsVoter(s))
         .map(
             since ->
-                LeaseTimes.longer(SHORTEST_WAIT, s.survey().doneAt().since(since).dividedBy(4)));
+                LeaseTimes.longer(SHORTEST_WAIT, s.survey().doneAt().since(since).dividedBy(2)));
   }
 
   private static boolean awaitsVoter(Situation s) {

@@ -23,6 +23,7 @@ import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.settings.LastGoodConfig;
+import io.matriarch.core.wire.SyncCodec;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.HashMap;
@@ -67,7 +68,12 @@ final class DecisionLog implements StepLog {
         log.info(
             "{}commits are to wait for {}", primary ? "" : "after a promotion, ", awaited(order));
       } else if (effect instanceof StoreEffect.PutSync put && !put.text().equals(members(before))) {
-        log.info("synchronous members from now on: {}", put.text().orElse("none, it is off"));
+        log.info(
+            "synchronous members from now on: {}",
+            put.text()
+                .flatMap(SyncCodec::decode)
+                .map(DecisionLog::listed)
+                .orElse("none, it is off"));
       } else {
         log.debug("effect {}", effect);
       }
@@ -202,5 +208,14 @@ final class DecisionLog implements StepLog {
         .movePointLeft(3)
         .stripTrailingZeros()
         .toPlainString();
+  }
+
+  private static String listed(SyncCodec.Sync sync) {
+    return "leader %s, standbys %s, quorum %d%s"
+        .formatted(
+            sync.leader(),
+            sync.standbys(),
+            sync.quorum(),
+            sync.epoch().isPresent() ? ", epoch " + sync.number() : "");
   }
 }

@@ -125,11 +125,13 @@ public final class EpochPlanner {
       return Optional.empty();
     }
     Epochs own = s.epochs();
-    Epochs wanted =
-        own.and(
-            new Epochs(
-                own.copy(), s.state().sync().seenEpoch(), 0, joined(s).or(() -> leftBehind(s))));
-    return Optional.of(wanted).filter(any -> own.copy().isEmpty() || !wanted.equals(own));
+    Epochs told =
+        new Epochs(
+            own.copy(),
+            Math.max(own.seen(), s.state().sync().seenEpoch()),
+            own.closed(),
+            joined(s).or(() -> leftBehind(s)).or(own::joined));
+    return Optional.of(told).filter(any -> own.copy().isEmpty() || !own.and(told).equals(own));
   }
 
   /** The document's opening, if this copy is its leader's or has that leader's WAL beyond it. */

@@ -182,15 +182,17 @@ public final class SyncPlanner {
   }
 
   /**
-   * {@return whether fewer replicas than wanted have confirmed, and there are others} One that
-   * comes gives no hint.
+   * {@return whether fewer replicas than wanted have confirmed, and there are others or commits
+   * wait for any} One that comes gives no hint.
    */
   public static boolean lacksSome(Situation s) {
     SynchronousReplication wanted = s.state().config().synchronous();
     return wanted.mode() != Mode.OFF
         && s.lease().isPresent()
         && s.running(Role.PRIMARY)
-        && s.view().filter(view -> view.members().size() > wanted.standbys()).isPresent()
+        && s.view()
+            .filter(view -> wanted.strict() || view.members().size() > wanted.standbys())
+            .isPresent()
         && confirmations(s)
             .filter(
                 seen ->

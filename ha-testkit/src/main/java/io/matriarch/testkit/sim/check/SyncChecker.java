@@ -34,6 +34,7 @@ public final class SyncChecker implements Checker {
   /** Primaries that were replaced by hand, or under a restored document, with their processes. */
   private final Map<Integer, Long> overruled = new TreeMap<>();
 
+  private String systemId = "";
   private boolean inForce;
   private boolean documentRestored;
 
@@ -67,6 +68,12 @@ public final class SyncChecker implements Checker {
   @Override
   public void acknowledged(SimNode node, Wal commit) {
     inForce = inForce || (facts.synchronous() && leads(node, facts) && carriesTheModeOut(node));
+    if (!node.server().systemId().equals(systemId)
+        && facts.nodes().stream().noneMatch(this::complete)) {
+      // Every disk was lost, and an operator has begun a new cluster.
+      promised.clear();
+    }
+    systemId = node.server().systemId();
     // A primary from before the mode was switched on may never have heard of it.
     boolean told = node.server().standbys().isPresent() || leads(node, facts);
     if (inForce && told && overruled.getOrDefault(node.index(), -1L) != node.server().instance()) {

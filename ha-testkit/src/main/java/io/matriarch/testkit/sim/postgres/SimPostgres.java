@@ -579,9 +579,10 @@ public final class SimPostgres {
     flushed(archived);
   }
 
-  /** Killed, and its folder replaced by a backup of that server. */
+  /** Killed, and given a new disk with a backup of that server. */
   public void replaceByBackupOf(SimPostgres other) {
     loseData();
+    snapshot = DataFolder.EMPTY;
     CopyTools.endCopying(this, other);
   }
 
