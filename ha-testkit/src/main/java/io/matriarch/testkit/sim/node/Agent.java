@@ -48,6 +48,7 @@ public final class Agent {
   private NodeState state;
   private final Map<Long, Consumer<FailsafeAnswer>> votes = new TreeMap<>();
   private long lastVote;
+  private int questions;
   private long naps;
 
   Agent(
@@ -111,10 +112,14 @@ public final class Agent {
 
   /** Another member asks; the answer comes after a fresh look, or after a while without one. */
   void askedForStatus(Consumer<PeerStatus> answer) {
+    questions++;
     loop.run(
         () -> {
           desk.await(state, node.clock().now(), answer);
-          turn(new ResourceEvent.Hint());
+          // Questions that have queued up are one hint, as in the runtime.
+          if (--questions == 0) {
+            turn(new ResourceEvent.Hint());
+          }
         });
   }
 

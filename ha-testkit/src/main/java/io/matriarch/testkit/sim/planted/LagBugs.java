@@ -101,10 +101,8 @@ final class LagBugs {
 
   private static Sync withoutFormerLeader(Situation s, Sync honest) {
     String former = s.sync().filter(any -> s.running(Role.REPLICA)).map(Sync::leader).orElse("");
-    return new Sync(
-        honest.leader(),
-        honest.standbys().stream().filter(name -> !name.equals(former)).toList(),
-        honest.quorum());
+    return SyncBugs.listing(
+        honest.standbys().stream().filter(name -> !name.equals(former)).toList(), honest);
   }
 
   private static FactSet limitingLag(Situation s) {

@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.planted;
 
+import io.matriarch.core.internal.election.Closing;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.machine.HaMachine;
 import io.matriarch.core.internal.machine.LeaseManager;
@@ -17,11 +18,14 @@ import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.resource.Confirmations;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.wire.SyncCodec;
+import io.matriarch.core.wire.SyncCodec.Epoch;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -151,7 +155,8 @@ final class SyncBugs {
           }
           SyncStep.Put put = (SyncStep.Put) step.orElseThrow();
           Optional<String> text = wrong.map(SyncCodec::encode);
-          return s.sync().map(SyncCodec::encode).equals(text)
+          return s.sync().map(SyncBugs::unnumbered).equals(wrong.map(SyncBugs::unnumbered))
+                  && !Closing.hasVoted(s)
               ? Optional.empty()
               : Optional.of(new SyncStep.Put(text, put.expected()));
         });
@@ -163,8 +168,20 @@ final class SyncBugs {
         .flatMap(SyncCodec::decode);
   }
 
-  private static Sync listing(Collection<String> names, Sync honest) {
-    return new Sync(honest.leader(), List.copyOf(names), honest.quorum());
+  /** The same document with other standbys. */
+  static Sync listing(Collection<String> names, Sync honest) {
+    SortedMap<String, String> copies = new TreeMap<>();
+    names.forEach(name -> copies.put(name, honest.copyOf(name)));
+    copies.put(honest.leader(), honest.copyOf(honest.leader()));
+    return new Sync(
+        honest.leader(),
+        List.copyOf(names),
+        honest.quorum(),
+        honest.epoch().map(e -> new Epoch(e.number(), e.opening(), e.open(), copies)));
+  }
+
+  private static String unnumbered(Sync sync) {
+    return SyncCodec.encode(sync).replaceFirst("\"number\":\\d+", "");
   }
 
   private static Collection<String> awaited(Situation s) {
