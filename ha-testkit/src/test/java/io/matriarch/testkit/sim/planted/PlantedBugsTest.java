@@ -42,7 +42,7 @@ class PlantedBugsTest {
           entry("a replica takes over that is no synchronous member", 16),
           entry("a candidate needs nobody's word in quorum mode", 18),
           entry("commits wait for ever for a replica that is gone", 137),
-          entry("a replica may take over as soon as it is waited for", 1),
+          entry("a replica may take over as soon as it is waited for", 5),
           entry("the document stays when the mode is switched off", 21),
           entry("a pending switchover skips the vote", 70),
           entry("a restored leader adopts its lock and asks nobody", 44),
