@@ -12,7 +12,7 @@ import io.matriarch.postgres.parameters.SlotNames;
 import io.matriarch.postgres.parameters.StandbyNames;
 import io.matriarch.postgres.slots.SlotHolder;
 import io.matriarch.postgres.sql.SqlFailure;
-import io.matriarch.postgres.tasks.rewind.ArchiveGuard;
+import io.matriarch.postgres.timeline.ArchiveGuard;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -185,4 +185,9 @@ public record EffectiveSettings(
     }
     return raised;
   }
+
+  /** Whether WAL that is gone can be had from an archive. */
+  public boolean restores() {
+    return !recovery().getOrDefault("restore_command", "").isBlank();
+  }
 }

@@ -15,7 +15,7 @@ import io.matriarch.postgres.parameters.ServerRole;
 import io.matriarch.postgres.process.RestoreCommands;
 import io.matriarch.postgres.slots.LogicalConsumers;
 import io.matriarch.postgres.slots.WalSkip;
-import io.matriarch.postgres.tasks.rewind.ArchiveGuard;
+import io.matriarch.postgres.timeline.ArchiveGuard;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

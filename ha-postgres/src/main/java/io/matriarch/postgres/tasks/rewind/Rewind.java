@@ -108,16 +108,11 @@ final class Rewind {
                 "--progress",
                 "--source-server",
                 ConnInfo.rewind(instance.config(), request.source(), major)));
-    if (restores(settings)) {
+    if (settings.restores()) {
       restoreOptions(major).forEach(command::add);
     }
     command.addAll(RewindOptions.usable(instance.settings().copying().rewind()));
     return command;
-  }
-
-  /** Whether WAL that is gone can be had from an archive. */
-  static boolean restores(EffectiveSettings settings) {
-    return !settings.recovery().getOrDefault("restore_command", "").isBlank();
   }
 
   /** Before 15 the program finds the command only in the data directory. */

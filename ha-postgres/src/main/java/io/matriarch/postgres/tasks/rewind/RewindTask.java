@@ -22,6 +22,7 @@ import io.matriarch.postgres.tasks.lifecycle.StopTask;
 import io.matriarch.postgres.tasks.lifecycle.UnarchivedWal;
 import io.matriarch.postgres.timeline.Comparison;
 import io.matriarch.postgres.timeline.Finding;
+import io.matriarch.postgres.timeline.ForeignTimelines;
 import io.matriarch.postgres.wal.Lineage;
 import java.io.IOException;
 import java.sql.Connection;
@@ -90,7 +91,7 @@ public final class RewindTask {
       throws ResourceException, InterruptedException {
     RewindPreflight.Finding rewind =
         new RewindPreflight(instance, comparison)
-            .look(source, Rewind.restores(settings), instance.limit(task));
+            .look(source, settings.restores(), instance.limit(task));
     Replacement place = Replacement.of(instance);
     ReplicaMethod method = instance.settings().copying().methods().get(0);
     CopyPreflight copies = new CopyPreflight(instance);

@@ -1,4 +1,4 @@
-package io.matriarch.postgres.tasks.rewind;
+package io.matriarch.postgres.timeline;
 
 import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.model.MonoTime;
@@ -13,8 +13,6 @@ import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.os.Poll;
 import io.matriarch.postgres.parameters.ConfigurationFiles;
 import io.matriarch.postgres.parameters.EffectiveSettings;
-import io.matriarch.postgres.timeline.Comparison;
-import io.matriarch.postgres.timeline.Finding;
 import io.matriarch.postgres.wal.LocalHistory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -72,7 +70,7 @@ public final class ArchiveGuard {
 
   private boolean applies() {
     EffectiveSettings settings = instance.settings();
-    return Rewind.restores(settings)
+    return settings.restores()
         && settings.synchronous().mode() != SynchronousReplication.Mode.OFF
         && settings.standby().isEmpty()
         && !nostream

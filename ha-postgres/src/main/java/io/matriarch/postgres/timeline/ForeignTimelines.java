@@ -1,4 +1,4 @@
-package io.matriarch.postgres.tasks.rewind;
+package io.matriarch.postgres.timeline;
 
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.ReplicationSource;
@@ -9,8 +9,6 @@ import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.parameters.ConfigurationFiles;
 import io.matriarch.postgres.parameters.StandbySettings;
-import io.matriarch.postgres.timeline.Comparison;
-import io.matriarch.postgres.timeline.Finding;
 import io.matriarch.postgres.wal.Lineage;
 import io.matriarch.postgres.wal.TimelineHistory;
 import java.io.IOException;
@@ -56,7 +54,7 @@ public final class ForeignTimelines {
     } catch (ResourceException e) {
       LOG.info("pg_wal is not checked for other timelines: {}", e.getMessage());
     }
-    if (Rewind.restores(instance.settings())) {
+    if (instance.settings().restores()) {
       checkArchive(source, false, limit(task));
     }
   }
@@ -74,7 +72,7 @@ public final class ForeignTimelines {
    *
    * @return false if there are none, or the data themselves have diverged
    */
-  boolean removeFromWal(Finding finding) throws ResourceException {
+  public boolean removeFromWal(Finding finding) throws ResourceException {
     if (!finding.dataAreInLine() || !finding.isMisled()) {
       return false;
     }
