@@ -145,7 +145,7 @@ final class KubernetesFixture extends LinkedFixture {
           new Place(scope, kind, scope + "-failover", List.of("leader", "member", "scheduled_at"));
       case "sync" ->
           new Place(
-              scope, kind, scope + "-sync", List.of("epoch", "leader", "quorum", "sync_standby"));
+              scope, kind, scope + "-sync", List.of("leader", "quorum", "sync_standby", "epoch"));
       default -> new Place(scope, kind, scope + "-config", List.of(parts[3]));
     };
   }

@@ -14,6 +14,7 @@ import io.matriarch.testkit.sim.run.SeedRun;
 import io.matriarch.testkit.sim.run.StartupScenario;
 import io.matriarch.testkit.sim.world.TraceLine;
 import java.util.List;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,7 +27,10 @@ class FastFailoverSimTest {
   private static final int NEXT = PlannedFault.afterLeader(1);
   private static final int LAST = PlannedFault.afterLeader(2);
 
-  /** The model's server takes up to 0.9 s to be promoted, which is not counted. */
+  /**
+   * The model's server takes up to 0.9 s to be promoted, which is not counted. One look in a
+   * hundred takes it up to two seconds, so the median of five runs is judged.
+   */
   @ParameterizedTest
   @CsvSource({
     "2,ASYNC",
@@ -43,12 +47,18 @@ class FastFailoverSimTest {
     "5,QUORUM_TWO"
   })
   void writesGoOnAboutTwoSecondsAfterTheMachineDied(int nodes, Replication mode) {
-    RunResult run =
-        run(Calm.fast(nodes, mode, false, 0, List.of(ofLeader(Fault.NODE_CRASH, 0, 8))));
+    Swarm swarm = Calm.fast(nodes, mode, false, 0, List.of(ofLeader(Fault.NODE_CRASH, 0, 8)));
+    double[] seconds =
+        LongStream.rangeClosed(1, 5)
+            .mapToDouble(seed -> outage(run(seed, swarm)))
+            .sorted()
+            .toArray();
+    assertThat(seconds[2]).isBetween(1.3, 2.2);
+  }
 
+  private static double outage(RunResult run) {
     double promoting = time(run, "PROMOTED") - time(run, "BECOMING PRIMARY");
-
-    assertThat(time(run, "FIRST COMMIT") - time(run, "FAULT") - promoting).isBetween(1.3, 2.2);
+    return time(run, "FIRST COMMIT") - time(run, "FAULT") - promoting;
   }
 
   static Stream<Arguments> harmless() {
@@ -87,7 +97,7 @@ class FastFailoverSimTest {
   @ParameterizedTest(name = "{0}")
   @MethodSource("harmless")
   void thePrimaryGoesOn(String title, boolean failsafe, List<PlannedFault> faults) {
-    RunResult run = run(Calm.fast(3, Replication.SYNC, failsafe, 0, faults));
+    RunResult run = run(1, Calm.fast(3, Replication.SYNC, failsafe, 0, faults));
 
     assertThat(sinceTheFaults(run).map(TraceLine::text))
         .as(title)
@@ -119,8 +129,8 @@ class FastFailoverSimTest {
     }
   }
 
-  private static RunResult run(Swarm swarm) {
-    RunResult run = SeedRun.of(1, swarm, HaMachine.standard());
+  private static RunResult run(long seed, Swarm swarm) {
+    RunResult run = SeedRun.of(seed, swarm, HaMachine.standard());
     assertThat(run.violation()).isEmpty();
     assertThat(
             run.trace().stream()

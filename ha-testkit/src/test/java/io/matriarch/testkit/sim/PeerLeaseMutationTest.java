@@ -3,26 +3,16 @@ package io.matriarch.testkit.sim;
 import static io.matriarch.testkit.sim.Calm.ofLeader;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.matriarch.core.internal.election.TakeOverVotes;
-import io.matriarch.core.internal.event.Event;
-import io.matriarch.core.internal.event.Occurrence;
-import io.matriarch.core.internal.event.PeerEvent;
 import io.matriarch.core.internal.machine.HaMachine;
 import io.matriarch.core.internal.machine.LeaseManager;
-import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.peerlease.PeerLeaseEffect;
 import io.matriarch.core.internal.peerlease.PeerLeases;
 import io.matriarch.core.internal.peerlease.PeerMessage;
 import io.matriarch.core.internal.peerlease.PeerMessage.Kind;
-import io.matriarch.core.internal.plan.Fact;
-import io.matriarch.core.internal.plan.FactSet;
-import io.matriarch.core.internal.policy.SyncFacts;
 import io.matriarch.core.internal.policy.rules.HaPolicy;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.model.MonoTime;
-import io.matriarch.core.model.Tags;
-import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.store.WriteResult;
 import io.matriarch.testkit.sim.check.Violation;
 import io.matriarch.testkit.sim.fault.Fault;
@@ -32,17 +22,15 @@ import io.matriarch.testkit.sim.fault.Replication;
 import io.matriarch.testkit.sim.fault.Swarm;
 import io.matriarch.testkit.sim.node.PeerLeaseWiring;
 import io.matriarch.testkit.sim.node.SimSuspender;
-import io.matriarch.testkit.sim.planted.PlantedBug;
+import io.matriarch.testkit.sim.planted.PlantedBugs;
 import io.matriarch.testkit.sim.run.SeedRun;
 import io.matriarch.testkit.sim.run.StartupScenario;
 import io.matriarch.testkit.store.StoreKeys;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -179,7 +167,7 @@ class PeerLeaseMutationTest {
             4,
             Calm.fast(
                 3, Replication.QUORUM, false, 0, List.of(ofLeader(Fault.MACHINE_PAUSE, 0, 2))),
-            VotesWhileStreaming::new,
+            PeerLeaseMutationTest::votesWhileStreaming,
             Set.of("S13")));
   }
 
@@ -297,38 +285,13 @@ class PeerLeaseMutationTest {
     }
   }
 
-  /** No replica ends its stream, and every answer is taken for a vote. */
-  private static final class VotesWhileStreaming extends Miswired {
-    private final HaMachine streaming =
-        PlantedBug.finding(
-            SyncFacts.class,
-            s ->
-                FactSet.of(
-                    new SyncFacts()
-                        .find(s).toList().stream()
-                            .filter(fact -> fact != Fact.DETACH_DUE)
-                            .toArray(Fact[]::new)));
-
-    @Override
-    public Step step(NodeState before, Occurrence occurrence) {
-      Event event =
-          occurrence.event() instanceof PeerEvent.Answered answered
-              ? new PeerEvent.Answered(answered.surveyId(), asVote(answered.status()))
-              : occurrence.event();
-      return streaming.step(before, new Occurrence(occurrence.at(), occurrence.wallClock(), event));
-    }
-
-    private static PeerStatus asVote(PeerStatus peer) {
-      Map<String, Object> tags = new TreeMap<>(peer.tags().values());
-      tags.put(TakeOverVotes.DETACHED, true);
-      return new PeerStatus(
-          peer.name(),
-          peer.reachable(),
-          peer.primary(),
-          peer.position(),
-          new Tags(tags),
-          peer.watchdogFailed(),
-          peer.streaming());
-    }
+  /** No replica ends its stream: each takes its epoch for closed. */
+  private static HaMachine votesWhileStreaming() {
+    return PlantedBugs.all().stream()
+        .filter(bug -> bug.title().equals("a voter goes on confirming for the former leader"))
+        .findFirst()
+        .orElseThrow()
+        .machine()
+        .get();
   }
 }
