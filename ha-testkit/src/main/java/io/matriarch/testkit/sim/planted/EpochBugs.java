@@ -35,15 +35,15 @@ final class EpochBugs {
     return List.of(
         PlantedBug.inCluster(
             "a voter goes on confirming for the former leader",
-            () -> new Misreading(EpochBugs::seemsClosed),
+            () -> new Misreading(without(Fact.CLOSE_DUE), EpochBugs::seemsClosed),
             "S13"),
         PlantedBug.inCluster(
             "the highest timeline number outranks every epoch",
-            () -> new Misreading(EpochBugs::rankedByTimeline),
+            () -> new Misreading(HaMachine.standard(), EpochBugs::rankedByTimeline),
             "S13"),
         PlantedBug.inCluster(
             "any copy under a listed name may take over",
-            () -> new Misreading(EpochBugs::underTheListedName),
+            () -> new Misreading(HaMachine.standard(), EpochBugs::underTheListedName),
             "S13"),
         PlantedBug.inCluster(
             "a candidate does not fetch from a member that is ahead",
@@ -107,10 +107,12 @@ final class EpochBugs {
 
   /** Misreads its own replica while no other node leads. */
   private static final class Misreading extends HaMachine {
+    private final HaMachine machine;
     private final BiFunction<Sync, ResourceReport, ResourceReport> bug;
 
-    Misreading(BiFunction<Sync, ResourceReport, ResourceReport> bug) {
+    Misreading(HaMachine machine, BiFunction<Sync, ResourceReport, ResourceReport> bug) {
       super(HaPolicy.standard(), new LeaseManager());
+      this.machine = machine;
       this.bug = bug;
     }
 
@@ -125,9 +127,9 @@ final class EpochBugs {
         ResourceEvent wrong =
             new ResourceEvent.Reported(
                 look.id(), look.askedAt(), bug.apply(s.epoch().get(), look.report()));
-        return super.step(before, new Occurrence(occurrence.at(), occurrence.wallClock(), wrong));
+        return machine.step(before, new Occurrence(occurrence.at(), occurrence.wallClock(), wrong));
       }
-      return super.step(before, occurrence);
+      return machine.step(before, occurrence);
     }
   }
 }
