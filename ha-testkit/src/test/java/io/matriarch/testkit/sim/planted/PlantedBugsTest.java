@@ -55,7 +55,7 @@ class PlantedBugsTest {
           entry("a restarted replica reports what it has replayed, not what it has", 4),
           entry("timelines are compared by their numbers", 4),
           entry("strict mode acknowledges alone while there is no replica", 16),
-          entry("a voter goes on confirming for the former leader", 779),
+          entry("a voter goes on confirming for the former leader", 81),
           entry("the highest timeline number outranks every epoch", 96),
           entry("any copy under a listed name may take over", 310),
           entry("a candidate does not fetch from a member that is ahead", 14),
