@@ -51,6 +51,19 @@ class EpochsTest {
   }
 
   @Test
+  void aReadThatFailsTakesNoVoteBack() throws Exception {
+    TestNode a = harness.node("a").primary();
+    a.resource.remember(new Epochs("", 4, 4, Optional.empty()), TestNode.call());
+    assertThat(a.look().epochs().closed()).isEqualTo(4);
+
+    // Permissions do not stop root, but nobody can read a folder as a file.
+    Files.delete(a.dataDir.resolve(FILE));
+    Files.createDirectory(a.dataDir.resolve(FILE));
+
+    assertThat(a.look().epochs()).isEqualTo(new Epochs("", 0, 4, Optional.empty()));
+  }
+
+  @Test
   void aClonedRestoredOrRewoundCopyIsANewOne() throws Exception {
     TestNode a = harness.node("a").primary();
     TestNode b = harness.node("b").cloneFrom(a);

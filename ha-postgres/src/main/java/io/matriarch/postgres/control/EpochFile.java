@@ -41,6 +41,7 @@ public final class EpochFile {
   private final Path closedFile;
   private final String member;
   private boolean replacing;
+  private volatile long lastClosed;
 
   /** What reports go on telling while newer content has yet to reach the disk. */
   private volatile Optional<Epochs> durable = Optional.empty();
@@ -53,13 +54,15 @@ public final class EpochFile {
     this.member = member.value();
   }
 
-  /** {@link Epochs#NONE} also if the file cannot be read. */
+  /** If the file cannot be read, the copy has no name, and keeps the vote that was read last. */
   public Epochs read() {
     try {
       Epochs found = isNewCopy() ? inherited() : stored();
-      return durable.orElse(found);
+      Epochs told = durable.orElse(found);
+      lastClosed = told.closed();
+      return told;
     } catch (IOException notReadable) {
-      return Epochs.NONE;
+      return new Epochs("", 0, lastClosed, Optional.empty());
     }
   }
 
