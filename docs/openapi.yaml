@@ -546,6 +546,12 @@ components:
         sync_standby: {type: boolean}
         quorum_standby: {type: boolean}
         logical_slots: {type: array, items: {type: string}, description: The logical slots that a consumer could use if this member were the primary.}
+        archive_gap:
+          type: object
+          description: On a primary, while the WAL archive lacks files between these LSNs.
+          properties:
+            from: {type: string}
+            to: {type: string}
         logical_slots_ahead: {type: array, items: {type: string}, description: On a primary; the logical slots whose consumer has read WAL that a failover lost.}
         synchronous:
           type: object

@@ -13,6 +13,8 @@ import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.DataState;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
+import io.matriarch.postgres.archive.ArchiveGate;
+import io.matriarch.postgres.archive.ArchiveKeeper;
 import io.matriarch.postgres.control.ControlFile;
 import io.matriarch.postgres.control.DataDirectory.Finding;
 import io.matriarch.postgres.instance.Instance;
@@ -26,6 +28,7 @@ import io.matriarch.postgres.parameters.SlotNames;
 import io.matriarch.postgres.process.ExitWatch;
 import io.matriarch.postgres.process.SenderWatch;
 import io.matriarch.postgres.slots.ReplicationSlots;
+import io.matriarch.postgres.sql.ReplayConflicts;
 import io.matriarch.postgres.sql.ServerStatus;
 import io.matriarch.postgres.sql.SqlFailure;
 import io.matriarch.postgres.tasks.data.InterruptedWork;
@@ -52,6 +55,10 @@ import org.slf4j.LoggerFactory;
 final class PostgresReporter {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresReporter.class);
   private static final Duration CONTROL_RESERVE = Duration.ofMillis(500);
+
+  /** Less is replayed in a moment once a promotion has ended the queries. */
+  private static final long MUCH_TO_REPLAY_BYTES = 64L << 20;
+
   private static final String GONE =
       "PostgreSQL runs, and its data directory is empty or gone: it may write to files that nobody"
           + " can see any more";
@@ -72,6 +79,8 @@ final class PostgresReporter {
   private final CertificateWatch certificates;
   private final UnconfirmedCommits unconfirmed;
   private final WaitsInForce waits;
+  private final ArchiveKeeper keeper;
+  private final ArchiveGate gate;
   private String lastProblem = "";
   private boolean hasAnswered;
 
@@ -82,7 +91,11 @@ final class PostgresReporter {
       LocalTimeline timeline,
       ExitWatch exitWatch,
       ReplicationSlots replicationSlots,
-      SenderWatch senderWatch) {
+      SenderWatch senderWatch,
+      ArchiveKeeper keeper,
+      ArchiveGate gate) {
+    this.keeper = keeper;
+    this.gate = gate;
     this.instance = instance;
     this.interrupted = interrupted;
     this.checkpoints = checkpoints;
@@ -233,6 +246,14 @@ final class PostgresReporter {
     addUnusedSettings(attributes, true);
     attributes.putAll(
         replicationSlots.consumers().seen(status, primary ? forks : List.of(), deadline));
+    SortedMap<String, Long> slots = slots(status, lsn);
+    attributes.putAll(keeper.seen(status, position.map(Position::epoch).orElse(epoch), lsn, slots));
+    addArchiveWait(attributes);
+    if (!primary
+        && lsn.bytes() - status.replayLsn().bytes() > MUCH_TO_REPLAY_BYTES
+        && ReplayConflicts.exist(instance.admin(), deadline)) {
+      attributes.put(ResourceReport.REPLAY_BLOCKED, true);
+    }
     return new ResourceReport(
         DataState.PRESENT,
         unconfirmed.hindrance().or(streamWatch::problem),
@@ -257,7 +278,7 @@ final class PostgresReporter {
         checkpointPending,
         rewindPossible(status.hintsLogged()),
         instance.workMark().forbidsUse(),
-        slots(status, lsn),
+        slots,
         forks,
         pending,
         OptionalInt.of(status.version()),
@@ -268,6 +289,12 @@ final class PostgresReporter {
             || status.streaming() && replicationSlots.logical().needsRestart(),
         false,
         confirmations);
+  }
+
+  private void addArchiveWait(Map<String, Object> attributes) {
+    if (gate.waits()) {
+      attributes.put(ResourceReport.RECOVERY, ArchiveGate.WAITS);
+    }
   }
 
   private SortedMap<String, ParameterChange> tooLow(ServerStatus status, MonoTime deadline)
@@ -315,6 +342,7 @@ final class PostgresReporter {
   private SortedMap<String, Long> slots(ServerStatus status, Lsn lsn) {
     SortedMap<String, Long> slots = new TreeMap<>(status.slots());
     slots.keySet().retainAll(replicationSlots.names());
+    slots.remove(ArchiveKeeper.SLOT);
     if (!status.inRecovery() || instance.kind() == Role.STANDBY_LEADER) {
       slots.put(SlotNames.of(instance.config().name()), lsn.bytes());
     }
@@ -375,6 +403,7 @@ final class PostgresReporter {
     Map<String, Object> attributes =
         new LinkedHashMap<>(recovery.ofFiles(control, phase == RunPhase.STARTING));
     addUnusedSettings(attributes, phase == RunPhase.UNRESPONSIVE);
+    addArchiveWait(attributes);
     return new ResourceReport(
         DataState.PRESENT,
         problem,

@@ -28,6 +28,8 @@ import io.matriarch.core.resource.StartRequest;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
+import io.matriarch.postgres.archive.ArchiveGate;
+import io.matriarch.postgres.archive.ArchiveKeeper;
 import io.matriarch.postgres.hang.HangWatch;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.live.ChangeReviewer;
@@ -80,6 +82,8 @@ public final class PostgresResource
   private final Reconnector reconnector;
   private final LocalTimeline timeline;
   private final Comparison comparison;
+  private final ArchiveKeeper keeper;
+  private final ArchiveGate gate;
   private final ArchiveGuard archive;
   private final ReplicationSlots slots;
   private final StopTask stop;
@@ -104,11 +108,21 @@ public final class PostgresResource
     timeline = new LocalTimeline(instance.connections(), config.dataDir());
     slots = new ReplicationSlots(instance);
     interrupted = new InterruptedWork(instance);
+    keeper = new ArchiveKeeper(instance);
+    gate = new ArchiveGate(instance);
     reporter =
         new PostgresReporter(
-            instance, interrupted, checkpoints, timeline, exitWatch, slots, senderWatch);
+            instance,
+            interrupted,
+            checkpoints,
+            timeline,
+            exitWatch,
+            slots,
+            senderWatch,
+            keeper,
+            gate);
     comparison = new Comparison(instance, timeline);
-    archive = new ArchiveGuard(instance, comparison);
+    archive = new ArchiveGuard(instance, comparison, keeper, gate);
     reconnector = new Reconnector(instance, slots::names, archive);
     stop = new StopTask(instance, checkpoints);
     promote = new PromoteTask(instance, checkpoints, slots.consumers(), archive);
@@ -124,6 +138,7 @@ public final class PostgresResource
   public ResourceReport observe(Call call) {
     ResourceReport report = hangWatch.report(() -> reporter.look(call));
     reconnector.seen(report);
+    archive.seen(report);
     if (report.running() == RunPhase.RUNNING) {
       instance.callbacks().seen(report.role() == Role.PRIMARY ? Role.PRIMARY : instance.kind());
     }
@@ -159,9 +174,15 @@ public final class PostgresResource
           if (hangWatch.reportedHung()) {
             instance.postmaster().fence();
           }
-          archive.beforeStart(request, task);
           instance.files().lastGood().failure(Optional.empty());
-          new RestartTask(instance, stop, start).run(request, slots.logical()::installCopies, task);
+          new RestartTask(instance, stop, start)
+              .run(
+                  request,
+                  () -> {
+                    slots.logical().installCopies();
+                    archive.beforeStart(request, task);
+                  },
+                  task);
         });
   }
 
@@ -181,6 +202,10 @@ public final class PostgresResource
         () -> {
           archive.removeUnusedPlaceholders();
           archive.open();
+          if (!request.source().servers().isEmpty()
+              && !instance.files().followed().equals(Optional.of(request.source().address()))) {
+            archive.bypass();
+          }
           new FollowTask(instance).run(request, task);
         });
   }
@@ -207,6 +232,7 @@ public final class PostgresResource
       throws ResourceException, TaskCancelled {
     try {
       archive.removeUnusedPlaceholders();
+      archive.bypass();
       return new FetchTask(instance, timeline, request, upTo, task).run();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -273,7 +299,7 @@ public final class PostgresResource
 
   @Override
   public void retainFor(Retention retention, Call call) throws ResourceException {
-    slots.keepFor(retention, call);
+    slots.keepFor(retention, keeper.retain(retention), call);
   }
 
   @Override
@@ -340,6 +366,7 @@ public final class PostgresResource
   /** The member's tags; they count from the next {@link #configure} or start on. */
   void tagged(Tags tags) {
     archive.nostream(tags.nostream());
+    keeper.mayLead(!tags.nostream() && !tags.nofailover());
   }
 
   /** The same configuration with the last good values in place of unusable ones. */
@@ -372,6 +399,8 @@ public final class PostgresResource
     exitWatch.close();
     senderWatch.close();
     reconnector.close();
+    archive.rest();
+    gate.close();
     hangWatch.close();
     checkpoints.close();
     instance.callbacks().close();
@@ -388,6 +417,8 @@ public final class PostgresResource
 
   private void replacing(Task task) throws ResourceException, TaskCancelled {
     instance.epochs().replacing(true);
+    archive.rest();
+    gate.open();
     try {
       interruptible(task);
     } finally {

@@ -173,6 +173,7 @@ final class Reconnector implements AutoCloseable {
         freeSlot(source.get(), local.slot());
       }
       if (ended.getCount() > 0 && local().equals(Optional.of(local))) {
+        archive.bypass();
         // The signal ends the pause between two attempts to connect.
         Signals.send(Signal.HUP, local.startup());
       }

@@ -98,7 +98,7 @@ class ReplicaMethodsTest {
                 + "for a; do case $a in --datadir=*) D=${a#*=};; esac; done\n"
                 + "cp -a "
                 + a.dataDir
-                + "/. $D");
+                + "/. $D\necho \"restore_command = 'false # it''s mine'\" >> $D/postgresql.auto.conf");
     TestNode b =
         nodeWith(
             ReplicaMethod.BASEBACKUP,
@@ -116,6 +116,7 @@ class ReplicaMethodsTest {
         new StartRequest(Optional.empty(), Optional.empty(), TestNode.CLUSTER), new TestTask());
     assertThat(b.look().role()).isEqualTo(Role.REPLICA);
     assertThat(b.look().restorable()).isFalse();
+    assertThat(b.ask("SHOW restore_command")).contains("s mine");
   }
 
   @Test

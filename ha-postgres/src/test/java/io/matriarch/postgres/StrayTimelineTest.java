@@ -84,12 +84,12 @@ class StrayTimelineTest {
     await().until(() -> "1".equals(b.ask(ROWS)));
     assertThat(b.dataDir.resolve(STRAY)).doesNotExist();
 
-    // Without the guard, as Patroni promotes.
+    // Without the guard, and without a file for the skipped number, as Patroni promotes.
     await().until(() -> "1".equals(c.ask(ROWS)));
     c.resource.configure(TestNode.CLUSTER, false, TestNode.call());
     assertThat(c.dataDir).isDirectoryNotContaining("glob:**/pgsql_tmp.matriarch.no_*");
     c.promote();
-    assertThat(c.dataDir.resolve(STRAY)).doesNotExist();
+    Files.delete(c.dataDir.resolve(STRAY));
     c.retainFor("b");
     c.sql("INSERT INTO t VALUES (2)");
     b.resource.follow(new FollowRequest(c.asSource(), b.cluster), new TestTask());

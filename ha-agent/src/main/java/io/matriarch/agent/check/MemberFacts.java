@@ -120,6 +120,11 @@ public record MemberFacts(
     return Boolean.TRUE.equals(server().get("archiving_fails"));
   }
 
+  /** The LSN at which a gap in the archive ends. */
+  Optional<String> archiveGap() {
+    return Optional.ofNullable(object(status.get("archive_gap")).get("to")).map(String::valueOf);
+  }
+
   Optional<String> agentVersion() {
     return Optional.ofNullable(facts.get("version")).map(String::valueOf);
   }

@@ -241,6 +241,14 @@ final class Risks {
         "Archiving fails or stands still on %s: WAL piles up, and the archive falls behind.",
         "Read the server's log, and mend archive_command or its destination.");
     each(
+        "archive-gap",
+        WARNING,
+        m -> m.archiveGap().stream(),
+        (lsn, on) ->
+            "The archive lacks WAL before %s, so older backups do not restore beyond it."
+                .formatted(lsn),
+        "Take a new backup, or set archive_gap_dismissed to that LSN with edit-config.");
+    each(
         "slot-holds-wal",
         WARNING,
         m -> m.slots().stream().filter(slot -> holdsWal(m, slot)).map(Slot::name),

@@ -116,6 +116,8 @@ final class HealthRules {
         : answer(
             at.leads()
                 && at.role() != Role.STANDBY_LEADER
+                && at.role() != Role.REPLICA
+                && at.role() != Role.PROMOTED
                 && (at.role() == Role.PRIMARY || at.status().config().standbyCluster().isEmpty()));
   }
 

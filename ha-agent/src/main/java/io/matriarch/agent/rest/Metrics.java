@@ -62,6 +62,7 @@ final class Metrics {
         .attribute(StatusJson.SYNCHRONOUS)
         .flatMap(Json::asObject)
         .ifPresent(metrics::synchronous);
+    metrics.attribute(StatusJson.ARCHIVE_GAP).ifPresent(gap -> metrics.archiveGap());
     metrics.attribute(StatusJson.SLOTS_AHEAD).flatMap(Json::asArray).ifPresent(metrics::slotsAhead);
     metrics
         .attribute(StatusJson.ABANDONED_SLOTS)
@@ -194,6 +195,11 @@ final class Metrics {
         "sync_hiding_unconfirmed",
         "1 while applications are kept out until standbys have confirmed all commits.",
         figures.getOrDefault("hiding_unconfirmed", false).equals(true));
+  }
+
+  private void archiveGap() {
+    text.flag(
+        "archive_gap", "1 while the WAL archive lacks files that no primary has any more.", true);
   }
 
   private void slotsAhead(List<Object> slots) {

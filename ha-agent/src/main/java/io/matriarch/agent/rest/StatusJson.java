@@ -30,6 +30,7 @@ final class StatusJson {
   static final String REPLAYED_TIMESTAMP = "replayed_timestamp";
   static final String REPLAY_PAUSED = "replay_paused";
   static final String SLOTS_AHEAD = "logical_slots_ahead";
+  static final String ARCHIVE_GAP = "archive_gap";
   static final String ABANDONED_SLOTS = "abandoned_slots";
   static final String SYNCHRONOUS = "synchronous";
   static final String REPLICATION = "replication";
@@ -100,6 +101,7 @@ final class StatusJson {
     value(report, SYNCHRONOUS).ifPresent(figures -> json.put(SYNCHRONOUS, figures));
     value(report, "logical_slots").ifPresent(names -> json.put("logical_slots", names));
     value(report, SLOTS_AHEAD).ifPresent(names -> json.put(SLOTS_AHEAD, names));
+    value(report, ARCHIVE_GAP).ifPresent(gap -> json.put(ARCHIVE_GAP, gap));
     value(report, REPLICATION).ifPresent(peers -> json.put(REPLICATION, peers));
   }
 

@@ -77,7 +77,8 @@ final class ConfigKeys {
               """
               ttl loop_wait retry_timeout maximum_lag_on_failover check_timeline pause citus
               primary_start_timeout primary_hang_timeout max_timelines_history failsafe_mode
-              fast_failover fast_failover_scale rolling_restart
+              fast_failover fast_failover_scale rolling_restart archive_keep_size
+              archive_gap_dismissed
               """,
               ANY,
               "synchronous_mode_strict synchronous_hide_unconfirmed drop_unmanaged_slots",
@@ -85,7 +86,7 @@ final class ConfigKeys {
               "master_start_timeout synchronous_node_count maximum_lag_on_syncnode",
               ConfigKeys::number,
               "primary_stop_timeout master_stop_timeout primary_race_backoff member_slots_ttl"
-                  + " primary_drain_timeout",
+                  + " primary_drain_timeout archive_patience",
               SECONDS,
               "synchronous_mode",
               ConfigKeys::synchronousMode,

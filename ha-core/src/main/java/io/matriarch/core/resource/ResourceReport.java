@@ -90,6 +90,18 @@ public record ResourceReport(
   public static final String RECOVERY = "recovery";
 
   /**
+   * Name of the attribute of a replica whose readers keep it from replaying much of what it has
+   * received. The node publishes it as a tag, and no switchover goes to it.
+   */
+  public static final String REPLAY_BLOCKED = "replay_blocked";
+
+  /**
+   * Beginning of the names among a leader's {@link #slots} that are no slots, but tell how far its
+   * history is archived. They reach the replicas like the others.
+   */
+  public static final String ARCHIVE_SLOTS = "archive.";
+
+  /**
    * Name of the attribute that lists the configured values which the resource leaves out, one line
    * each and without secrets. The node publishes it as a tag, together with its own such lines.
    */

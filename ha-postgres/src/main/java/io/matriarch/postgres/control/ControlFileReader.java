@@ -6,6 +6,7 @@ import io.matriarch.core.resource.ResourceException;
 import io.matriarch.postgres.os.CommandResult;
 import io.matriarch.postgres.os.CommandRunner;
 import io.matriarch.postgres.os.ServerPrograms;
+import io.matriarch.postgres.wal.Segments;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -90,5 +91,12 @@ public final class ControlFileReader {
     } catch (RuntimeException unexpected) {
       throw new ResourceException("pg_controldata said something unexpected", unexpected);
     }
+  }
+
+  /** The names and sizes of this copy's WAL files. */
+  public Segments segments(MonoTime deadline) throws ResourceException, InterruptedException {
+    Optional<ControlFile> known = glance();
+    ControlFile control = known.isPresent() ? known.get() : read(deadline);
+    return new Segments(control.systemId(), control.segmentBytes());
   }
 }

@@ -129,7 +129,7 @@ public final class CommandRunner {
   }
 
   /** Kills a process and all its descendants; does nothing if it has ended. */
-  static void killTree(ProcessHandle process) {
+  public static void killTree(ProcessHandle process) {
     if (process.isAlive()) {
       process.descendants().toList().forEach(ProcessHandle::destroyForcibly);
       process.destroyForcibly();

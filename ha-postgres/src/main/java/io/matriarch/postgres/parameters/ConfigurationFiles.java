@@ -8,6 +8,7 @@ import io.matriarch.postgres.PostgresConfig;
 import io.matriarch.postgres.control.DataDirectory;
 import io.matriarch.postgres.control.Disk;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,7 +36,7 @@ public final class ConfigurationFiles {
   /** The cluster's configuration as last seen. */
   public static final String CLUSTER_CONFIG = "patroni.dynamic.json";
 
-  /** Present in the data directory while a promotion does without the archive. */
+  /** Present in the data directory while recovery does without the archive. */
   public static final String ARCHIVE_GIVEN_UP = "matriarch.archive_given_up";
 
   /** Present in the data directory while the archive has a timeline that would mislead recovery. */
@@ -52,6 +53,9 @@ public final class ConfigurationFiles {
    * the operator's. A parameter, so that the server tells at once with them whose they are.
    */
   public static final String STANDBY_NAMES_OF = "matriarch.standby_names_of";
+
+  /** Has the {@code restore_command} that a replica method brought along. */
+  private static final String METHODS_RESTORE_COMMAND = "pgsql_tmp.matriarch.restore_command";
 
   private static final String STANDBY_NAMES = "synchronous_standby_names";
   private static final String BY_PATRONI = "# It will be overwritten by Patroni!";
@@ -192,6 +196,9 @@ public final class ConfigurationFiles {
     parameters.putAll(settings.recovery());
     Map<String, String> usable = check.parameters(parameters, settings, role, found(settings));
     libraries.removeMissing(usable);
+    if (!settings.restores()) {
+      restoreCommand(settings).ifPresent(command -> usable.put("restore_command", command));
+    }
 
     if (standbyNames.isPresent()) {
       usable.put(STANDBY_NAMES, standbyNames.get());
@@ -211,6 +218,35 @@ public final class ConfigurationFiles {
         value(others, UsableSettings.LIBRARY_PATH),
         others.stream().anyMatch(MAY_SET_TLS.asPredicate()),
         others.stream().anyMatch(MAY_SET_VALIDATOR.asPredicate()));
+  }
+
+  /** The configured {@code restore_command}, or else the one of the method that made the data. */
+  public Optional<String> restoreCommand(EffectiveSettings settings) {
+    try {
+      return Optional.of(
+              settings.restores()
+                  ? settings.recovery().get("restore_command")
+                  : Files.readString(data.path().resolve(METHODS_RESTORE_COMMAND)))
+          .filter(command -> !command.isBlank());
+    } catch (IOException none) {
+      return Optional.empty();
+    }
+  }
+
+  /** Keeps the {@code restore_command} that a replica method has just left in the data. */
+  public void keepRestoreCommand() throws IOException {
+    Optional<String> command = value(data.lines(AUTO_CONF), "restore_command");
+    if (command.isPresent()) {
+      byte[] written = command.get().getBytes(StandardCharsets.ISO_8859_1);
+      data.writeSynced(
+          data.path().resolve(METHODS_RESTORE_COMMAND),
+          new String(written, StandardCharsets.UTF_8));
+    }
+  }
+
+  /** Data that stream or take writes need their method's {@code restore_command} no longer. */
+  public void forgetRestoreCommand() throws IOException {
+    Files.deleteIfExists(data.path().resolve(METHODS_RESTORE_COMMAND));
   }
 
   /** How this member calls itself in {@link #STANDBY_NAMES_OF}. */

@@ -43,6 +43,7 @@ import java.util.TreeMap;
  * @param copying how a replica gets its data
  * @param pgCtlTimeout how long a start or a promotion may make no progress
  * @param drainTimeout how long a planned stop waits for listening clients; zero: none is told
+ * @param archive how long the archive is waited for, and how much is kept for it
  */
 public record EffectiveSettings(
     String clusterConfig,
@@ -63,7 +64,8 @@ public record EffectiveSettings(
     Hooks hooks,
     CopySettings copying,
     Duration pgCtlTimeout,
-    Duration drainTimeout) {
+    Duration drainTimeout,
+    ArchiveSettings archive) {
 
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(3);
 
@@ -101,6 +103,7 @@ public record EffectiveSettings(
     CopySettings copying =
         local.copying().over(postgresql, standby.map(any -> cluster.section("standby_cluster")));
     Duration drainTimeout = drainTimeout(cluster);
+    ArchiveSettings archive = ArchiveSettings.of(cluster);
     return new EffectiveSettings(
         clusterConfig,
         cluster.problems().stream().map(Problem::toString).toList(),
@@ -120,7 +123,8 @@ public record EffectiveSettings(
         hooks,
         copying,
         local.ownPgCtlTimeout().or(dynamic::pgCtlTimeout).orElse(PostgresConfig.PG_CTL_TIMEOUT),
-        drainTimeout);
+        drainTimeout,
+        archive);
   }
 
   private static Duration drainTimeout(Section cluster) {

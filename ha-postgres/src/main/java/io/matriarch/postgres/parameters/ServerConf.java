@@ -125,9 +125,8 @@ record ServerConf(
   /**
    * The {@code restore_command} on one line; an empty one stays empty. The server waits for the
    * command without end, and gives up recovery if the command dies by a signal. So it is run by a
-   * shell that reports "not found" if the command was killed for the sake of a promotion, and that
-   * does not even begin it once that was necessary, or while a marker closes the archive. Otherwise
-   * nothing changes.
+   * shell that reports "not found" if the agent has killed the command, and that does not even
+   * begin it while a marker closes the archive. Otherwise nothing changes.
    */
   static String endable(String command) {
     if (command.isBlank()) {

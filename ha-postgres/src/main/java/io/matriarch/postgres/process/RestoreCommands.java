@@ -1,40 +1,41 @@
 package io.matriarch.postgres.process;
 
-import io.matriarch.core.model.Ticker;
-import java.time.Duration;
-import java.time.Instant;
-import java.util.List;
+import io.matriarch.postgres.parameters.ConfigurationFiles;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
 
-/**
- * Finds a {@code restore_command} that hangs while a replica is to be promoted: the server waits
- * for it without end. Only what the command itself started may be killed, never the shell that the
- * server waits for: a shell that dies by a signal makes the server give up recovery and end.
- */
+/** The {@code restore_command} that a server's recovery waits for. */
 public final class RestoreCommands {
+  private RestoreCommands() {}
 
-  private final Ticker ticker;
-
-  public RestoreCommands(Ticker ticker) {
-    this.ticker = ticker;
+  /** The shell that the server waits for, if the agent has written the command. */
+  public static Optional<ProcessHandle> running(long postmaster) {
+    return ServerProcesses.children(postmaster).stream()
+        .filter(child -> ServerTitle.of(child).matches("startup\\b.*"))
+        .flatMap(startup -> ServerProcesses.children(startup).stream())
+        .flatMap(shell -> ProcessHandle.of(shell).stream())
+        .filter(RestoreCommands::isOurs)
+        .findFirst();
   }
 
-  /** What a command that has been running for longer than the timeout has started. */
-  public List<ProcessHandle> hanging(long postmaster, Duration timeout) {
-    return ProcessHandle.of(postmaster).stream()
-        .flatMap(ProcessHandle::children)
-        .filter(RestoreCommands::isStartupProcess)
-        .flatMap(ProcessHandle::children)
-        .filter(shell -> age(shell).compareTo(timeout) >= 0)
-        .flatMap(ProcessHandle::descendants)
-        .toList();
+  /**
+   * Kills what the shell has started, never the shell: if that dies by a signal, the server ends.
+   * {@link ConfigurationFiles#ARCHIVE_GIVEN_UP} must be there until the shell has ended.
+   */
+  public static void end(ProcessHandle shell) {
+    shell.descendants().toList().forEach(ProcessHandle::destroyForcibly);
   }
 
-  private Duration age(ProcessHandle process) {
-    Instant now = ticker.wallClock();
-    return Duration.between(process.info().startInstant().orElse(now), now);
-  }
-
-  private static boolean isStartupProcess(ProcessHandle process) {
-    return ServerTitle.of(process.pid()).matches("startup\\b.*");
+  private static boolean isOurs(ProcessHandle shell) {
+    try {
+      Path line = Path.of("/proc", Long.toString(shell.pid()), "cmdline");
+      return Files.readString(line, StandardCharsets.ISO_8859_1)
+          .contains(ConfigurationFiles.ARCHIVE_GIVEN_UP);
+    } catch (IOException gone) {
+      return false;
+    }
   }
 }

@@ -5,6 +5,7 @@ import io.matriarch.core.model.Lsn;
 import io.matriarch.core.resource.Follower;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.Retention;
+import io.matriarch.postgres.archive.ArchiveKeeper;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.parameters.EffectiveSettings;
 import io.matriarch.postgres.parameters.ServerRole;
@@ -18,11 +19,11 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -86,14 +87,19 @@ public final class ReplicationSlots {
     return unmanaged.abandoned();
   }
 
-  /** Manages no slot if the cluster uses none. Repeating it is free. */
-  public void keepFor(Retention retention, Call call) throws ResourceException {
+  /**
+   * Manages no slot if the cluster uses none. Repeating it is free.
+   *
+   * @param unarchived from where on WAL is kept for the archive
+   */
+  public void keepFor(Retention retention, Optional<Lsn> unarchived, Call call)
+      throws ResourceException {
     consumers.leaderPublished(retention.leaderSlots());
     List<String> failures = new ArrayList<>();
     Set<String> managed = new TreeSet<>();
     try {
       if (instance.settings().useSlots()) {
-        failures.addAll(keep(retention, call));
+        failures.addAll(keep(retention, unarchived, call));
         managed.addAll(members.all());
         managed.addAll(permanent());
       }
@@ -120,11 +126,12 @@ public final class ReplicationSlots {
         follower.cascading());
   }
 
-  private List<String> keep(Retention retention, Call call) throws SQLException, IOException {
+  private List<String> keep(Retention retention, Optional<Lsn> unarchived, Call call)
+      throws SQLException, IOException {
     Set<Follower> followers = retention.followers();
     Map<String, Long> leaderSlots = retention.leaderSlots();
     boolean primary = instance.role() != ServerRole.REPLICA;
-    Map<String, Need> wanted = new TreeMap<>();
+    Map<String, Need> wanted = new LinkedHashMap<>();
     followers.forEach(
         f ->
             wanted.merge(
@@ -137,6 +144,9 @@ public final class ReplicationSlots {
       }
     }
     String own = SlotNames.of(instance.config().name());
+    // The last one, since slots are created in this order while there is room.
+    unarchived.ifPresent(
+        any -> wanted.putIfAbsent(ArchiveKeeper.SLOT, new Need(unarchived, false)));
     wanted.remove(own);
     Set<String> decoding = new TreeSet<>(settings.slots().logical().keySet());
     decoding.removeIf(
@@ -150,6 +160,9 @@ public final class ReplicationSlots {
     if (retention.cascadesOnly() && !primary) {
       retention.released().forEach(member -> droppable.add(SlotNames.of(member)));
       permanent().stream().filter(members.all()::contains).forEach(droppable::add);
+    }
+    if (members.all().contains(ArchiveKeeper.SLOT)) {
+      droppable.add(ArchiveKeeper.SLOT);
     }
     droppable.removeAll(decoding);
     // In a standby cluster, a logical slot with a name that was once permanent may be a person's.

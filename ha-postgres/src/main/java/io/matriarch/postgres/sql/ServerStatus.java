@@ -38,6 +38,7 @@ import java.util.stream.Stream;
  * @param senders processes that send WAL, with all that is known of them
  * @param standbyNames for whom commits wait: {@code synchronous_standby_names}
  * @param standbyNamesOf the member that has set these, by its slot's name; empty: none
+ * @param archiver how it archives
  */
 public record ServerStatus(
     boolean inRecovery,
@@ -62,7 +63,17 @@ public record ServerStatus(
     List<String> logicalSlots,
     List<Map<String, Object>> senders,
     String standbyNames,
-    String standbyNamesOf) {
+    String standbyNamesOf,
+    Archiver archiver) {
+
+  /**
+   * The server's archiving.
+   *
+   * @param mode {@code archive_mode}
+   * @param failing its last attempt has failed
+   */
+  public record Archiver(String mode, boolean failing, long segmentBytes) {}
+
   private static final String PID = "pid";
   private static final String CONFIRMED = "confirmed";
   private static final String REPLAYED = "replayed";

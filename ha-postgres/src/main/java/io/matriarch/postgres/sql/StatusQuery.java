@@ -73,6 +73,12 @@ public final class StatusQuery {
                   FROM pg_stat_replication) r)::text AS senders
            , current_setting('synchronous_standby_names') AS standby_names
            , COALESCE(current_setting('%s', true), '') AS standby_names_of
+           , current_setting('archive_mode') AS archive_mode
+           , COALESCE((SELECT last_failed_time > COALESCE(last_archived_time, '-infinity')
+                       FROM pg_stat_archiver
+                       WHERE NOT s.recovery AND current_setting('archive_mode') <> 'off'),
+                      false) AS archiving_fails
+           , pg_size_bytes(current_setting('wal_segment_size')) AS segment_bytes
         FROM (SELECT pg_is_in_recovery() AS recovery OFFSET 0) s
         LEFT JOIN pg_stat_get_wal_receiver() w ON true
       """
@@ -110,7 +116,11 @@ public final class StatusQuery {
           List.of((String[]) row.getArray("logical_slots").getArray()),
           senders(row.getString("senders")),
           row.getString("standby_names"),
-          row.getString("standby_names_of"));
+          row.getString("standby_names_of"),
+          new ServerStatus.Archiver(
+              row.getString("archive_mode"),
+              row.getBoolean("archiving_fails"),
+              row.getLong("segment_bytes")));
     }
   }
 

@@ -2,17 +2,26 @@ package io.matriarch.postgres.timeline;
 
 import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.Position;
 import io.matriarch.core.model.ReplicationSource;
+import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.ResourceReport.RunPhase;
 import io.matriarch.core.resource.StartRequest;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
+import io.matriarch.postgres.archive.ArchiveGate;
+import io.matriarch.postgres.archive.ArchiveKeeper;
+import io.matriarch.postgres.archive.ArchivedTimelines;
+import io.matriarch.postgres.control.ControlFile;
 import io.matriarch.postgres.control.DataDirectory;
 import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.os.Poll;
 import io.matriarch.postgres.parameters.ConfigurationFiles;
 import io.matriarch.postgres.parameters.EffectiveSettings;
+import io.matriarch.postgres.wal.Lineage;
 import io.matriarch.postgres.wal.LocalHistory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,9 +34,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a copy that has joined an epoch from following a timeline in the archive: anybody who
- * promotes a server can put one there, and it lacks acknowledged commits. Such a copy gets history
- * files only from its source. Failures are only logged. Thread safe.
+ * What starts and promotions do about the archive. Anybody who promotes a server can put a timeline
+ * there that lacks acknowledged commits. A copy that has joined an epoch is therefore guarded: it
+ * gets history files only from its source. Failures are only logged. Thread safe.
  */
 public final class ArchiveGuard {
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveGuard.class);
@@ -54,9 +63,19 @@ public final class ArchiveGuard {
   private final Comparison comparison;
   private final ForeignTimelines foreign;
   private final LocalHistory history;
+  private final ArchiveKeeper keeper;
+  private final ArchiveGate gate;
+  private final ArchivedTimelines timelines;
   private volatile boolean nostream;
+  private volatile boolean streaming;
+  private volatile boolean hasStreamed;
+  private volatile Optional<Position> end = Optional.empty();
 
-  public ArchiveGuard(Instance instance, Comparison comparison) {
+  public ArchiveGuard(
+      Instance instance, Comparison comparison, ArchiveKeeper keeper, ArchiveGate gate) {
+    this.keeper = keeper;
+    this.gate = gate;
+    this.timelines = new ArchivedTimelines(instance, keeper);
     this.instance = instance;
     this.comparison = comparison;
     this.foreign = new ForeignTimelines(instance, comparison);
@@ -66,6 +85,39 @@ public final class ArchiveGuard {
   /** A member with this tag has nothing but the archive. */
   public void nostream(boolean tagged) {
     nostream = tagged;
+  }
+
+  /** Takes in a look, and returns at once. */
+  public void seen(ResourceReport report) {
+    gate.seen(report);
+    end = report.position();
+    boolean lost = streaming && !report.streaming();
+    streaming = report.streaming();
+    hasStreamed |= streaming;
+    if (report.running() != RunPhase.RUNNING) {
+      return;
+    }
+    if (streaming || report.role() == Role.PRIMARY) {
+      try {
+        instance.files().forgetRestoreCommand();
+      } catch (IOException e) {
+        LOG.debug("the replica method's restore_command stays: {}", Disk.reason(e));
+      }
+    }
+    if (report.role() == Role.REPLICA) {
+      timelines.refresh(lost);
+    }
+  }
+
+  /** Lets recovery try its own WAL and its stream without waiting for the archive. */
+  public void bypass() {
+    gate.bypass();
+  }
+
+  /** Ends all work in the background, until the next look. */
+  public void rest() {
+    keeper.close();
+    timelines.close();
   }
 
   private boolean applies() {
@@ -109,8 +161,11 @@ public final class ArchiveGuard {
     return true;
   }
 
-  /** Takes three seconds at most for a copy that is guarded. */
-  public void beforeStart(StartRequest request, TaskContext task) throws InterruptedException {
+  /** For a stopped server. Waits for the archive for a few seconds at most. */
+  public void beforeStart(StartRequest request, TaskContext task)
+      throws TaskCancelled, InterruptedException {
+    hasStreamed = false;
+    end = Optional.empty();
     instance.configure(request.clusterConfig());
     synchronized (this) {
       update();
@@ -119,10 +174,65 @@ public final class ArchiveGuard {
           applies() && request.source().isEmpty() && request.permit().isEmpty());
     }
     removeUnusedPlaceholders();
+    boolean withoutArchive = startsWithoutArchive(request, task);
     if (!applies()) {
       foreign.checkArchiveAgain(request, task);
     } else if (request.source().isPresent() && takeHistory(request.source().get())) {
       foreign.checkArchive(request.source().get(), true, instance.in(ASKING));
+    }
+    if (withoutArchive) {
+      gate.bypass();
+    } else {
+      gate.open();
+    }
+  }
+
+  /**
+   * A starting server heads for the newest timeline that it finds. It ends if that branched off
+   * before its checkpoint, and else drops its own WAL after the fork. A running one refuses such a
+   * timeline, but leaves its history file in {@code pg_wal}.
+   */
+  private boolean startsWithoutArchive(StartRequest request, TaskContext task)
+      throws TaskCancelled, InterruptedException {
+    Path data = instance.data().path();
+    if (instance.files().restoreCommand(instance.settings()).isEmpty()
+        || !instance.data().holdsData()
+        || Files.exists(data.resolve("backup_label"))
+        || instance.postmaster().alive()) {
+      return false;
+    }
+    try {
+      ControlFile control = instance.control().read(task.deadline());
+      if (request.permit().isPresent()
+          && !control.isReplica()
+          && !instance.data().hasStandbySignal()) {
+        return false;
+      }
+      long entered = Math.max(control.checkpointTimeline(), control.minRecoveryTimeline());
+      for (long number = history.highest();
+          number > entered && !history.hasWal(number);
+          number = history.highest()) {
+        Files.delete(history.file(number));
+      }
+      if (applies()
+          || request.source().filter(s -> s.kind() == ReplicationSource.Kind.MEMBER).isPresent()) {
+        return true;
+      }
+      Optional<Lineage> newest =
+          timelines.ask(
+              timelines.usualWait(),
+              () -> {
+                task.checkCancelled();
+                return false;
+              });
+      return newest.isEmpty()
+          || new LocalPosition(instance)
+              .ofStopped(control)
+              .filter(newest.get()::continues)
+              .isEmpty();
+    } catch (IOException | ResourceException e) {
+      LOG.warn("cannot compare the archive's timelines: {}", e.getMessage());
+      return true;
     }
   }
 
@@ -159,39 +269,69 @@ public final class ArchiveGuard {
   }
 
   /**
-   * Lets the promotion replay the archive's WAL of its own timeline, and skip the numbers that the
-   * archive has.
-   *
-   * @return false if the archive does not answer
+   * Lets the promotion replay the WAL that only the archive has, and skip the timeline numbers that
+   * the archive has. {@link #afterPromotion} must follow.
    */
-  public boolean beforePromotion(TaskContext task) throws TaskCancelled, InterruptedException {
-    if (!applies()) {
-      return true;
+  public void beforePromotion(TaskContext task) throws TaskCancelled, InterruptedException {
+    Optional<String> command = instance.files().restoreCommand(instance.settings());
+    if (command.isEmpty()) {
+      gate.forPromotion(true);
+      return;
     }
+    boolean needed = true;
+    boolean wasClosed = false;
     try {
-      long own = history.highest();
-      boolean wasClosed = open();
-      wasClosed |= forgetForeign(own);
-      for (long number = own + 1;
-          foreign.restore(number, instance.in(ASKING)).isPresent();
-          number++) {
-        task.checkCancelled();
+      if (applies()) {
+        wasClosed = open();
+        wasClosed |= forgetForeign(history.highest());
+      }
+      ArchiveAtPromotion archive = new ArchiveAtPromotion(instance, keeper, timelines, task);
+      Optional<Position> local = end;
+      if (local.isEmpty()
+          || nostream
+          || instance.settings().standby().isPresent()
+          || !hasStreamed && keeper.leaderLsn() == 0) {
+        archive.askForTimelines();
+      } else {
+        needed = archive.hasMore(command.get(), local.get(), applies());
+      }
+      // If recovery may follow one of them, it replaces the placeholder by the archive's file.
+      for (long number = history.highest() + 1; number <= timelines.highest(); number++) {
         LOG.warn(
             "the archive has a timeline {} that this member never had: its number is skipped",
             number);
         write(number, PLACEHOLDER);
       }
-      if (wasClosed) {
-        // Recovery that is promoted in a segment from pg_wal does not ask the archive for it again.
-        Poll.until(this::replayStands, instance.in(REPLAY_ENDS_WITHIN), instance.ticker());
-      }
-      return true;
-    } catch (IOException e) {
-      LOG.warn("cannot compare the archive's timelines: {}", Disk.reason(e));
-      return true;
-    } catch (ResourceException hangs) {
-      return false;
+    } catch (IOException | ResourceException e) {
+      LOG.warn("cannot compare the archive's timelines: {}", e.getMessage());
     }
+    wasClosed |= gate.forPromotion(needed);
+    if (needed && wasClosed) {
+      awaitReplay();
+    }
+  }
+
+  /** Recovery that is promoted in a segment from pg_wal does not ask the archive for it again. */
+  private void awaitReplay() throws TaskCancelled, InterruptedException {
+    try {
+      Poll.until(this::replayStands, instance.in(REPLAY_ENDS_WITHIN), instance.ticker());
+    } catch (ResourceException impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+
+  /** To be called when the promotion can no longer be cancelled. */
+  public void promotionBegins() {
+    keeper.beforePromotion();
+  }
+
+  /** Whether a promotion waits for the archive, which has its own time limit. */
+  public boolean isWaitedFor() {
+    return gate.waits();
+  }
+
+  public void afterPromotion() {
+    gate.promoted();
   }
 
   /** A foreign timeline does no harm to a guarded copy unless the copy has one of that number. */

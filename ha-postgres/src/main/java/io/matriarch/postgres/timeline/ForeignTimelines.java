@@ -5,11 +5,13 @@ import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.StartRequest;
 import io.matriarch.core.resource.TaskContext;
+import io.matriarch.postgres.archive.Fetch;
 import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.parameters.ConfigurationFiles;
 import io.matriarch.postgres.parameters.StandbySettings;
 import io.matriarch.postgres.wal.Lineage;
+import io.matriarch.postgres.wal.Segments;
 import io.matriarch.postgres.wal.TimelineHistory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,8 +19,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -32,9 +32,6 @@ public final class ForeignTimelines {
   private static final Logger LOG = LoggerFactory.getLogger(ForeignTimelines.class);
   private static final Duration ASKING = Duration.ofSeconds(10);
   private static final int TIMELINE_DIGITS = 8;
-
-  /** Not the server's own name for a restored history file, since the server may be running. */
-  private static final String RESTORED = "pg_wal/pgsql_tmp.matriarch.history";
 
   private final Instance instance;
   private final Comparison comparison;
@@ -155,28 +152,17 @@ public final class ForeignTimelines {
     return Optional.empty();
   }
 
-  Optional<Lineage> restore(long timeline, MonoTime limit)
+  private Optional<Lineage> restore(long timeline, MonoTime limit)
       throws IOException, ResourceException, InterruptedException {
-    String command =
-        instance
-            .settings()
-            .recovery()
-            .getOrDefault("restore_command", "")
-            .replace("%%", "\0")
-            .replace("%p", RESTORED)
-            .replace("%f", String.format(Locale.ROOT, "%08X.history", timeline))
-            .replace("%r", "0".repeat(3 * TIMELINE_DIGITS))
-            .replace("\0", "%");
-    Path data = instance.data().path();
-    Path file = data.resolve(RESTORED);
-    try {
-      Files.deleteIfExists(file);
-      List<String> inData = List.of("sh", "-c", "cd \"$0\" || exit\n" + command, data.toString());
-      return instance.runner().run(inData, Map.of(), limit).succeeded() && Files.exists(file)
-          ? Optional.of(new Lineage(timeline, TimelineHistory.parse(Files.readString(file))))
-          : Optional.empty();
-    } finally {
-      Files.deleteIfExists(file);
+    String command = instance.settings().recovery().getOrDefault("restore_command", "");
+    try (Fetch fetch = new Fetch(instance, command, Segments.history(timeline), "history")) {
+      return switch (fetch.await(limit.since(instance.ticker().now()))) {
+        case FOUND ->
+            Optional.of(
+                new Lineage(timeline, TimelineHistory.parse(Files.readString(fetch.file()))));
+        case ABSENT -> Optional.empty();
+        case SILENT -> throw new ResourceException("restore_command did not answer in time");
+      };
     }
   }
 

@@ -97,6 +97,15 @@ public final class LocalPosition {
 
   /** Of a server that is stopped, is starting or does not answer. */
   public Optional<Position> ofFiles(ControlFile control) {
+    return ofFiles(control, BYTES_PER_LOOK_AT_FILES);
+  }
+
+  /** Likewise, however much WAL there is to read. */
+  Optional<Position> ofStopped(ControlFile control) {
+    return ofFiles(control, Long.MAX_VALUE / 2);
+  }
+
+  private Optional<Position> ofFiles(ControlFile control, long mostBytes) {
     if (control.isShutDownAsPrimary()) {
       return Optional.of(control.shutdownPosition());
     }
@@ -109,7 +118,7 @@ public final class LocalPosition {
             new Lsn(Math.max(least.offset(), control.checkpoint().bytes() + 1)),
             new Lsn(0));
     try {
-      return wal.find(start, BYTES_PER_LOOK_AT_FILES).end();
+      return wal.find(start, mostBytes).end();
     } catch (IOException notReadable) {
       return Optional.empty();
     }

@@ -1,6 +1,7 @@
 package io.matriarch.postgres.wal;
 
 import io.matriarch.core.model.Lsn;
+import io.matriarch.core.model.Position;
 import io.matriarch.postgres.wal.TimelineHistory.Branch;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +28,11 @@ public record Lineage(long timeline, TimelineHistory history) {
   /** True if the other lineage is this one, or an ancestor of it. */
   public boolean contains(Lineage other) {
     return shared(other).size() == other.spans().size();
+  }
+
+  /** True if a newer timeline of this lineage goes on from that position, or from a later one. */
+  public boolean continues(Position end) {
+    return history.endOf(end.epoch()).filter(fork -> fork.bytes() >= end.offset()).isPresent();
   }
 
   /** The LSN up to which both have the same history; {@link Long#MAX_VALUE} if they are one. */

@@ -94,6 +94,15 @@ public final class LocalHistory {
     }
   }
 
+  /** Whether {@code pg_wal} has a segment of this timeline. */
+  public boolean hasWal(long number) throws IOException {
+    try (Stream<Path> files = Files.list(walDir)) {
+      return files
+          .map(file -> file.getFileName().toString())
+          .anyMatch(name -> Segments.isSegment(name) && Segments.timeline(name) == number);
+    }
+  }
+
   public Path file(long number) {
     return walDir.resolve(String.format(Locale.ROOT, "%08X.history", number));
   }

@@ -73,6 +73,11 @@ final class WalRecords {
     return new WalSample.Entry(lastStart, lastEnd, header.getInt(CHECKSUM), checkpoint);
   }
 
+  /** Whether {@link #after} has just passed a shutdown checkpoint. */
+  boolean lastIsShutdown() {
+    return lastEnd != 0 && header.get(RESOURCE_MANAGER) == 0 && (header.get(INFO) & KIND_BITS) == 0;
+  }
+
   private Optional<Boundary> read(long address, long previous) throws IOException {
     long page = format.pageOf(address);
     if (!pages.load(page) || address == page && pages.remaining() != 0) {

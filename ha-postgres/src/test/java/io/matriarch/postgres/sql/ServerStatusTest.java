@@ -79,6 +79,7 @@ class ServerStatusTest {
         List.of(),
         senders,
         "",
-        "");
+        "",
+        new ServerStatus.Archiver("off", false, 16 << 20));
   }
 }

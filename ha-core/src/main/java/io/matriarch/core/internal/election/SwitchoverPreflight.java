@@ -63,6 +63,9 @@ public final class SwitchoverPreflight {
 
   private static Optional<String> measured(Situation s, PeerStatus peer) {
     FailoverPolicy policy = s.state().config().failover();
+    if (peer.tags().values().containsKey(ResourceReport.REPLAY_BLOCKED)) {
+      return Optional.of("is far behind in replay, which waits for a query there; end that query");
+    }
     if (!OtherCandidates.closeEnough(s, peer)) {
       long published = s.view().map(view -> view.status().position()).orElse(0L);
       long behind = published - peer.position().map(Position::offset).orElse(0L);

@@ -74,6 +74,7 @@ final class BeaconPlan {
   private static Set<String> memberSlots(Draft draft, ResourceReport report) {
     Set<String> names = new TreeSet<>(report.slots().keySet());
     names.removeAll(draft.config.permanentSlots().keySet());
+    names.removeIf(name -> name.startsWith(ResourceReport.ARCHIVE_SLOTS));
     return names;
   }
 

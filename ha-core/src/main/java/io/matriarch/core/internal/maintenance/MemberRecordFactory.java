@@ -201,7 +201,7 @@ public final class MemberRecordFactory {
     return new Tags(values);
   }
 
-  /** The tags that tell which configured values are not in force, and why. */
+  /** The tags that tell which configured values are not in force and why, and of blocked replay. */
   private static Map<String, Object> unusedSettings(NodeState state) {
     Map<String, Object> reported =
         state.resource().report().map(ResourceReport::attributes).orElse(Map.of());
@@ -222,6 +222,7 @@ public final class MemberRecordFactory {
     if (!kept.isEmpty()) {
       tags.put(LastGoodConfig.KEPT, kept);
     }
+    tags.compute(ResourceReport.REPLAY_BLOCKED, (key, absent) -> reported.get(key));
     if (reported.containsKey(ResourceReport.FAILED_START)) {
       for (String name :
           List.of(ResourceReport.FAILED_START, ResourceReport.FAILED_START_PARAMETERS)) {

@@ -51,6 +51,7 @@ final class CustomCopy {
       instance.data().prepareForScript(place.directory());
       task.stage(TaskStage.progress("creating the replica by " + method.name()));
       run(method, source, task);
+      instance.files().keepRestoreCommand();
       instance.data().becomeReplica();
       done = true;
       return old;

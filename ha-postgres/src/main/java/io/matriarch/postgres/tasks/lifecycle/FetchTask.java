@@ -128,10 +128,12 @@ public final class FetchTask {
   private void await(Poll.Condition done, String otherwise)
       throws ResourceException, TaskCancelled, InterruptedException {
     Progress progress = new Progress();
+    Readers readers = new Readers(instance);
     Poll.until(
         () -> {
           task.checkCancelled();
           keepAwake();
+          readers.endThoseInTheWay();
           if (done.met()) {
             return true;
           }

@@ -60,10 +60,16 @@ final class RecoveryLimit {
     if (before.isEmpty() || last.isEmpty() || !last.get().advancedSince(before.get(), standby)) {
       return;
     }
+    advanced("replaying WAL");
+  }
+
+  /** Lets the time count anew, and tells what the server does. */
+  void advanced(String doing) {
+    MonoTime now = instance.ticker().now();
     advancedAt = now;
     if (now.hasReached(nextReport)) {
       nextReport = now.plus(BETWEEN_REPORTS);
-      task.stage(TaskStage.advanced("replaying WAL"));
+      task.stage(TaskStage.advanced(doing));
       instance.hint().run();
     }
   }

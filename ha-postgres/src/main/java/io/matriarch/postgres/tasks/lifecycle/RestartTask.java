@@ -19,7 +19,13 @@ public final class RestartTask {
     this.start = start;
   }
 
-  public void run(StartRequest request, Runnable whileStopped, TaskContext task)
+  /** Work on the stopped server's files. */
+  @FunctionalInterface
+  public interface Step {
+    void run() throws TaskCancelled, InterruptedException;
+  }
+
+  public void run(StartRequest request, Step whileStopped, TaskContext task)
       throws ResourceException, TaskCancelled, InterruptedException {
     // A fence during the stop ends the whole restart, not only the server that stops anyway.
     long fences = instance.postmaster().fences();

@@ -1,25 +1,19 @@
 package io.matriarch.postgres.tasks.lifecycle;
 
-import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
 import io.matriarch.core.resource.TaskStage;
+import io.matriarch.postgres.archive.ArchiveCommand;
 import io.matriarch.postgres.control.ControlFile;
 import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.instance.Instance;
-import io.matriarch.postgres.os.CommandResult;
-import io.matriarch.postgres.os.ProgressMonitor;
-import io.matriarch.postgres.os.ProgressMonitor.Sign;
 import io.matriarch.postgres.wal.Fork;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +24,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class UnarchivedWal {
   private static final Logger LOG = LoggerFactory.getLogger(UnarchivedWal.class);
-  private static final Duration ASKING = Duration.ofSeconds(30);
 
   /** As often as the server's own archiver tries in a row. */
   private static final int ATTEMPTS = 3;
@@ -47,7 +40,7 @@ public final class UnarchivedWal {
    */
   void archiveUpTo(ControlFile shutdown, TaskContext task)
       throws ResourceException, TaskCancelled, InterruptedException {
-    if (command(instance.in(ASKING)).isEmpty()) {
+    if (ArchiveCommand.of(instance).text().isEmpty()) {
       return;
     }
     String segment =
@@ -67,9 +60,12 @@ public final class UnarchivedWal {
     List<Path> ready = List.of();
     int done = 0;
     try {
-      ready = ready();
-      String command = ready.isEmpty() ? "" : command(instance.in(ASKING));
-      if (command.isEmpty()) {
+      ready = ArchiveCommand.ready(instance);
+      if (ready.isEmpty()) {
+        return;
+      }
+      ArchiveCommand command = ArchiveCommand.of(instance);
+      if (command.text().isEmpty()) {
         return;
       }
       task.stage(TaskStage.progress("archiving " + ready.size() + " WAL files"));
@@ -86,66 +82,17 @@ public final class UnarchivedWal {
     }
   }
 
-  private List<Path> ready() throws IOException {
-    Path status = instance.data().path().resolve("pg_wal/archive_status");
-    try (Stream<Path> marks = Files.list(status)) {
-      return marks.filter(p -> p.toString().endsWith(".ready")).sorted().toList();
-    }
-  }
-
-  /** As the server would use it; empty if it does not archive. */
-  private String command(MonoTime deadline) throws ResourceException, InterruptedException {
-    CommandResult result =
-        instance
-            .runner()
-            .run(
-                List.of(
-                    instance.programs().path("postgres"),
-                    "-D",
-                    instance.data().path().toString(),
-                    "--config-file=" + instance.files().main(),
-                    "-C",
-                    "archive_command"),
-                Map.of("LC_ALL", "C"),
-                deadline);
-    if (!result.succeeded()) {
-      throw new ResourceException("archive_command is not known: " + result.complaint());
-    }
-    String command = result.output().strip();
-    return command.equals("(disabled)") ? "" : command;
-  }
-
-  private void archive(Path mark, String command, TaskContext task)
+  /** The new primary may have archived the file, and the command may refuse it for that. */
+  private void archive(Path file, ArchiveCommand command, TaskContext task)
       throws IOException, ResourceException, InterruptedException {
-    String segment = mark.getFileName().toString().replaceFirst("\\.ready$", "");
-    String expanded =
-        command
-            .replace("%%", "\0")
-            .replace("%p", "pg_wal/" + segment)
-            .replace("%f", segment)
-            .replace("\0", "%");
-    List<String> inDataDirectory =
-        List.of("sh", "-c", "cd \"$0\" || exit\n" + expanded, instance.data().path().toString());
-    CommandResult result = run(inDataDirectory, task);
-    for (int attempt = 1; !result.succeeded() && attempt < ATTEMPTS; attempt++) {
-      result = run(inDataDirectory, task);
-    }
-    if (!result.succeeded()) {
-      throw new ResourceException("archive_command failed for " + segment);
-    }
-    Files.move(mark, mark.resolveSibling(segment + ".done"));
-  }
-
-  private CommandResult run(List<String> command, TaskContext task)
-      throws ResourceException, InterruptedException {
     Duration patience = instance.settings().copying().patience();
-    return instance
-        .runner()
-        .run(
-            command,
-            Map.of(),
-            new ProgressMonitor(Sign.WORK, patience, instance.ticker()),
-            line -> {},
-            task.deadline());
+    for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
+      if (command.push(file, patience, task.deadline())
+          || attempt == 1 && command.has(file, instance.control().segments(task.deadline()))) {
+        ArchiveCommand.markDone(file);
+        return;
+      }
+    }
+    throw new ResourceException("archive_command failed for " + file.getFileName());
   }
 }

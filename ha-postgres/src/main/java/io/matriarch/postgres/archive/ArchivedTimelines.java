@@ -1,0 +1,143 @@
+package io.matriarch.postgres.archive;
+
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.TaskCancelled;
+import io.matriarch.postgres.archive.Fetch.Answer;
+import io.matriarch.postgres.instance.Instance;
+import io.matriarch.postgres.os.Poll;
+import io.matriarch.postgres.wal.Lineage;
+import io.matriarch.postgres.wal.LocalHistory;
+import io.matriarch.postgres.wal.Segments;
+import io.matriarch.postgres.wal.TimelineHistory;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The timeline numbers that the archive has, and how quickly it answers. A replica asks every
+ * minute, so that its promotion knows both if the archive is slow or away. Thread safe.
+ */
+public final class ArchivedTimelines implements AutoCloseable {
+  /** How long an archive is waited for that is not expected to have anything of use. */
+  public static final Duration BRIEFLY = Duration.ofSeconds(2);
+
+  private static final Duration UNTIL_TAKEN_FOR_AWAY = Duration.ofSeconds(5);
+  private static final Duration BETWEEN = Duration.ofMinutes(1);
+
+  private final Instance instance;
+  private final ArchiveKeeper keeper;
+  private final Background background = new Background("postgres-timelines");
+
+  private volatile long highest;
+  private volatile MonoTime due = MonoTime.MIN;
+  private volatile MonoTime askingSince = MonoTime.MAX;
+
+  /** Zero for an archive that did not answer. */
+  private volatile Optional<Duration> answerTime = Optional.empty();
+
+  public ArchivedTimelines(Instance instance, ArchiveKeeper keeper) {
+    this.instance = instance;
+    this.keeper = keeper;
+  }
+
+  /** Asks in the background if that is due, or {@code now}. */
+  public void refresh(boolean now) {
+    if (command().isPresent() && (now || instance.ticker().now().hasReached(due))) {
+      due = instance.in(BETWEEN);
+      background.run(this::measure);
+    }
+  }
+
+  private void measure() throws IOException, ResourceException, InterruptedException {
+    askingSince = instance.ticker().now();
+    try {
+      ask("timelines", instance.settings().archive().patience(), () -> false, true);
+    } catch (TaskCancelled impossible) {
+      throw new IllegalStateException(impossible);
+    } finally {
+      askingSince = MonoTime.MAX;
+    }
+  }
+
+  /** How long an answer may take, after what has been seen of this archive. */
+  public Duration usualWait() {
+    MonoTime since = askingSince;
+    Optional<Duration> last = answerTime;
+    Duration ofOpenQuestion =
+        since.isFinite() && !last.equals(Optional.of(Duration.ZERO))
+            ? UNTIL_TAKEN_FOR_AWAY.minus(instance.ticker().now().since(since))
+            : Duration.ZERO;
+    Duration ofLastAnswer = last.map(time -> time.multipliedBy(3)).orElse(UNTIL_TAKEN_FOR_AWAY);
+    return Collections.min(
+        List.of(
+            Collections.max(List.of(BRIEFLY, ofOpenQuestion, ofLastAnswer)),
+            instance.settings().archive().patience()));
+  }
+
+  /** The highest number that the archive is known to have; 0 if none above the local ones. */
+  public long highest() {
+    return highest;
+  }
+
+  /** The archive's newest timeline, if it is not in {@code pg_wal}. For tasks; blocks. */
+  public Optional<Lineage> ask(Duration patience, Poll.Condition meanwhile)
+      throws IOException, ResourceException, TaskCancelled, InterruptedException {
+    return ask("history", patience, meanwhile, false);
+  }
+
+  private Optional<Lineage> ask(
+      String use, Duration patience, Poll.Condition meanwhile, boolean measured)
+      throws IOException, ResourceException, TaskCancelled, InterruptedException {
+    Optional<String> command = command();
+    Optional<Lineage> newest = Optional.empty();
+    long number = new LocalHistory(instance.data().path()).highest();
+    Answer answer = Answer.FOUND;
+    while (command.isPresent() && answer == Answer.FOUND) {
+      MonoTime begin = instance.ticker().now();
+      try (Fetch fetch = new Fetch(instance, command.get(), Segments.history(number + 1), use)) {
+        answer = fetch.await(patience, meanwhile);
+        if (answer == Answer.FOUND) {
+          String text = Files.readString(fetch.file(), StandardCharsets.ISO_8859_1);
+          newest = Optional.of(new Lineage(++number, TimelineHistory.parse(text)));
+        }
+      }
+      if (measured) {
+        answerTime =
+            Optional.of(
+                answer == Answer.SILENT ? Duration.ZERO : instance.ticker().now().since(begin));
+      }
+    }
+    // An archive that is down also answers "not found".
+    if (number >= highest || answer == Answer.ABSENT && works(use, patience, meanwhile)) {
+      highest = newest.isPresent() ? number : 0;
+    }
+    return newest;
+  }
+
+  private boolean works(String use, Duration patience, Poll.Condition meanwhile)
+      throws IOException, ResourceException, TaskCancelled, InterruptedException {
+    Optional<String> archived = keeper.lastArchived();
+    if (archived.isEmpty()) {
+      return false;
+    }
+    try (Fetch fetch = new Fetch(instance, command().orElse("false"), archived.get(), use)) {
+      return fetch.await(patience, meanwhile) == Answer.FOUND;
+    }
+  }
+
+  private Optional<String> command() {
+    return instance.files().restoreCommand(instance.settings());
+  }
+
+  /** Ends the question that is open. */
+  @Override
+  public void close() {
+    due = MonoTime.MIN;
+    background.interrupt(BRIEFLY);
+  }
+}

@@ -1,0 +1,181 @@
+package io.matriarch.postgres.archive;
+
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.postgres.instance.Instance;
+import io.matriarch.postgres.os.Signals.Signal;
+import io.matriarch.postgres.wal.Segments;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Frees an archiver that fails on a file for good, and closes gaps. It waits for the archive, so it
+ * runs in the background, on one thread at a time.
+ */
+final class Repair {
+  private static final Logger LOG = LoggerFactory.getLogger(Repair.class);
+
+  private final Instance instance;
+  private final StateFile state;
+  private final SpareWal ofGap;
+  private String blockedBy = "";
+  private MonoTime blockedSince = MonoTime.MAX;
+  private long toldGap;
+  private MonoTime nextLookAtGap = MonoTime.MIN;
+
+  Repair(Instance instance, StateFile state, SpareWal ofGap) {
+    this.instance = instance;
+    this.state = state;
+    this.ofGap = ofGap;
+  }
+
+  void onPrimary(Server primary) throws IOException, ResourceException, InterruptedException {
+    if (primary.status().archiver().failing() && unblock(primary, ArchiveCommand.of(instance))) {
+      // After three failures the archiver sleeps for a minute.
+      instance.postmaster().signal(Signal.HUP);
+      instance.hint().run();
+    }
+    if (isGapDue()) {
+      lookAtGap(primary, ArchiveCommand.of(instance));
+    }
+  }
+
+  /** A replica may have files that the leader lacks, the former primary above all. */
+  void onReplica(Server replica, SpareWal copied)
+      throws IOException, ResourceException, InterruptedException {
+    if (!isGapDue()) {
+      return;
+    }
+    ArchiveState gap = state.read();
+    ArchiveCommand command = ArchiveCommand.of(instance);
+    long to = Math.min(gap.gapTo(), replica.status().replayLsn().bytes());
+    long least = to - instance.settings().archive().keepBytes();
+    for (Segments.File file : replica.files(Math.max(least, gap.gapFrom()), to)) {
+      Path own = replica.wal(file.name());
+      Path spare = Files.exists(own) ? own : copied.file(file.name());
+      // A copy of its own, since a restartpoint may recycle the file under the command.
+      if (!Files.exists(ofGap.file(file.name())) && ofGap.keep(spare) && !Files.exists(spare)) {
+        Files.delete(ofGap.file(file.name()));
+      }
+    }
+    for (Segments.File file : replica.files(gap.gapFrom(), to)) {
+      Path kept = ofGap.file(file.name());
+      if (Files.exists(kept) && !command.has(kept, replica.segments()) && !push(command, kept)) {
+        return;
+      }
+    }
+  }
+
+  private boolean isGapDue() {
+    if (!state.read().hasGap() || !instance.ticker().now().hasReached(nextLookAtGap)) {
+      return false;
+    }
+    nextLookAtGap = instance.in(patience());
+    return true;
+  }
+
+  /** Takes the files out of the archiver's way that it can never archive, and tells if any were. */
+  private boolean unblock(Server primary, ArchiveCommand command)
+      throws IOException, ResourceException, InterruptedException {
+    List<Path> ready = ArchiveCommand.ready(instance);
+    boolean works = false;
+    int done = 0;
+    for (Path file : ready) {
+      if (!Files.exists(file)) {
+        break;
+      }
+      if (!command.has(file, primary.segments())) {
+        if (!isInherited(file, primary)) {
+          break;
+        }
+        works = works || hasBlockedForLong(file) && takesNewest(ready, primary, command);
+        if (!works) {
+          break;
+        }
+        if (!push(command, file)) {
+          putAside(file, primary);
+        }
+      }
+      ArchiveCommand.markDone(file);
+      done++;
+    }
+    return done > 0;
+  }
+
+  /** Only an archive that takes a new file shows that it objects to an older one. */
+  private boolean takesNewest(List<Path> ready, Server primary, ArchiveCommand command)
+      throws IOException, ResourceException, InterruptedException {
+    List<Path> own = ready.stream().filter(file -> !isInherited(file, primary)).toList();
+    if (own.isEmpty() || !push(command, own.get(own.size() - 1))) {
+      return false;
+    }
+    ArchiveCommand.markDone(own.get(own.size() - 1));
+    return true;
+  }
+
+  private static boolean isInherited(Path file, Server primary) {
+    return Segments.timeline(file.getFileName().toString()) < primary.timeline();
+  }
+
+  /** The former primary may still be writing the archive's copy. */
+  private boolean hasBlockedForLong(Path file) {
+    if (!blockedBy.equals(file.toString())) {
+      blockedBy = file.toString();
+      blockedSince = instance.ticker().now();
+    }
+    return instance.ticker().now().hasReached(blockedSince.plus(patience()));
+  }
+
+  /** No restore needs a partial segment, or the files of another lineage. */
+  private void putAside(Path file, Server primary) throws IOException {
+    String name = file.getFileName().toString();
+    long from = Segments.isSegment(name) ? primary.segments().start(name) : 0;
+    for (Segments.File needed : primary.files(from, primary.end())) {
+      if (needed.name().equals(name)) {
+        state.change(before -> before.withGap(needed));
+        ofGap.keep(file);
+      }
+    }
+  }
+
+  /** Another member, or the operator, may have archived the files meanwhile. */
+  private void lookAtGap(Server primary, ArchiveCommand command)
+      throws IOException, ResourceException, InterruptedException {
+    ArchiveState gap = state.read();
+    for (Segments.File file : primary.files(gap.gapFrom(), gap.gapTo())) {
+      Path kept = ofGap.file(file.name());
+      if (file.end() <= gap.gapTo()
+          && !command.has(kept, primary.segments())
+          && !(Files.exists(kept) && push(command, kept))) {
+        if (toldGap != gap.gapTo()) {
+          toldGap = gap.gapTo();
+          LOG.error(
+              "the archive has a gap: {} is not found there, and {}; older backups do not restore"
+                  + " beyond it, so take a new one",
+              file.name(),
+              Files.exists(kept) ? "is refused; a copy is " + kept : "is gone here");
+        }
+        return;
+      }
+      state.change(before -> before.wholeUpTo(Math.min(file.end(), gap.gapTo())));
+    }
+    if (toldGap == gap.gapTo()) {
+      LOG.info("the gap in the archive is closed");
+    }
+    instance.hint().run();
+  }
+
+  private boolean push(ArchiveCommand command, Path file)
+      throws ResourceException, InterruptedException {
+    return command.push(file, patience(), MonoTime.MAX);
+  }
+
+  private Duration patience() {
+    return instance.settings().archive().patience();
+  }
+}

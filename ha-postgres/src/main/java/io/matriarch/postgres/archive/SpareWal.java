@@ -1,0 +1,135 @@
+package io.matriarch.postgres.archive;
+
+import io.matriarch.core.model.ReplicationSource;
+import io.matriarch.postgres.control.Disk;
+import io.matriarch.postgres.instance.Instance;
+import io.matriarch.postgres.wal.Segments;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * A folder of unarchived WAL files below {@code pg_wal}, where no checkpoint removes them. Blocks.
+ */
+final class SpareWal {
+  private static final Duration ASKING = Duration.ofSeconds(10);
+  private static final int CHUNK_BYTES = 1 << 20;
+
+  private final Instance instance;
+  private final Path folder;
+
+  SpareWal(Instance instance, String name) {
+    this.instance = instance;
+    this.folder = instance.data().path().resolve("pg_wal/pgsql_tmp.matriarch." + name);
+  }
+
+  Path file(String name) {
+    return folder.resolve(name);
+  }
+
+  /**
+   * Removes the segments that end at this LSN or before it; with the highest LSN, the whole folder.
+   */
+  void removeUpTo(long lsn, Segments segments) throws IOException {
+    if (!Files.isDirectory(folder)) {
+      return;
+    }
+    List<Path> files;
+    try (Stream<Path> all = Files.list(folder)) {
+      files = all.toList();
+    }
+    for (Path file : files) {
+      String name = file.getFileName().toString();
+      if (lsn == Long.MAX_VALUE
+          || Segments.isSegment(name) && segments.start(name) + segments.bytes() <= lsn) {
+        Files.deleteIfExists(file);
+      }
+    }
+    if (lsn == Long.MAX_VALUE) {
+      Files.delete(folder);
+    }
+  }
+
+  /** Copies a local file; false if it is not there. */
+  boolean keep(Path file) throws IOException {
+    if (!Files.exists(file)) {
+      return false;
+    }
+    Path fresh = fresh();
+    Files.copy(file, fresh);
+    finish(fresh, file.getFileName().toString());
+    return true;
+  }
+
+  /** Copies those of these files that the leader has not archived yet. */
+  void copyFrom(ReplicationSource leader, List<String> names, Segments segments)
+      throws IOException, SQLException {
+    try (Connection there = instance.connections().remote(leader, ASKING)) {
+      there.setNetworkTimeout(Runnable::run, (int) ASKING.toMillis());
+      for (String name : names) {
+        if (Files.exists(file(name)) || !isReady(there, name)) {
+          continue;
+        }
+        Path fresh = fresh();
+        try (FileChannel out =
+            FileChannel.open(fresh, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+          for (long at = 0; at < segments.bytes(); at += CHUNK_BYTES) {
+            ByteBuffer bytes = ByteBuffer.wrap(read(there, name, at).orElse(new byte[0]));
+            while (bytes.hasRemaining()) {
+              out.write(bytes);
+            }
+          }
+        }
+        // Once it is archived, the leader may recycle the file under the copy.
+        if (isReady(there, name) && Files.size(fresh) > 0) {
+          finish(fresh, name);
+        }
+        Files.deleteIfExists(fresh);
+      }
+    }
+  }
+
+  private static boolean isReady(Connection there, String name) throws SQLException {
+    return read(there, "archive_status/" + name + ".ready", 0).isPresent();
+  }
+
+  private static Optional<byte[]> read(Connection there, String name, long at) throws SQLException {
+    try (PreparedStatement read =
+        there.prepareStatement("SELECT pg_catalog.pg_read_binary_file(?, ?, ?, true)")) {
+      read.setString(1, "pg_wal/" + name);
+      read.setLong(2, at);
+      read.setLong(3, CHUNK_BYTES);
+      try (ResultSet row = read.executeQuery()) {
+        row.next();
+        return Optional.ofNullable(row.getBytes(1));
+      }
+    }
+  }
+
+  private Path fresh() throws IOException {
+    if (!Files.isDirectory(folder)) {
+      Files.createDirectory(folder);
+      instance.user().own(folder);
+    }
+    Files.deleteIfExists(file("new"));
+    return file("new");
+  }
+
+  private void finish(Path fresh, String name) throws IOException {
+    instance.user().own(fresh);
+    Disk.sync(fresh);
+    Files.deleteIfExists(file(name));
+    Disk.move(fresh, file(name));
+  }
+}

@@ -1,0 +1,114 @@
+package io.matriarch.postgres.wal;
+
+import io.matriarch.core.model.Lsn;
+import io.matriarch.core.model.Position;
+import io.matriarch.postgres.wal.WalRecords.Boundary;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * The WAL files of one cluster, as an archive has them.
+ *
+ * @param bytes size of a segment
+ */
+public record Segments(String systemId, long bytes) {
+
+  /** A segment or a history file, which a restore needs between these LSNs. */
+  public record File(String name, long begin, long end) {}
+
+  public static boolean isSegment(String name) {
+    return name.matches("[0-9A-F]{24}");
+  }
+
+  /** Of any file whose name begins with its timeline. */
+  public static long timeline(String name) {
+    return Long.parseLong(name.substring(0, 8), 16);
+  }
+
+  public static String history(long timeline) {
+    return String.format(Locale.ROOT, "%08X.history", timeline);
+  }
+
+  /** The segment that has the byte at this LSN. */
+  public String name(long timeline, long lsn) {
+    return String.format(Locale.ROOT, "%08X", timeline) + Fork.segmentName(new Lsn(lsn + 1), bytes);
+  }
+
+  public long start(long lsn) {
+    return lsn - lsn % bytes;
+  }
+
+  /** Of any file whose name begins with a segment's. */
+  public long start(String name) {
+    return WalExtent.start(name.substring(0, 24), bytes).bytes();
+  }
+
+  /**
+   * The finished segments of a lineage between two LSNs, and the history files of the timelines
+   * that begin between them, oldest first.
+   */
+  public List<File> between(Lineage lineage, long from, long to) {
+    List<File> files = new ArrayList<>();
+    for (Lineage.Span span : lineage.spans()) {
+      long begin = span.begin().bytes();
+      if (span.timeline() > 1 && from <= begin && begin <= to) {
+        files.add(new File(history(span.timeline()), begin, begin + 1));
+      }
+      // The segment in which a timeline begins bears that timeline's name.
+      long end = Math.min(to, span.end().map(Lsn::bytes).orElse(to));
+      for (long at = start(Math.max(from, begin)); at + bytes <= end; at += bytes) {
+        files.add(new File(name(span.timeline(), at), at, at + bytes));
+      }
+    }
+    return files;
+  }
+
+  /** Whether two copies of a file have the same WAL. The bytes after a switch do not count. */
+  public boolean sameWal(Path own, Path other) throws IOException {
+    long differs = Files.mismatch(own, other);
+    String name = own.getFileName().toString();
+    if (differs < 0 || !isSegment(name) || Files.size(other) != bytes) {
+      return differs < 0;
+    }
+    long start = start(name);
+    return ends(
+        own.getParent(),
+        timeline(name),
+        start,
+        start + bytes,
+        records -> records.last().end() <= start + differs);
+  }
+
+  /** Whether the last record before this position is a shutdown checkpoint. */
+  public boolean endsInShutdown(Path directory, Position end) throws IOException {
+    return ends(directory, end.epoch(), end.offset() - 1, end.offset(), WalRecords::lastIsShutdown);
+  }
+
+  /** Whether a record ends exactly at {@code end}, and passes the test. */
+  private boolean ends(
+      Path directory, long timeline, long near, long end, Predicate<WalRecords> test)
+      throws IOException {
+    Optional<WalFormat> format = WalFormat.find(directory, new BigInteger(systemId).longValue());
+    if (format.isEmpty()) {
+      return false;
+    }
+    try (WalPages pages = new WalPages(directory, format.get(), timeline)) {
+      WalRecords records = new WalRecords(pages, format.get());
+      Optional<Boundary> at = Optional.empty();
+      for (long page = near; at.isEmpty() && page < end; page += format.get().pageBytes()) {
+        at = records.before(page);
+      }
+      while (at.isPresent() && at.get().address() < end) {
+        at = records.after(at.get());
+      }
+      return at.isPresent() && at.get().address() == end && test.test(records);
+    }
+  }
+}

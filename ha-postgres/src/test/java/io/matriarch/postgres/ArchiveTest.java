@@ -1,0 +1,321 @@
+package io.matriarch.postgres;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.resource.FollowRequest;
+import io.matriarch.core.resource.Follower;
+import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.Retention;
+import io.matriarch.core.resource.StartRequest;
+import io.matriarch.core.resource.StopMode;
+import io.matriarch.core.resource.TaskStage;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.Connection;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** An archive that is behind, slow, silent or has a stranger's timeline. */
+class ArchiveTest {
+  private static final String ROWS = "SELECT count(*) FROM t";
+  private static final String GAP = "archive_gap";
+
+  @RegisterExtension final PostgresHarness harness = new PostgresHarness();
+
+  private Path archive;
+  private Path down;
+  private Path slow;
+  private Path silent;
+  private TestNode a;
+
+  @BeforeEach
+  void aPrimaryArchives() throws Exception {
+    archive = Files.createDirectories(harness.folder().resolve("archive"));
+    Files.setPosixFilePermissions(archive, PosixFilePermissions.fromString("rwxrwxrwx"));
+    down = harness.folder().resolve("down");
+    slow = harness.folder().resolve("slow");
+    silent = harness.folder().resolve("silent");
+    a = node("a").primary();
+    a.sql("CREATE TABLE t (x int)");
+  }
+
+  @Test
+  void theNextPrimariesArchiveWhatIsLeftAndPassOverWhatIsThere() throws Exception {
+    TestNode b = replicaOf(a, "b");
+    hears(b, a);
+    String there = archived(a);
+    try (RandomAccessFile copy = new RandomAccessFile(archive.resolve(there).toFile(), "rw")) {
+      copy.seek(copy.length() - 100);
+      copy.write(1);
+    }
+    Files.createFile(down);
+    String first = segment(a);
+    forgetOldWal(a, b);
+    failOver(a, b);
+    String second = segment(b);
+    b.sql("CHECKPOINT");
+
+    // A clone has none of these files.
+    TestNode c = replicaOf(b, "c");
+    Path copies = c.dataDir.resolve("pg_wal/pgsql_tmp.matriarch.unarchived");
+    hears(c, b);
+    String keptFrom =
+        c.ask("SELECT restart_lsn FROM pg_replication_slots WHERE slot_name = 'matriarch_archive'");
+    String older = b.ask("SELECT pg_walfile_name('" + keptFrom + "'::pg_lsn - (16 << 20))");
+    until(() -> hears(c, b) && Files.exists(copies.resolve(older)));
+    failOver(b, c);
+    Files.delete(down);
+    String third = segment(c);
+
+    until(() -> c.look() != null && Files.exists(archive.resolve(third)));
+    for (String name : List.of(first, second, "00000002.history", "00000003.history")) {
+      assertThat(archive.resolve(name)).exists();
+    }
+    assertThat(c.look().attributes()).doesNotContainKey(GAP);
+    c.retainFor();
+    assertThat(c.ask("SELECT string_agg(slot_name, ',') FROM pg_replication_slots")).isEqualTo("b");
+  }
+
+  @Test
+  void aGapIsReportedUntilThereIsABackupOrItIsDismissed() throws Exception {
+    Files.createFile(down);
+    segment(a);
+    TestNode b = replicaOf(a, "b");
+    configure(b, "\"archive_keep_size\": 0");
+    hears(b, a);
+    failOver(a, b);
+    Files.delete(down);
+    Map<?, ?> gap = (Map<?, ?>) b.look().attributes().get(GAP);
+    assertThat(gap).isNotNull();
+
+    TestNode c = replicaOf(b, "c");
+    assertThat(b.look().attributes()).as("a clone is no backup").containsKey(GAP);
+    hears(c, b);
+    b.run(
+        "pg_basebackup",
+        "--dbname=host=127.0.0.1 user=replicator port=" + b.port,
+        "--pgdata=" + archive.resolve("backup"),
+        "--label=nightly",
+        "--checkpoint=fast",
+        "--no-sync");
+    assertThat(b.look().attributes()).doesNotContainKey(GAP);
+
+    failOver(b, c);
+    assertThat(c.look().attributes()).as("it has not heard of the backup").containsKey(GAP);
+    configure(c, "\"archive_gap_dismissed\": \"" + gap.get("to") + "\"");
+    assertThat(c.look().attributes()).doesNotContainKey(GAP);
+  }
+
+  @Test
+  void aFormerPrimaryClosesTheGapOfItsSuccessor() throws Exception {
+    Files.createFile(down);
+    String left = segment(a);
+    TestNode b = replicaOf(a, "b");
+    configure(b, "\"archive_patience\": 1");
+    hears(b, a);
+    a.stop(StopMode.FAST);
+    b.promote();
+    assertThat(b.look().attributes()).containsKey(GAP);
+    b.retainFor("a");
+    a.startFollowing(b);
+    Files.delete(down);
+
+    until(() -> hears(a, b) && !b.look().attributes().containsKey(GAP));
+    assertThat(archive.resolve(left)).exists();
+  }
+
+  @Test
+  void aTruncatedCopyInTheArchiveBlocksNothingAndIsReplacedOnceItIsRemoved() throws Exception {
+    TestNode b = replicaOf(a, "b");
+    configure(b, "\"archive_patience\": 1");
+    hears(b, a);
+    Files.createFile(down);
+    String cut = segment(a);
+    Files.write(archive.resolve(cut), new byte[100]);
+    failOver(a, b);
+    Files.delete(down);
+    String next = segment(b);
+
+    until(() -> b.look().attributes().containsKey(GAP) && Files.exists(archive.resolve(next)));
+    Files.delete(archive.resolve(cut));
+    until(() -> !b.look().attributes().containsKey(GAP));
+    assertThat(archive.resolve(cut)).hasSize(16 << 20);
+  }
+
+  @Test
+  void aPromotionWaitsForWalThatOnlyASlowArchiveHas() throws Exception {
+    TestNode b = replicaOf(a, "b");
+    Files.createFile(slow);
+    b.resource.stopFollowing(b.cluster, new TestTask());
+    archived(a);
+    hears(b, a);
+    a.resource.fence();
+
+    TestTask task = new TestTask();
+    b.resource.promote(TestNode.permit(), task);
+
+    assertThat(b.ask(ROWS)).isEqualTo("1");
+    assertThat(task.stages).extracting(TaskStage::detail).contains("waits for restore_command");
+  }
+
+  @Test
+  void aSilentArchiveKeepsNoServerDownAndItsTimelineNumbersStayTaken() throws Exception {
+    TestNode b = replicaOf(a, "b");
+    String fork = a.ask("SELECT pg_current_wal_flush_lsn()");
+    a.sql("INSERT INTO t VALUES (1); CHECKPOINT");
+    Files.writeString(archive.resolve("00000002.history"), "1\t" + fork + "\ttrial\n");
+    hears(b, a);
+    a.stop(StopMode.FAST);
+    Path stray = b.dataDir.resolve("pg_wal/00000002.history");
+    until(() -> Files.exists(stray));
+    b.stop(StopMode.FAST);
+
+    startAlone(b);
+    assertThat(b.ask(ROWS)).isEqualTo("1");
+    b.stop(StopMode.IMMEDIATE);
+    Files.createFile(silent);
+    startAlone(b);
+    until(
+        () ->
+            "waits for restore_command".equals(b.look().attributes().get(ResourceReport.RECOVERY)));
+    b.resource.retainFor(Set.of(), Map.of("a", 1L), TestNode.call());
+    b.promote();
+
+    assertThat(b.look().position().orElseThrow().epoch()).isEqualTo(3);
+    until(() -> Files.exists(archive.resolve("00000003.history")));
+  }
+
+  @Test
+  void aReplicaFollowsTheNextLeaderWithoutAskingASilentArchive() throws Exception {
+    TestNode b = replicaOf(a, "b");
+    TestNode c = replicaOf(a, "c");
+    Files.createFile(silent);
+    c.resource.stopFollowing(c.cluster, new TestTask());
+    failOver(a, b);
+    b.retainFor("c");
+    c.resource.follow(new FollowRequest(b.asSource(), c.cluster), new TestTask());
+    until(c::streams);
+  }
+
+  @Test
+  void aPromotionEndsOnlyTheQueriesInItsWay() throws Exception {
+    TestNode b = replicaOf(a, "b");
+    try (Connection inTheWay = b.connect();
+        Statement reader = inTheWay.createStatement();
+        Connection beside = b.connect();
+        Statement other = beside.createStatement()) {
+      reader.execute("BEGIN; " + ROWS);
+      other.execute("BEGIN; SELECT 1");
+      a.sql("ALTER TABLE t ADD y int");
+      a.sql("CREATE TABLE much AS SELECT 1");
+      for (int i = 0; i < 5; i++) {
+        a.sql("INSERT INTO much VALUES (1); SELECT pg_switch_wal()");
+      }
+      until(() -> b.look().attributes().containsKey(ResourceReport.REPLAY_BLOCKED));
+
+      failOver(a, b);
+
+      assertThat(inTheWay.isValid(1)).isFalse();
+      assertThat(beside.isValid(1)).isTrue();
+    }
+  }
+
+  private TestNode node(String name) {
+    String push = "test ! -e %s && test ! -f %s/%%f && cp %%p %2$s/%%f".formatted(down, archive);
+    String fetch =
+        "[ -e %s ] && sleep 2.5; while [ -e %s ]; do sleep 1; done; cp %s/%%f %%p"
+            .formatted(slow, silent, archive);
+    TestNode node =
+        harness
+            .node(name)
+            .with(
+                c ->
+                    c.recoveryConf(Map.of("restore_command", fetch))
+                        .parameters(
+                            TestNode.parameters(
+                                Map.of(
+                                    "archive_mode", "on",
+                                    "archive_command", push,
+                                    "max_standby_streaming_delay", "-1"))));
+    node.cluster =
+        TestNode.CLUSTER.replace(
+            "\"max_connections\"", "\"wal_keep_size\": 16, \"max_connections\"");
+    return node;
+  }
+
+  private TestNode replicaOf(TestNode primary, String name) throws Exception {
+    TestNode replica = node(name).cloneFrom(primary);
+    primary.sql("SELECT pg_logical_emit_message(true, 'streams', '')");
+    until(() -> replica.look().streaming());
+    return replica;
+  }
+
+  private static void configure(TestNode node, String entry) throws Exception {
+    node.cluster = "{" + entry + ", " + node.cluster.substring(1);
+    node.resource.configure(node.cluster, false, TestNode.call());
+  }
+
+  /** Gives the replica what its leader publishes. */
+  private static boolean hears(TestNode replica, TestNode leader) throws Exception {
+    Set<Follower> followers =
+        Set.of(new Follower(NodeName.of(leader.name), OptionalLong.of(1L << 60)));
+    replica.look();
+    replica.resource.retainFor(
+        new Retention(followers, leader.look().slots(), List.of(leader.asSource()), Set.of()),
+        TestNode.call());
+    return true;
+  }
+
+  /** Lets restartpoints remove whatever only the archive needs. */
+  private static void forgetOldWal(TestNode primary, TestNode replica) throws Exception {
+    replica.sql("SELECT pg_drop_replication_slot('" + primary.name + "')");
+    segment(primary);
+    segment(primary);
+    primary.sql("CHECKPOINT");
+    String lsn = primary.ask("SELECT pg_current_wal_flush_lsn()");
+    until(() -> "t".equals(replica.ask("SELECT pg_last_wal_replay_lsn() >= '" + lsn + "'")));
+    replica.sql("CHECKPOINT");
+  }
+
+  private static void failOver(TestNode primary, TestNode replica) throws Exception {
+    replica.awaitWalOf(primary);
+    primary.resource.fence();
+    replica.look();
+    replica.promote();
+    replica.look();
+  }
+
+  private static void startAlone(TestNode node) throws Exception {
+    node.resource.start(
+        new StartRequest(Optional.empty(), Optional.empty(), node.cluster), new TestTask());
+  }
+
+  /** Writes one row, and returns the finished segment that has it. */
+  private static String segment(TestNode primary) throws Exception {
+    primary.sql("INSERT INTO t VALUES (1)");
+    return primary.ask("SELECT pg_walfile_name(pg_switch_wal() - 1)");
+  }
+
+  private static String archived(TestNode primary) throws Exception {
+    String name = segment(primary);
+    until(() -> name.equals(primary.ask("SELECT last_archived_wal FROM pg_stat_archiver")));
+    return name;
+  }
+
+  private static void until(Callable<Boolean> condition) {
+    await().atMost(Duration.ofSeconds(30)).until(condition);
+  }
+}
