@@ -146,7 +146,14 @@ class HealthRulesTest {
   }
 
   @Test
-  void aLeaderWhoseServerIsOnlyBusyStaysThePrimary() {
+  void aLeaderWhoseServerIsStillInRecoveryIsNoPrimary() {
+    Statuses leader = Statuses.primary().with(s -> s.role = Role.REPLICA);
+
+    assertThat(code("/primary", leader)).isEqualTo(503);
+    assertThat(code("/leader", leader)).isEqualTo(200);
+  }
+
+  @Test void aLeaderWhoseServerIsOnlyBusyStaysThePrimary() {
     assertThat(code("/primary", Statuses.primary().with(s -> s.running = RunPhase.UNRESPONSIVE)))
         .isEqualTo(200);
   }
