@@ -9,6 +9,7 @@ import io.matriarch.core.api.SystemTicker;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
+import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.Watchdog;
 import io.matriarch.postgres.leash.Leash;
 import java.nio.file.Files;
@@ -141,6 +142,28 @@ abstract class LeashContract {
     }
     leash.free(WITHIN);
     a.sql("SELECT pg_sleep(3.5)");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aProgramThatHasTheNumberInAStaleLockFileIsLeftAlone(boolean inData) throws Exception {
+    a.stop(StopMode.IMMEDIATE);
+    Process stranger =
+        new ProcessBuilder("sleep", "600")
+            .directory((inData ? a.dataDir : harness.folder()).toFile())
+            .start();
+    try {
+      a.leaveLockFile(a.dataDir.resolve("postmaster.pid"), stranger.pid() + "\n");
+      guardFor(LONG);
+      a.startAsPrimary();
+
+      guardFor(Duration.ZERO);
+
+      await().atMost(SOON).until(() -> a.look().running() == RunPhase.STOPPED);
+      assertThat(stranger.isAlive()).isTrue();
+    } finally {
+      stranger.destroyForcibly();
+    }
   }
 
   @Test

@@ -257,6 +257,11 @@ final class TestNode {
     return new ProcessBuilder("kill", "-" + name, pid).start().waitFor() == 0;
   }
 
+  /** A file of the server's user, as a power cut may leave it. */
+  void leaveLockFile(Path file, String content) throws IOException {
+    Files.setOwner(Files.writeString(file, content), Files.getOwner(dataDir));
+  }
+
   void killPostmaster() throws IOException {
     ProcessHandle.of(pid()).orElseThrow().destroyForcibly();
   }

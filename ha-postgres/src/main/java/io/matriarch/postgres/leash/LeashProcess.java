@@ -117,6 +117,7 @@ final class LeashProcess {
   /** Whether the server is as a leash suspends it: the postmaster is stopped, and no child runs. */
   static boolean hasSuspended(Path dataDir) {
     return PostmasterFile.read(dataDir)
+        .filter(file -> ProcessFiles.workplace(file.pid()).equals(ProcessFiles.place(dataDir)))
         .flatMap(file -> ProcessHandle.of(file.pid()))
         .filter(postmaster -> field(postmaster, STATE).equals(Optional.of("T")))
         .filter(postmaster -> postmaster.children().noneMatch(LeashProcess::runs))

@@ -90,6 +90,15 @@ public final class ProcessFiles {
     }
   }
 
+  /** The {@link #place} in which a process works; empty if it has ended, or cannot be seen. */
+  public static Optional<Object> workplace(long pid) {
+    try {
+      return read(pid, process -> place(process.resolve("cwd")));
+    } catch (IOException goneOrNotOurs) {
+      return Optional.empty();
+    }
+  }
+
   /** Device and inode of a directory; empty if it is not there. */
   public static Optional<Object> place(Path directory) {
     try {

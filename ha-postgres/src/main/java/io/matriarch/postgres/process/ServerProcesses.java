@@ -58,12 +58,12 @@ final class ServerProcesses {
   List<Long> all() {
     Set<Object> places = new HashSet<>();
     ProcessFiles.place(dataDir).ifPresent(places::add);
-    last().ifPresent(pid -> workplace(pid).ifPresent(places::add));
+    last().ifPresent(pid -> ProcessFiles.workplace(pid).ifPresent(places::add));
     List<Long> found = new ArrayList<>();
     try (DirectoryStream<Path> processes = Files.newDirectoryStream(PROC, "[0-9]*")) {
       for (Path process : processes) {
         long pid = Long.parseLong(process.getFileName().toString());
-        if (isNamed(pid) && workplace(pid).filter(places::contains).isPresent()) {
+        if (isNamed(pid) && ProcessFiles.workplace(pid).filter(places::contains).isPresent()) {
           found.add(pid);
         }
       }
@@ -79,9 +79,10 @@ final class ServerProcesses {
       return false;
     }
     if (Files.isDirectory(PROC.resolve("self"))) {
-      return workplace(file.pid())
-          .filter(place -> ProcessFiles.place(dataDir).equals(Optional.of(place)))
-          .isPresent();
+      return ProcessFiles.workplace(file.pid())
+              .filter(place -> ProcessFiles.place(dataDir).equals(Optional.of(place)))
+              .isPresent()
+          && (isNamed(file.pid()) || mayShareMemory(file.pid()));
     }
     long started =
         ProcessHandle.of(file.pid())
@@ -89,6 +90,21 @@ final class ServerProcesses {
             .map(Instant::getEpochSecond)
             .orElse(0L);
     return Math.abs(started - file.startedAt()) <= 3;
+  }
+
+  /**
+   * A stale file may name any program, also a shell in the data directory. A server of another name
+   * has System V shared memory before it can write. What cannot be seen counts as a server.
+   */
+  private static boolean mayShareMemory(long pid) {
+    try {
+      return ProcessFiles.read(
+              pid,
+              process -> Files.readString(process.resolve("maps"), StandardCharsets.ISO_8859_1))
+          .contains("SYSV");
+    } catch (IOException notVisible) {
+      return true;
+    }
   }
 
   /** This one is the postmaster. */
@@ -220,14 +236,6 @@ final class ServerProcesses {
     try {
       return Optional.of(Files.readString(PROC.resolve(pid + "/comm")).strip());
     } catch (IOException gone) {
-      return Optional.empty();
-    }
-  }
-
-  private static Optional<Object> workplace(long pid) {
-    try {
-      return ProcessFiles.read(pid, process -> ProcessFiles.place(process.resolve("cwd")));
-    } catch (IOException goneOrNotOurs) {
       return Optional.empty();
     }
   }

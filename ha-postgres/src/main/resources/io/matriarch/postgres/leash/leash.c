@@ -92,10 +92,14 @@ static int is_same(struct stat a, struct stat b) {
   return a.st_ino != 0 && a.st_ino == b.st_ino && a.st_dev == b.st_dev;
 }
 
+static int works_in_data(int process) {
+  struct stat path;
+  return stat(data, &path) == 0 && is_same(place_of(process), path);
+}
+
 /* True in the data directory, and where the postmaster works if that is no longer the same. */
 static int works_here(int process) {
-  struct stat place = place_of(process), path;
-  return (stat(data, &path) == 0 && is_same(place, path)) || is_same(place, place_of(postmaster));
+  return works_in_data(process) || is_same(place_of(process), place_of(postmaster));
 }
 
 static int open_process(pid_t pid) {
@@ -139,13 +143,26 @@ static int noted_pid(void) {
   return noted;
 }
 
+/* A stale lock file may name any program, also a shell in the data directory. A server of another
+ * name has System V shared memory before it can write. What cannot be seen counts as a server. */
+static int is_stranger(int process) {
+  if (strstr(name_of(process), "post") != NULL) return 0;
+  FILE *maps = fdopen(openat(process, "maps", O_RDONLY | O_CLOEXEC), "r");
+  if (maps == NULL) return 0;
+  char line[256];
+  int shares = 0;
+  while (!shares && fgets(line, sizeof line, maps) != NULL) shares = strstr(line, "SYSV") != NULL;
+  fclose(maps);
+  return !shares;
+}
+
 /* Holds on to the postmaster until it ends: its directory may be renamed or detached meanwhile. */
 static void find_postmaster(void) {
   if (place_of(postmaster).st_ino == 0) {
     if (postmaster >= 0) close(postmaster);
     postmaster_pid = noted_pid();
     postmaster = postmaster_pid > 1 ? open_process(postmaster_pid) : -1;
-    if (!works_here(postmaster)) {
+    if (!works_in_data(postmaster) || is_stranger(postmaster)) {
       if (postmaster >= 0) close(postmaster);
       postmaster = -1;
       postmaster_pid = 0;

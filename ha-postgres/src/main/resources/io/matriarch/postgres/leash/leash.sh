@@ -66,6 +66,13 @@ look_at() {
 # What both know of the server: how many signals it had to get, and its postmaster.
 write_down() { echo "$signals $postmaster $begun $program" 1<>"$server"; }
 
+# is_stranger PID, after look_at: a stale lock file may name any program. See leash.c.
+is_stranger() {
+  case $called in *post*) return 1 ;; esac
+  grep -qs SYSV "/proc/$1/maps"
+  [ $? -eq 1 ]
+}
+
 # Sets postmaster, or 0. It counts until it ends: its directory may be renamed or detached meanwhile.
 find_postmaster() {
   read -r signals postmaster begun program <"$server"
@@ -76,7 +83,7 @@ find_postmaster() {
   postmaster=0
   read -r noted <"$data/postmaster.pid" || noted=0
   case $noted in *[!0-9]* | '' | 0) return ;; esac
-  look_around && look_at "$noted" || return
+  look_around && look_at "$noted" && ! is_stranger "$noted" || return
   for process in $here; do
     [ "$process" != "$noted" ] || postmaster=$noted begun=$since program=$called
   done

@@ -82,8 +82,17 @@ class ServerProcessesTest {
   void mayHaveAnotherName() throws Exception {
     Process server = server("another");
 
-    assertThat(isServer()).isTrue();
-    assertThat(new ServerProcesses(data, "/opt/another").all()).containsExactly(server.pid());
+    ServerProcesses processes = new ServerProcesses(data, "/opt/another");
+    assertThat(PostmasterFile.read(data).filter(processes::isServer)).isPresent();
+    assertThat(processes.all()).containsExactly(server.pid());
+  }
+
+  @Test
+  @DisplayName("are not another program that works in their directory and has a stale number")
+  void areNoOtherProgram() throws Exception {
+    server("another");
+
+    assertThat(isServer()).isFalse();
   }
 
   /** Starts a program for which another directory stands at the given one's path. */
