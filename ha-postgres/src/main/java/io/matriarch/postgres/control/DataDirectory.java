@@ -8,11 +8,12 @@ import java.nio.channels.WritableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -198,24 +199,27 @@ public final class DataDirectory {
     Files.deleteIfExists(path.resolve("recovery.signal"));
   }
 
-  /** Replaces a file as a whole; it belongs to the user and only the user can read it. */
+  /**
+   * Replaces a file as a whole, and returns when it is on the disk. It belongs to the user and only
+   * the user can read it.
+   */
   public void write(Path file, String content) throws IOException {
     write(file, bytes(content));
   }
 
   /** Likewise. */
   public void write(Path file, byte[] content) throws IOException {
-    replace(file, content, PRIVATE, false);
+    replace(file, content, PRIVATE);
   }
 
   /** Likewise, but the group can read it if it can read the data directory. */
   public void writeForServer(Path file, byte[] content) throws IOException {
-    replace(file, content, serverMode(), false);
+    replace(file, content, serverMode());
   }
 
-  /** Likewise, and the content is on the disk before it gets the name. */
+  /** Likewise, for text. */
   public void writeSynced(Path file, String content) throws IOException {
-    replace(file, bytes(content), serverMode(), true);
+    writeForServer(file, bytes(content));
   }
 
   private String serverMode() throws IOException {
@@ -229,7 +233,10 @@ public final class DataDirectory {
     return content.getBytes(StandardCharsets.UTF_8);
   }
 
-  private void replace(Path file, byte[] content, String mode, boolean sync) throws IOException {
+  private void replace(Path file, byte[] content, String mode) throws IOException {
+    if (stands(file, content, mode)) {
+      return;
+    }
     Path fresh = file.resolveSibling(file.getFileName() + ".new");
     Files.createDirectories(file.toAbsolutePath().getParent());
     Files.deleteIfExists(fresh);
@@ -249,10 +256,15 @@ public final class DataDirectory {
       // Not at creation, where the umask may take it away.
       Files.setPosixFilePermissions(fresh, PosixFilePermissions.fromString(mode));
     }
-    if (sync) {
-      Disk.sync(fresh);
-    }
-    Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    Disk.replace(fresh, file);
+  }
+
+  /** A file that would stay the same costs no wait for the disk, and no room on it. */
+  private boolean stands(Path file, byte[] content, String mode) throws IOException {
+    return Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
+        && user.owns(file)
+        && PosixFilePermissions.toString(Files.getPosixFilePermissions(file)).equals(mode)
+        && Arrays.equals(Files.readAllBytes(file), content);
   }
 
   /** Lines of a file of the directory; empty if it is not there. */

@@ -14,6 +14,7 @@ import java.nio.file.StandardOpenOption;
 public final class Disk {
   private static final Path MOUNTS = Path.of("/proc/self/mountinfo");
   private static final int MOUNT_POINT = 4;
+  private static final long WAL_SEGMENT = 16L << 20;
 
   private Disk() {}
 
@@ -21,6 +22,12 @@ public final class Disk {
   public static void move(Path from, Path to) throws IOException {
     Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
     sync(to.toAbsolutePath().getParent());
+  }
+
+  /** Puts a new file in the place of another. After a crash one of the two is there, and whole. */
+  public static void replace(Path fresh, Path file) throws IOException {
+    sync(fresh);
+    move(fresh, file);
   }
 
   /** Waits until a file's content, or a directory's names, are on the disk. */
@@ -42,6 +49,11 @@ public final class Disk {
       there = there.getParent();
     }
     return Files.getFileStore(there).getUsableSpace();
+  }
+
+  /** Whether the file system of this directory has less room than a usual WAL segment needs. */
+  public static boolean isFull(Path directory) {
+    return Files.isDirectory(directory) && directory.toFile().getUsableSpace() < WAL_SEGMENT;
   }
 
   /** Throws what making something there would end with; touches nothing. */

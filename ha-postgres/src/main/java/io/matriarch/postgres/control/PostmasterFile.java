@@ -37,13 +37,13 @@ public record PostmasterFile(
   }
 
   /**
-   * Removes a file in which nothing stands: its server was killed after it had made the file and
-   * before it had written anything, and no other would start beside it. To be called while nobody
-   * works in the directory, since a server that starts has such a file for a moment.
+   * Removes a file that names no process, as a kill or a power cut may leave it: no server would
+   * start beside it. To be called while nobody works in the directory, since a server that starts
+   * has an empty file for a moment.
    */
-  public static void removeIfEmpty(Path dataDir) throws IOException {
+  public static void removeIfDamaged(Path dataDir) throws IOException {
     Path file = dataDir.resolve(NAME);
-    if (Files.exists(file) && Files.size(file) == 0) {
+    if (Files.isReadable(file) && read(dataDir).filter(lock -> lock.pid() != 0).isEmpty()) {
       Files.delete(file);
     }
   }

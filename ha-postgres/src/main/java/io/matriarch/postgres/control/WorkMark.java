@@ -139,8 +139,7 @@ public final class WorkMark {
       }
       Path fresh = file.resolveSibling(file.getFileName() + ".tmp");
       Files.writeString(fresh, text + former);
-      Disk.sync(fresh);
-      Disk.move(fresh, file);
+      Disk.replace(fresh, file);
     } catch (IOException e) {
       throw new ResourceException("cannot write " + file + ": " + Disk.reason(e), e);
     }

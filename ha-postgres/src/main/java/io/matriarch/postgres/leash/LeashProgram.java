@@ -1,12 +1,12 @@
 package io.matriarch.postgres.leash;
 
+import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.os.Environment;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -92,7 +92,7 @@ public final class LeashProgram {
       Path whole = Files.createTempFile(cache, "leash", ".sh", ours());
       try {
         Files.write(whole, source);
-        Files.move(whole, program, StandardCopyOption.ATOMIC_MOVE);
+        Disk.replace(whole, program);
       } finally {
         Files.deleteIfExists(whole);
       }
@@ -144,7 +144,7 @@ public final class LeashProgram {
                 + ": "
                 + Files.readString(log, StandardCharsets.UTF_8).lines().findFirst().orElse(""));
       }
-      Files.move(out, program, StandardCopyOption.ATOMIC_MOVE);
+      Disk.replace(out, program);
     } finally {
       for (Path file : List.of(folder.resolve(SOURCE), out, log, folder)) {
         Files.deleteIfExists(file);

@@ -3,12 +3,12 @@ package io.matriarch.postgres.predecessor;
 import io.matriarch.core.api.ConfigHistory;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.control.NodeFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.slf4j.Logger;
@@ -57,8 +57,7 @@ public final class ConfigHistoryFile {
           temporary,
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
       Files.writeString(temporary, history.toJson());
-      Files.move(
-          temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      Disk.replace(temporary, file);
     } catch (IOException e) {
       LOG.warn("{}: cannot be written, so this member forgets the history at its end", file);
     }

@@ -2,12 +2,14 @@ package io.matriarch.postgres.predecessor;
 
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Versioned;
+import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.postgres.control.Disk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -55,6 +57,7 @@ public final class DynamicConfigCache {
     Optional<String> current =
         status
             .view()
+            .filter(view -> !isOfAnotherCluster(status, view))
             .flatMap(view -> view.config())
             .map(Versioned::value)
             .filter(ClusterConfig::isUsable)
@@ -68,6 +71,12 @@ public final class DynamicConfigCache {
     } catch (IOException e) {
       LOG.warn("{}: cannot be written ({})", file, e.getMessage());
     }
+  }
+
+  private static boolean isOfAnotherCluster(NodeStatus status, ClusterView view) {
+    Optional<String> cluster = view.initialize().map(Versioned::value).filter(id -> !id.isEmpty());
+    Optional<String> own = status.report().flatMap(ResourceReport::systemId);
+    return cluster.isPresent() && own.isPresent() && !cluster.equals(own);
   }
 
   private void replace(String text) throws IOException {
@@ -84,8 +93,7 @@ public final class DynamicConfigCache {
         view.setOwner(directory.owner());
         view.setGroup(directory.group());
       }
-      Files.move(
-          temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      Disk.replace(temporary, file);
     } finally {
       Files.deleteIfExists(temporary);
     }

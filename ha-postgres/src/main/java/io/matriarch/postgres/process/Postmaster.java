@@ -7,6 +7,7 @@ import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.postgres.PostgresConfig;
 import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.control.PostmasterFile;
+import io.matriarch.postgres.os.CommandResult;
 import io.matriarch.postgres.os.CommandRunner;
 import io.matriarch.postgres.os.OsUser;
 import io.matriarch.postgres.os.Poll;
@@ -196,8 +197,11 @@ public final class Postmaster {
     }
   }
 
-  /** A stale file may name a process id that somebody else has now; the server shall ignore it. */
-  private Map<String, String> environment() {
+  /**
+   * The environment of a server, also of one in single-user mode. A stale file may name a process
+   * id that somebody else has now; the server shall ignore it.
+   */
+  public Map<String, String> environment() {
     Map<String, String> all = new TreeMap<>(environment.get());
     PostmasterFile.read(config.dataDir())
         .ifPresent(file -> all.put("PG_GRANDPARENT_PID", Long.toString(file.pid())));
@@ -295,8 +299,8 @@ public final class Postmaster {
   }
 
   /**
-   * Ends backends that a killed postmaster left behind: they would write on, and block a start. An
-   * empty lock file of such a postmaster would block it, too, and is removed.
+   * Ends backends that a killed postmaster left behind: they would write on, and block a start. A
+   * damaged lock file of such a postmaster would block it, too, and is removed.
    *
    * @throws ResourceException some could not be ended by the deadline, or the file not be removed
    */
@@ -319,10 +323,27 @@ public final class Postmaster {
           "processes of a former server still run: " + processes.all() + "; end them by hand");
     }
     try {
-      PostmasterFile.removeIfEmpty(config.dataDir());
+      PostmasterFile.removeIfDamaged(config.dataDir());
     } catch (IOException e) {
-      throw new ResourceException("cannot remove an empty lock file: " + e.getMessage(), e);
+      throw new ResourceException("cannot remove a damaged lock file: " + e.getMessage(), e);
     }
+  }
+
+  /**
+   * Removes stale lock files of the sockets, after a launch that failed.
+   *
+   * @param command the server's command line, with which it is asked for its socket directories
+   * @return whether there were any
+   */
+  public boolean removeStaleSocketLocks(List<String> command, MonoTime deadline)
+      throws ResourceException, InterruptedException {
+    List<String> question = new ArrayList<>(command);
+    question.addAll(1, List.of("-C", "unix_socket_directories"));
+    CommandResult answer = runner.run(question, environment.get(), deadline);
+    String directories = answer.output().lines().reduce("", (earlier, last) -> last);
+    return answer.succeeded()
+        && !alive()
+        && SocketLocks.removeStale(directories, config.port(), config.dataDir());
   }
 
   /** Waits for the server's end, and kills a suspended one; false if the deadline came first. */

@@ -50,7 +50,8 @@ final class IncludeFile {
     this.path = path;
     this.databases = databases;
     try {
-      text = new String(Files.readAllBytes(path), StandardCharsets.UTF_8);
+      // A power cut may leave a file full of zeros.
+      text = new String(Files.readAllBytes(path), StandardCharsets.UTF_8).replace("\0", "");
     } catch (IOException absent) {
       return;
     }
@@ -101,7 +102,7 @@ final class IncludeFile {
     try {
       // An agent that runs as root must not write through another user's link.
       Files.deleteIfExists(beside);
-      Files.writeString(beside, fresh, StandardOpenOption.CREATE_NEW);
+      Files.writeString(beside, fresh, StandardOpenOption.CREATE_NEW, StandardOpenOption.SYNC);
       Files.setPosixFilePermissions(beside, PosixFilePermissions.fromString("rw-r--r--"));
       Files.move(beside, path, StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {

@@ -135,4 +135,13 @@ class PgBouncerFilesTest {
   void takesOnlyOneHostFromTheStore(String host) {
     assertThat(IncludeFile.isHost(host)).isFalse();
   }
+
+  @Test
+  void aFileFullOfZerosIsWrittenAnew() throws Exception {
+    Path path = Files.write(folder.resolve("databases.ini"), new byte[120]);
+
+    new IncludeFile(path, Map.of()).write(PRIMARY, IncludeFile.State.RUNNING);
+
+    assertThat(new IncludeFile(path, Map.of()).primary()).isEqualTo(PRIMARY);
+  }
 }

@@ -174,10 +174,10 @@ public final class BootstrapTask {
     List<String> lines = instance.config().bootstrapPgHba();
     if (settings.pgHba().isEmpty() && !lines.isEmpty()) {
       Path configured = instance.files().hba();
-      Files.writeString(
-          Files.exists(configured) ? configured : instance.data().path().resolve("pg_hba.conf"),
-          "\n" + String.join("\n", lines) + "\n",
-          StandardOpenOption.APPEND);
+      Path file =
+          Files.exists(configured) ? configured : instance.data().path().resolve("pg_hba.conf");
+      Files.writeString(file, "\n" + String.join("\n", lines) + "\n", StandardOpenOption.APPEND);
+      Disk.sync(file);
     }
   }
 

@@ -6,7 +6,6 @@ import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
 import io.matriarch.core.resource.TaskStage;
-import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.os.CommandResult;
 import io.matriarch.postgres.os.ProgressMonitor;
@@ -56,8 +55,6 @@ final class BaseBackup {
       task.checkCancelled();
       // Whatever starts it next must not start it as a primary.
       instance.data().write(copy.resolve("standby.signal"), "");
-      Disk.sync(copy.resolve("standby.signal"));
-      Disk.sync(copy);
       place.complete(copy);
       return place.takePlace();
     } catch (IOException e) {

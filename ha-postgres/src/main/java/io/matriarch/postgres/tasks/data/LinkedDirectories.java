@@ -105,7 +105,7 @@ public final class LinkedDirectories {
     }
     List<String> own = made.stream().filter(path -> path.contains(chosen)).toList();
     if (!own.isEmpty()) {
-      Files.write(notes(copy), own);
+      data.write(notes(copy), String.join("\n", own) + "\n");
     }
     for (String path : made) {
       data.create(Path.of(path));

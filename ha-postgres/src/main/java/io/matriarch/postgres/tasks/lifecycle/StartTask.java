@@ -123,6 +123,13 @@ public final class StartTask {
     Optional<Failure> failure = Optional.empty();
     while (true) {
       Optional<String> complaint = tryLaunch(controlled, fences, task);
+      if (complaint.isPresent()
+          && instance
+              .postmaster()
+              .removeStaleSocketLocks(commandLine(controlled), instance.limit(task))) {
+        beforeRelaunch(permit, task);
+        complaint = tryLaunch(controlled, fences, task);
+      }
       if (complaint.isEmpty()) {
         break;
       }
@@ -226,11 +233,7 @@ public final class StartTask {
       throws ResourceException, TaskCancelled, InterruptedException {
     task.checkCancelled();
     Map<String, String> given = given(controlled);
-    instance
-        .postmaster()
-        .launch(
-            instance.files().commandLine(instance.programs().path("postgres"), controlled),
-            fencesSeen);
+    instance.postmaster().launch(commandLine(controlled), fencesSeen);
     instance.hint().run();
     RecoveryLimit limit = new RecoveryLimit(instance, task, instance.data().hasStandbySignal());
     boolean ready;
@@ -256,6 +259,10 @@ public final class StartTask {
     instance.files().libraries().started(given);
     instance.files().lastGood().ranWith(given, instance.postmaster().pid());
     return Optional.empty();
+  }
+
+  private List<String> commandLine(Map<String, String> controlled) throws ResourceException {
+    return instance.files().commandLine(instance.programs().path("postgres"), controlled);
   }
 
   private boolean acceptsConnections(TaskContext task) throws TaskCancelled {

@@ -82,6 +82,7 @@ final class CrashRecovery {
 
   private CommandResult recover(TaskContext task) throws ResourceException, InterruptedException {
     Map<String, String> environment = new HashMap<>(instance.workers().environment());
+    environment.putAll(instance.postmaster().environment());
     environment.put("LC_ALL", "C");
     // An archive command that always fails keeps what is not archived, and what pg_rewind needs.
     return instance
