@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Lists what of a server may stand still. A query that fails or is slow is no evidence by itself,
@@ -23,13 +24,15 @@ final class Examination {
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
 
   private final Instance instance;
+  private final Refusals refusals;
   private Map<ProcessSigns, String> lastWork = Map.of();
   private long shutdownSteps;
   private Optional<Lsn> lastFlushed = Optional.empty();
   private volatile MonoTime flushedAt = MonoTime.MIN;
 
-  Examination(Instance instance) {
+  Examination(Instance instance, Refusals refusals) {
     this.instance = instance;
+    this.refusals = refusals;
   }
 
   /**
@@ -62,12 +65,16 @@ final class Examination {
         flushedAt = instance.ticker().now();
       }
       lastFlushed = Optional.of(flushed);
-      return DiskWaitQuery.ask(instance.admin(), deadline).stream()
-          .filter(wait -> wait.forWal() || new ProcessSigns(wait.pid()).bytes().isPresent())
-          .map(wait -> diskCall(wait, flushed))
-          .toList();
+      Stream<Standstill> calls =
+          DiskWaitQuery.ask(instance.admin(), deadline).stream()
+              .filter(wait -> wait.forWal() || new ProcessSigns(wait.pid()).bytes().isPresent())
+              .map(wait -> diskCall(wait, flushed));
+      return Stream.concat(calls, refusals.probe().stream()).toList();
     } catch (SQLException unanswered) {
-      return uninterruptibleSleeps(postmaster, child -> !child.worksInBackground());
+      return refusals
+          .of(unanswered)
+          .map(List::of)
+          .orElseGet(() -> uninterruptibleSleeps(postmaster, child -> !child.worksInBackground()));
     }
   }
 

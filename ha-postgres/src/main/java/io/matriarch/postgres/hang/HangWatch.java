@@ -29,6 +29,7 @@ public final class HangWatch implements AutoCloseable {
       "the agent cannot read the data directory: the disk does not answer";
 
   private final Instance instance;
+  private final Refusals refusals;
   private final Examination examination;
 
   /** When the looks began that have not returned. All their waits but those for files are timed. */
@@ -48,7 +49,8 @@ public final class HangWatch implements AutoCloseable {
 
   public HangWatch(Instance instance) {
     this.instance = instance;
-    this.examination = new Examination(instance);
+    this.refusals = new Refusals(instance);
+    this.examination = new Examination(instance, refusals);
   }
 
   /** The report of a look, or the last one if a new look would only hang too. */
@@ -128,6 +130,7 @@ public final class HangWatch implements AutoCloseable {
     looks.add(begin);
     try {
       ResourceReport report = look.get();
+      refusals.look();
       remember(report, serverOf(report));
       return report;
     } finally {

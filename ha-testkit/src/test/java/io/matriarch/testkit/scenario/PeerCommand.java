@@ -54,6 +54,9 @@ final class PeerCommand implements Command {
     if (words.has("streams_from_primary")) {
       return new Tags(Map.of("streams_from_primary", true));
     }
+    if (words.has("disk_full")) {
+      return new Tags(Map.of("disk_full", true));
+    }
     if (words.has("detached")) {
       return new Tags(Map.of("voting", true, "detached", true));
     }

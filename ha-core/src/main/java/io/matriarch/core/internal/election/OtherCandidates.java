@@ -20,10 +20,13 @@ public final class OtherCandidates {
 
   private OtherCandidates() {}
 
-  /** Somebody who answered may lead and is not too far behind what was last published. */
+  /**
+   * Somebody who answered may lead, has room, and is not too far behind what was last published.
+   */
   public static boolean anyCouldLead(Situation s) {
     return s.survey().answers().values().stream()
         .filter(peer -> mayLead(s, peer))
+        .filter(peer -> !peer.tags().values().containsKey(Hangs.DISK_FULL))
         .anyMatch(peer -> farEnough(s, peer));
   }
 
