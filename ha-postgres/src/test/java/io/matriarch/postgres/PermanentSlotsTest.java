@@ -1,6 +1,7 @@
 package io.matriarch.postgres;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -10,6 +11,7 @@ import io.matriarch.core.resource.Follower;
 import io.matriarch.core.resource.Retention;
 import io.matriarch.core.resource.StartRequest;
 import io.matriarch.core.resource.StopMode;
+import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -18,10 +20,13 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.api.parallel.Resources;
 
 class PermanentSlotsTest {
   private static final String CLUSTER =
@@ -156,6 +161,55 @@ class PermanentSlotsTest {
     a.retainFor();
 
     assertThat(logicalSlots(a)).isEqualTo("theirs");
+  }
+
+  @Test
+  @ResourceLock(Resources.SYSTEM_ERR)
+  void aReplicaWarnsOfACopyWhosePluginItDoesNotAllow() throws Exception {
+    String newest = System.getenv("MATRIARCH_NEWEST_POSTGRES_BIN");
+    assumeTrue(newest != null, "no recent PostgreSQL");
+    TestNode primary = harness.node("primary").with(config -> config.binDir(Path.of(newest)));
+    TestNode c = harness.node("c").with(config -> config.binDir(Path.of(newest)));
+    primary.cluster = a.cluster;
+    c.cluster = a.cluster;
+    c.cloneFrom(primary.bootstrap());
+    assumeTrue(c.ask("SELECT current_setting('output_plugin_libraries', true)") != null);
+    c.sql("ALTER SYSTEM SET output_plugin_libraries = pgoutput");
+    configure(FEED, primary, c);
+    keepUntil(primary, c, () -> c.look().restartNeeded());
+    c.resource.restart(
+        new StartRequest(Optional.empty(), Optional.of(primary.asSource()), c.cluster),
+        new TestTask());
+    PrintStream log = System.err;
+    List<String> lines = new CopyOnWriteArrayList<>();
+    System.setErr(
+        new PrintStream(log, true) {
+          @Override
+          public void println(String line) {
+            lines.add(line);
+            log.println(line);
+          }
+        });
+    try {
+      primary.sql("CREATE TABLE t (x int); INSERT INTO t VALUES (1)");
+      assertThat(consume(primary)).isEqualTo("1");
+      keepUntil(
+          primary,
+          c,
+          () -> primary.look().slots().get("feed").equals(c.look().slots().get("feed")));
+    } finally {
+      System.setErr(log);
+    }
+    assertThat(lines)
+        .filteredOn(line -> line.contains("add test_decoding to output_plugin_libraries"))
+        .hasSize(1);
+
+    c.promote();
+    assertThatThrownBy(() -> consume(c)).hasMessageContaining("output_plugin_libraries");
+    c.sql("ALTER SYSTEM RESET output_plugin_libraries");
+    c.sql("SELECT pg_reload_conf()");
+    c.sql("INSERT INTO t VALUES (2)");
+    await().ignoreExceptions().until(() -> "2".equals(consume(c)));
   }
 
   @Test

@@ -23,6 +23,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.api.parallel.Resources;
 
 @DisplayName("A node that is described by code")
 class PostgresNodeBuilderTest {
@@ -126,6 +128,7 @@ class PostgresNodeBuilderTest {
 
   @Test
   @DisplayName("warns once if it has no leash")
+  @ResourceLock(Resources.SYSTEM_ERR)
   void aMissingLeashIsLogged() {
     PrintStream log = System.err;
     List<String> lines = new CopyOnWriteArrayList<>();

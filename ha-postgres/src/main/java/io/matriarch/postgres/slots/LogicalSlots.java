@@ -72,6 +72,7 @@ public final class LogicalSlots implements AutoCloseable {
   private final Map<String, Copy> fetched = new HashMap<>();
   private final Map<String, Integer> safeFromXmin = new HashMap<>();
   private final Set<String> unproven = new TreeSet<>();
+  private Set<String> undecodable = Set.of();
   private final Map<String, String> logged = new HashMap<>();
   private boolean mayHaveSlots = true;
 
@@ -154,6 +155,7 @@ public final class LogicalSlots implements AutoCloseable {
           noteCreated(
               own.values().stream().filter(LogicalSlot::valid).map(LogicalSlot::name).toList(),
               settings);
+      checkPlugins(own.values());
       fetched.keySet().removeIf(name -> primary || !wanted.contains(name));
       for (LogicalSlot slot : own.values()) {
         if (droppable.contains(slot.name())) {
@@ -180,6 +182,30 @@ public final class LogicalSlots implements AutoCloseable {
     if (!ready.isEmpty()) {
       instance.hint().run();
     }
+  }
+
+  /**
+   * A server that has {@code output_plugin_libraries} loads no other plugin. Copying and advancing
+   * a slot load none, so only the consumer would notice, after a failover. The list guards the
+   * server against replication roles, and is left to the operator.
+   */
+  private void checkPlugins(Collection<LogicalSlot> slots) throws SQLException {
+    Optional<List<String>> allowed =
+        ask("SELECT current_setting('output_plugin_libraries', true)")
+            .map(list -> List.of(list.replace("\"", "").strip().split("\\s*,\\s*", -1)));
+    Set<String> found = new TreeSet<>();
+    for (LogicalSlot slot : slots) {
+      if (allowed.filter(plugins -> !plugins.contains(slot.kind().plugin())).isPresent()) {
+        found.add(slot.name());
+        if (!undecodable.contains(slot.name())) {
+          LOG.warn(
+              "logical slot {}: this server would refuse its consumer; add {} to output_plugin_libraries",
+              slot.name(),
+              slot.kind().plugin());
+        }
+      }
+    }
+    undecodable = found;
   }
 
   private boolean serverSyncs() throws SQLException {
@@ -371,7 +397,11 @@ public final class LogicalSlots implements AutoCloseable {
     if (feedback && own.catalogXmin() - safeFromXmin.get(name) >= 0) {
       safeFromXmin.put(name, own.catalogXmin());
       unproven.remove(name);
-      info(name, "ready for a failover");
+      info(
+          name,
+          undecodable.contains(name)
+              ? "is current, but its plugin is not allowed here"
+              : "ready for a failover");
     }
   }
 
