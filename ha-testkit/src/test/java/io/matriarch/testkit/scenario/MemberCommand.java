@@ -15,13 +15,14 @@ import java.util.TreeMap;
 
 /**
  * What another member publishes: {@code member a primary 1:0/5000000 [starting|crashed]
- * [checkpoint-pending] [nofailover] [nosync] [sync_priority 2] [foreign]}, {@code member a replica
- * …}, {@code member a gone}. Members give no hint.
+ * [checkpoint-pending] [nofailover] [nosync] [sync_priority 2] [foreign] [at HOST]}, {@code member
+ * a empty}, {@code member a replica …}, {@code member a gone}. Members give no hint.
  */
 final class MemberCommand implements Command {
   @Override
   public void run(Stage stage, Words words) {
     NodeName name = words.name(1);
+    String host = words.after("at").orElse(name.value());
     if (words.has("gone")) {
       stage.store.members.remove(name);
       return;
@@ -32,14 +33,16 @@ final class MemberCommand implements Command {
         name,
         new MemberRecord(
             name,
-            ReportCommand.url(name.value()),
-            "http://" + name + ":8008/patroni",
+            ReportCommand.url(host),
+            "http://" + host + ":8008/patroni",
             words.has("starting")
                 ? RunState.STARTING
                 : words.has("crashed") ? RunState.CRASHED : RunState.RUNNING,
             words.has("primary")
                 ? Role.PRIMARY
-                : words.has("standby-leader") ? Role.STANDBY_LEADER : Role.REPLICA,
+                : words.has("standby-leader")
+                    ? Role.STANDBY_LEADER
+                    : words.has("empty") ? Role.UNINITIALIZED : Role.REPLICA,
             "4.1.0",
             tags(words),
             offset,

@@ -2,6 +2,7 @@ package io.matriarch.core.internal.machine;
 
 import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Hangs;
+import io.matriarch.core.internal.election.Identity;
 import io.matriarch.core.internal.election.RequiredPosition;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
@@ -101,6 +102,7 @@ final class ConditionTimers {
                     .standingClaim(standingClaim(old.standingClaim(), situation))
                     .creation(old.creation().filter(creation -> lasts(creation, situation)))
                     .build());
+    updateIdentity(draft, situation);
     draft.sync = draft.sync.leaving(SyncMembers.isToLeave(situation), draft.now);
     if (draft.watchdog.inherited()
         && situation.report().filter(ConditionTimers::tells).isPresent()) {
@@ -124,6 +126,19 @@ final class ConditionTimers {
       forgetOldVerdict(draft);
     }
     draft.switchover.returning().ifPresent(returning -> mayEnd(draft, returning));
+  }
+
+  private static void updateIdentity(Draft draft, Situation s) {
+    if (draft.leadership.ordersFound().isPresent()
+        && s.report().isPresent()
+        && s.dataOfThisCluster()) {
+      draft.leadership = draft.leadership.withOrdersFound(Optional.empty());
+    }
+    boolean taken = Identity.nameIsTaken(s);
+    draft.maintenance =
+        ifChanged(
+            draft.maintenance,
+            old -> old.withNameTakenSince(since(old.nameTakenSince(), taken, draft.now)));
   }
 
   /** Keeps the old object if the new one is equal, so the draft keeps its cached situation. */

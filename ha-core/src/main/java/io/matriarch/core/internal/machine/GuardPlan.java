@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.machine;
 
+import io.matriarch.core.internal.election.Identity;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.policy.ResourceFacts;
 import io.matriarch.core.internal.state.Creation;
@@ -25,7 +26,9 @@ final class GuardPlan {
             .filter(task -> !(task.spec() instanceof TaskSpec.Bootstrap))
             .isPresent();
     boolean mayBeWritable = becoming || ResourceFacts.mayBeWritable(draft.freeze());
-    if (!mayBeWritable || draft.freeze().leftAlone()) {
+    if (!mayBeWritable
+        || draft.freeze().leftAlone()
+        || Identity.serverIsForeign(draft.situation())) {
       return GuardOrders.NONE;
     }
     Optional<LeaseTimes> right = right(draft);

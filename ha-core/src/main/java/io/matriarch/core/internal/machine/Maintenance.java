@@ -2,6 +2,7 @@ package io.matriarch.core.internal.machine;
 
 import io.matriarch.core.internal.effect.ResourceEffect;
 import io.matriarch.core.internal.effect.StoreEffect;
+import io.matriarch.core.internal.election.Identity;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.maintenance.ConfigPublisher;
@@ -48,7 +49,7 @@ final class Maintenance {
   private Maintenance() {}
 
   static void plan(Draft draft, Function<Situation, Optional<SyncStep>> synchronizing) {
-    if (draft.requests.exiting()) {
+    if (draft.requests.exiting() || Identity.serverIsForeign(draft.situation())) {
       return;
     }
     StoreState store = draft.store;
@@ -192,8 +193,8 @@ final class Maintenance {
     ResourceState resource = draft.resource;
 
     boolean changed = !resource.configured().equals(Optional.of(draft.config.text()));
-    if (draft.store.view().isEmpty()
-        || !changed
+    if (!changed
+        || !draft.situation().dataOfThisCluster()
         || !resource.report().filter(report -> takesConfiguration(report, draft)).isPresent()
         || draft.tasks.running().isPresent()
         || resource.configuring().isPresent()

@@ -1,6 +1,7 @@
 package io.matriarch.core.internal.machine;
 
 import io.matriarch.core.internal.effect.WatchdogEffect;
+import io.matriarch.core.internal.election.Identity;
 import io.matriarch.core.internal.event.WatchdogEvent;
 import io.matriarch.core.internal.state.GuardOrders;
 import io.matriarch.core.internal.state.LeaseTimes;
@@ -47,6 +48,9 @@ final class WatchdogManager {
 
   /** Whoever has no right to be writable may shorten what was said before, never lengthen it. */
   private static GuardOrders wanted(Draft draft) {
+    if (Identity.serverIsForeign(draft.situation())) {
+      return draft.leadership.ordersFound().orElseThrow();
+    }
     if (draft.config.paused()
         || draft.freeze().inStandbyCluster() && GuardPlan.of(draft).equals(GuardOrders.NONE)) {
       return GuardOrders.NONE;

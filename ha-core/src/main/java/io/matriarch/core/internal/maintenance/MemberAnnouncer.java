@@ -1,6 +1,7 @@
 package io.matriarch.core.internal.maintenance;
 
 import io.matriarch.core.config.Timing;
+import io.matriarch.core.internal.election.Identity;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.internal.state.MaintenanceState;
@@ -11,8 +12,8 @@ import java.util.Optional;
 
 /**
  * Publishes the node's own record: at once when something that others act upon has changed or the
- * record has vanished, with every loop_wait if only positions have moved, and before it would
- * expire.
+ * record has vanished or was overwritten, with every loop_wait if only positions have moved, and
+ * before it would expire.
  */
 public final class MemberAnnouncer implements WritePlanner {
   private static final Duration GAP = Duration.ofSeconds(1);
@@ -22,7 +23,7 @@ public final class MemberAnnouncer implements WritePlanner {
 
   @Override
   public Optional<Write> plan(Situation s) {
-    if (s.view().isEmpty() || s.report().isEmpty()) {
+    if (s.view().isEmpty() || s.report().isEmpty() || Identity.nameIsTaken(s)) {
       return Optional.empty();
     }
     MemberRecord record = MemberRecordFactory.of(s.state());
@@ -30,7 +31,8 @@ public final class MemberAnnouncer implements WritePlanner {
     Optional<MemberRecord> last = maintenance.announced();
     boolean vanished =
         s.view().get().sentAt().isAfter(maintenance.announcedAt().plus(GAP))
-            && !s.view().get().members().containsKey(s.self());
+            && (!s.view().get().members().containsKey(s.self())
+                || Identity.namesake(s).isPresent());
     boolean failed = last.isEmpty() && s.reached(maintenance.announcedAt().plus(GAP));
     boolean first = last.isEmpty() && maintenance.announcedAt().equals(MonoTime.MIN);
     boolean moved = last.filter(old -> !old.equals(record)).isPresent();

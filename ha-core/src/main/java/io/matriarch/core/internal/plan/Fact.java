@@ -36,6 +36,14 @@ public enum Fact {
   INITIALIZE_STALE,
   /** The local data belongs to another cluster. */
   DATA_FOREIGN,
+  /** It did so at the first look, so this process has never answered for that server. */
+  SERVER_FOREIGN,
+  /** Another member is listed with data. */
+  MEMBER_HAS_DATA,
+  /** The member record of this name has another node's addresses, and this node does not lead. */
+  NAME_TAKEN,
+  /** That record has stood for too long to be one that an earlier process left behind. */
+  NAMESAKE_LIVES,
   /** Maintenance mode of something that has data. */
   PAUSED,
   /** A mode is switched on that this version respects and cannot carry out. */

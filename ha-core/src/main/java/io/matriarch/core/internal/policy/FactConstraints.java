@@ -8,8 +8,12 @@ import static io.matriarch.core.internal.plan.Fact.DETACH_DUE;
 import static io.matriarch.core.internal.plan.Fact.FETCH_DUE;
 import static io.matriarch.core.internal.plan.Fact.FETCH_OVERTAKEN;
 import static io.matriarch.core.internal.plan.Fact.MAY_CATCH_UP;
+import static io.matriarch.core.internal.plan.Fact.MEMBER_HAS_DATA;
+import static io.matriarch.core.internal.plan.Fact.NAMESAKE_LIVES;
+import static io.matriarch.core.internal.plan.Fact.NAME_TAKEN;
 import static io.matriarch.core.internal.plan.Fact.PEER_LEASE_BINDS;
 import static io.matriarch.core.internal.plan.Fact.PEER_LEASE_FORFEITED;
+import static io.matriarch.core.internal.plan.Fact.SERVER_FOREIGN;
 import static io.matriarch.core.internal.plan.Fact.SHUTDOWN_REQUESTED;
 import static io.matriarch.core.internal.plan.Fact.STREAM_AWAITED;
 import static io.matriarch.core.internal.plan.Fact.SYNC_SUPERSEDED;
@@ -64,7 +68,12 @@ public final class FactConstraints {
           whenever(SOURCE_CHECKPOINTED).then(LEADER_KNOWN),
           whenever(SOURCE_CHECKPOINTED, LEADER_IS_ME).then(LEASE_HELD),
           // Two identifiers to compare: the store's and the data's.
-          whenever(DATA_FOREIGN).then(INITIALIZED, REPORT_KNOWN));
+          whenever(DATA_FOREIGN).then(INITIALIZED, REPORT_KNOWN),
+          whenever(SERVER_FOREIGN).then(DATA_FOREIGN),
+          whenever(MEMBER_HAS_DATA).then(VIEW_KNOWN),
+          whenever(NAME_TAKEN).then(VIEW_KNOWN),
+          whenever(NAME_TAKEN).neither(LEASE_HELD, CLAIM_OPEN, KEY_IS_OURS, STATELESS),
+          whenever(NAMESAKE_LIVES).then(NAME_TAKEN));
 
   /** PermitFacts: a lease is in one state at a time, and its times are ordered. */
   private static final List<List<Clause>> LEASE =

@@ -1,6 +1,7 @@
 package io.matriarch.core.internal.policy;
 
 import io.matriarch.core.internal.election.FailoverRequests;
+import io.matriarch.core.internal.election.Identity;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.FactSet;
@@ -55,6 +56,10 @@ public final class ViewFacts implements FactFinder {
                     .flatMap(report -> report.systemId())
                     .filter(own -> !own.equals(s.initialize().get()))
                     .isPresent())
+        .with(Fact.SERVER_FOREIGN, Identity.serverIsForeign(s))
+        .with(Fact.MEMBER_HAS_DATA, Identity.memberWithData(s).isPresent())
+        .with(Fact.NAME_TAKEN, Identity.nameIsTaken(s))
+        .with(Fact.NAMESAKE_LIVES, Identity.namesakeLives(s))
         .with(Fact.PAUSED, s.state().leftAlone())
         .with(Fact.MODE_NOT_BUILT, !s.state().config().unbuiltModes().isEmpty())
         .with(Fact.REQUEST_FOR_ANOTHER, FailoverRequests.namesAnother(s))

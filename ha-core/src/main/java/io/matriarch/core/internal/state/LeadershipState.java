@@ -21,6 +21,8 @@ import java.util.Optional;
  * @param deposed the leader whose key the voters removed last
  * @param promotion why this node last claimed the lock as a replica
  * @param leaderGuarded a leader was seen at work outside of a pause, and no pause since
+ * @param ordersFound what the watchdog went by when this process began; empty once a look has shown
+ *     no other cluster's data
  */
 @RecordBuilder
 public record LeadershipState(
@@ -33,7 +35,8 @@ public record LeadershipState(
     MonoTime refusedUntil,
     Optional<Deposed> deposed,
     Optional<Promotion> promotion,
-    boolean leaderGuarded)
+    boolean leaderGuarded,
+    Optional<GuardOrders> ordersFound)
     implements LeadershipStateBuilder.With {
 
   /** A term, and when it was first seen. */
@@ -49,6 +52,7 @@ public record LeadershipState(
     return LeadershipStateBuilder.builder()
         .adoptedUntil(adoptedUntil)
         .refusedUntil(MonoTime.MIN)
+        .ordersFound(Optional.of(GuardOrders.NONE))
         .build();
   }
 

@@ -160,7 +160,8 @@ public record NodeState(
    */
   public NodeState inheriting(GuardOrders orders) {
     return with()
-        .leadership(leadership.withAdoptedUntil(orders.fenceAt()))
+        .leadership(
+            leadership.withAdoptedUntil(orders.fenceAt()).withOrdersFound(Optional.of(orders)))
         .watchdog(watchdog.inheriting(orders))
         .build();
   }

@@ -7,6 +7,7 @@ import static io.matriarch.core.internal.plan.LeaseGoal.RELEASE;
 import static io.matriarch.core.internal.policy.Rule.row;
 
 import io.matriarch.core.api.ExitReason;
+import io.matriarch.core.internal.election.Identity;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.Intent;
@@ -83,6 +84,19 @@ final class BootstrapRules {
           row("400.60", "The cluster exists and has no leader to clone")
               .when(Fact.INITIALIZED)
               .then(s -> Plan.hold(NONE, WAITING)),
+          row("400.65", "The store has forgotten the cluster, and a member has its data")
+              .when(Fact.MAY_BOOTSTRAP, Fact.MEMBER_HAS_DATA)
+              .unless(Fact.STANDBY_CLUSTER)
+              .then(
+                  s ->
+                      Plan.hold(
+                          NONE,
+                          WAITING
+                              + ": not creating a new cluster, since "
+                              + Identity.memberWithData(s)
+                                  .map(member -> member.name().value())
+                                  .orElse("a member")
+                              + " has data")),
           row("400.70", "Race to create the cluster")
               .when(Fact.MAY_BOOTSTRAP)
               .unless(Fact.MODE_NOT_BUILT, Fact.STANDBY_CLUSTER)

@@ -22,6 +22,10 @@ final class FencingRules {
 
   static final List<Rule> ROWS =
       List.of(
+          row("100.01", "Another cluster's server is left as it was found")
+              .when(Fact.SERVER_FOREIGN)
+              .unless(Fact.PAUSED)
+              .then(IdentityRules::leave),
           row("100.05", "Replicas have taken over from this suspended primary, or may have")
               .when(Fact.PRIMARY, Fact.PEER_LEASE_FORFEITED)
               .then(s -> fence("demoting self because my peer lease is over")),

@@ -6,6 +6,7 @@ import static io.matriarch.core.internal.plan.LeaseGoal.RELEASE;
 import static io.matriarch.core.internal.policy.Rule.row;
 
 import io.matriarch.core.api.ExitReason;
+import io.matriarch.core.internal.election.Identity;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.Intent;
@@ -13,6 +14,7 @@ import io.matriarch.core.internal.plan.Plan;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.policy.Rule;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.StopMode;
@@ -43,10 +45,33 @@ final class IdentityRules {
           row("310.10", "Nobody leads a cluster with another cluster's data")
               .when(Fact.LEASE_HELD)
               .then(s -> Plan.hold(RELEASE, mismatch(s))),
-          row("310.90", "This node does not belong here")
-              .then(
-                  s ->
-                      Plan.of(NONE, new Intent.Exit(new ExitReason(1, mismatch(s))), mismatch(s))));
+          row("310.90", "This node does not belong here").then(IdentityRules::leave));
+
+  static final List<Rule> NAMESAKE =
+      List.of(
+          row("320.10", "Another node renews the record of this name: end")
+              .when(Fact.NAMESAKE_LIVES)
+              .unless(Fact.PRIMARY, Fact.PAUSED)
+              .then(s -> exit(namesake(s) + "; stop it, or rename this node")),
+          row(
+                  "320.90",
+                  "Another node has this name, or had it: neither overwrite its record nor act for it")
+              .then(s -> Plan.hold(NONE, namesake(s) + ": waiting for its record to expire")));
+
+  static Plan leave(Situation s) {
+    return exit(mismatch(s));
+  }
+
+  private static Plan exit(String message) {
+    return Plan.of(NONE, new Intent.Exit(new ExitReason(1, message)), message);
+  }
+
+  private static String namesake(Situation s) {
+    return "there is already a node named '"
+        + s.self()
+        + "' at "
+        + Identity.namesake(s).map(MemberRecord::connUrl).orElse("another address");
+  }
 
   private static String problem(Situation s) {
     return s.report().flatMap(ResourceReport::problem).orElse("the data cannot be accessed");

@@ -24,6 +24,7 @@ public final class RuleTable {
               on(Fact.PEER_LEASE_FORFEITED, Fact.LEASE_HELD),
               off(),
               FencingRules.FORFEITED),
+          section("namesake", on(Fact.NAME_TAKEN), off(), IdentityRules.NAMESAKE),
           section("restart", on(Fact.RESTART_ORDERED, Fact.STARTED), off(), OrderRules.RESTART),
           section(
               "start",
