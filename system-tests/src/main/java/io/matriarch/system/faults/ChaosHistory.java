@@ -59,6 +59,13 @@ record ChaosHistory(
     return commits.stream().filter(Commit::acknowledged).toList();
   }
 
+  /** The breach, if a restore from the archive with these rows lacks an acknowledged commit. */
+  Optional<String> lostInArchive(Set<Long> restored) {
+    return some(
+        acknowledged().stream().filter(commit -> !restored.contains(commit.id())).toList(),
+        "acknowledged commits are missing in a restore from the archive");
+  }
+
   /** A commit that the primary acknowledged alone counts too: only that node may lead again. */
   private Optional<String> lost(Reading reading) {
     return some(

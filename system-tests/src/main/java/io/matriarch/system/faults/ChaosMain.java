@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 public final class ChaosMain {
   private static final int BAD_OPTION = 2;
 
-  /** Each new timeline keeps 16 MiB of WAL for a while, and the nodes' disks are small. */
+  /** Each restore replays all rounds of its cluster, and the nodes' disks are small. */
   private static final int ROUNDS_PER_CLUSTER = 8;
 
   /** As in the agents' logs. */
@@ -36,6 +36,7 @@ public final class ChaosMain {
   private final ChaosCounts counts = new ChaosCounts();
   private final List<String> schedule = new CopyOnWriteArrayList<>();
   private Optional<FaultCluster> cluster = Optional.empty();
+  private ChaosArchive archive;
   private int clusters;
   private int roundsOfCluster;
 
@@ -128,7 +129,9 @@ public final class ChaosMain {
     List<String> breaches;
     try {
       Duration ttl = Duration.ofSeconds(options.cluster().ttl());
-      breaches = new ChaosRound(cluster(), ttl, counts, line -> log("  " + line)).run(plan, fast);
+      FaultCluster running = cluster();
+      breaches =
+          new ChaosRound(running, archive, ttl, counts, line -> log("  " + line)).run(plan, fast);
     } catch (TrialException e) {
       breaches = List.of(String.valueOf(e.getMessage()));
     }
@@ -175,11 +178,17 @@ public final class ChaosMain {
   private FaultCluster cluster() throws IOException, InterruptedException {
     if (cluster.isEmpty()) {
       Files.createDirectories(home());
+      archive = new ChaosArchive(home().resolve("archive"), programs);
       ClusterNetwork network = options.cluster().namespaces() ? Namespaces.open(0) : new Loopback();
       cluster =
           Optional.of(
               FaultCluster.start(
-                  network, home(), programs, options.cluster(), options.cluster().program()));
+                  network,
+                  home(),
+                  programs,
+                  options.cluster(),
+                  options.cluster().program(),
+                  archive::in));
     }
     return cluster.get();
   }

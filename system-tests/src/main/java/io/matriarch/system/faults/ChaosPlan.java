@@ -1,5 +1,8 @@
 package io.matriarch.system.faults;
 
+import static io.matriarch.system.faults.ChaosStep.Kind.ARCHIVE_FAILS;
+import static io.matriarch.system.faults.ChaosStep.Kind.ARCHIVE_HANGS;
+import static io.matriarch.system.faults.ChaosStep.Kind.ARCHIVE_SLOW;
 import static io.matriarch.system.faults.ChaosStep.Kind.AWAIT_FAILOVER;
 import static io.matriarch.system.faults.ChaosStep.Kind.CANCEL_WAITS;
 import static io.matriarch.system.faults.ChaosStep.Kind.CHANGE_MODE;
@@ -13,7 +16,9 @@ import static io.matriarch.system.faults.ChaosStep.Kind.KILL_AGENT;
 import static io.matriarch.system.faults.ChaosStep.Kind.KILL_NODE;
 import static io.matriarch.system.faults.ChaosStep.Kind.KILL_POSTMASTER;
 import static io.matriarch.system.faults.ChaosStep.Kind.LONG_BLIP;
+import static io.matriarch.system.faults.ChaosStep.Kind.LONG_QUERIES;
 import static io.matriarch.system.faults.ChaosStep.Kind.PAUSE_REPLAY;
+import static io.matriarch.system.faults.ChaosStep.Kind.POWER_CUT;
 import static io.matriarch.system.faults.ChaosStep.Kind.REQUIRE_FAILOVER;
 import static io.matriarch.system.faults.ChaosStep.Kind.RESTART;
 import static io.matriarch.system.faults.ChaosStep.Kind.RESUME;
@@ -29,6 +34,7 @@ import io.matriarch.system.faults.ChaosMode.Setting;
 import io.matriarch.system.faults.ChaosStep.Kind;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -40,6 +46,9 @@ import java.util.stream.Stream;
  * @param setting in force when the first step is taken
  */
 record ChaosPlan(Setting setting, List<ChaosStep> steps) {
+  /** Chosen so that the first three rounds of {@code ./verify} have each fault of that stream. */
+  private static final long SECOND_STREAM = 13_907;
+
   /** How a round has fast failover. */
   enum FastFailover {
     OFF,
@@ -57,7 +66,43 @@ record ChaosPlan(Setting setting, List<ChaosStep> steps) {
 
   /** Every third seed prefers silent faults. */
   static ChaosPlan draw(long seed, List<ChaosMode> modes, int nodes) {
-    return new Draw(new SplittableRandom(seed), modes, nodes - 1, seed % 3 == 0).plan();
+    ChaosPlan plan = new Draw(new SplittableRandom(seed), modes, nodes - 1, seed % 3 == 0).plan();
+    return plan.surrounded(new SplittableRandom(seed + SECOND_STREAM), nodes - 1);
+  }
+
+  /**
+   * Adds a fault of the archive and long queries before the steps, and a power cut near their end.
+   * They have a stream of their own, so that a seed's other steps do not depend on them.
+   */
+  private ChaosPlan surrounded(SplittableRandom random, int replicas) {
+    List<ChaosStep> all = new ArrayList<>();
+    if (random.nextInt(100) < 60) {
+      List<Kind> kinds = List.of(ARCHIVE_SLOW, ARCHIVE_HANGS, ARCHIVE_FAILS, ARCHIVE_FAILS);
+      all.add(step(kinds.get(random.nextInt(kinds.size())), PRIMARY, random.nextInt(2500)));
+    }
+    if (random.nextInt(100) < 25) {
+      all.add(step(LONG_QUERIES, PRIMARY, random.nextInt(300)));
+    }
+    all.addAll(steps);
+    if (!requiresFailover() && random.nextInt(100) < 25) {
+      // The last step mostly awaits a failover, so a cut before that step strikes in its middle.
+      all.addAll(all.size() - random.nextInt(2), powerCut(random, replicas));
+    }
+    return new ChaosPlan(setting, List.copyOf(all));
+  }
+
+  /** The nodes return in any order, before or after the leader's lease has ended. */
+  private static List<ChaosStep> powerCut(SplittableRandom random, int replicas) {
+    List<ChaosStep> cut = new ArrayList<>();
+    for (int target = PRIMARY; target < replicas; target++) {
+      cut.add(random.nextInt(cut.size() + 1), step(START, target, random.nextInt(5000)));
+    }
+    cut.add(0, step(POWER_CUT, random.nextInt(PRIMARY, replicas), random.nextInt(5000)));
+    return cut;
+  }
+
+  private static ChaosStep step(Kind kind, int target, int pauseMillis) {
+    return new ChaosStep(kind, target, Optional.empty(), Duration.ofMillis(pauseMillis));
   }
 
   boolean requiresFailover() {
@@ -96,7 +141,7 @@ record ChaosPlan(Setting setting, List<ChaosStep> steps) {
 
     private void anything() {
       for (int left = random.nextInt(5, 10); left > 0; left--) {
-        Kind kind = oneOf(Kind.values());
+        Kind kind = oneOf(EnumSet.range(FREEZE_WALSENDER, REQUIRE_FAILOVER).toArray(Kind[]::new));
         if (kind == AWAIT_FAILOVER || kind == REQUIRE_FAILOVER) {
           death();
         } else {

@@ -16,6 +16,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -35,7 +36,11 @@ final class ChaosRound {
   /** A busy machine may keep the peer lease from coming into force; the round then goes on. */
   private static final Duration VOTERS = Duration.ofSeconds(30);
 
+  private static final String WAITING =
+      "SELECT replace(name, '.ready', '') FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready' ORDER BY 1";
+
   private final FaultCluster cluster;
+  private final ChaosArchive archive;
   private final Duration ttl;
   private final ChaosCounts counts;
   private final Consumer<String> log;
@@ -43,8 +48,14 @@ final class ChaosRound {
   private Wholeness wholeness = new Wholeness(List.of());
   private Optional<Reading> stored = Optional.empty();
 
-  ChaosRound(FaultCluster cluster, Duration ttl, ChaosCounts counts, Consumer<String> log) {
+  ChaosRound(
+      FaultCluster cluster,
+      ChaosArchive archive,
+      Duration ttl,
+      ChaosCounts counts,
+      Consumer<String> log) {
     this.cluster = cluster;
+    this.archive = archive;
     this.ttl = ttl;
     this.counts = counts;
     this.log = log;
@@ -67,10 +78,13 @@ final class ChaosRound {
               .map(why -> "no peer lease: " + why)
               .orElse("all replicas are voters"));
     }
-    long begun = System.nanoTime();
     List<Member> ranks = ranks();
+    archive.backUp(ranks.get(0).node().spec(), cluster.file());
+    long begun = System.nanoTime();
+    Instant since = Instant.now();
     log.accept(ranks.get(0).name() + " is the primary");
-    Nemesis nemesis = new Nemesis(cluster, ranks.get(0), ranks.subList(1, ranks.size()), ttl, log);
+    Nemesis nemesis =
+        new Nemesis(cluster, archive, ranks.get(0), ranks.subList(1, ranks.size()), ttl, log);
     try {
       for (Member member : cluster.members()) {
         writers.add(NodeWriter.start(cluster.database(), member.node().spec(), writers.size()));
@@ -94,6 +108,13 @@ final class ChaosRound {
       List<String> breaches = new ArrayList<>(history.breaches());
       breaches.addAll(nemesis.breaches());
       defect.ifPresent(what -> breaches.add("the cluster is not whole: " + what));
+      if (defect.isEmpty()) {
+        try {
+          history.lostInArchive(restore(nemesis, since)).ifPresent(breaches::add);
+        } catch (TrialException e) {
+          breaches.add(e.getMessage());
+        }
+      }
       return breaches;
     } finally {
       endWriting();
@@ -178,6 +199,7 @@ final class ChaosRound {
     } else if (!Wait.within(PATIENCE, this::isWhole)) {
       defect = wholeness.defect();
     } else {
+      archive.set(ChaosArchive.Gate.OPEN);
       int before = acknowledged();
       if (!Wait.within(PATIENCE, () -> acknowledged() > before)) {
         defect = Optional.of("no commit is acknowledged");
@@ -190,6 +212,25 @@ final class ChaosRound {
     }
     nemesis.lookForPrimary();
     return defect;
+  }
+
+  /** Lets the primary archive all that it has, and returns the round's rows in a restore. */
+  private Set<Long> restore(Nemesis nemesis, Instant since) throws InterruptedException {
+    Member primary = cluster.primary().orElseThrow(() -> new TrialException("the primary is gone"));
+    try {
+      String last =
+          nemesis.ask(primary, "SELECT pg_walfile_name(pg_switch_wal() - 1)").orElseThrow();
+      if (!Wait.within(
+          PATIENCE, () -> archive.has(last) && nemesis.ask(primary, WAITING).isEmpty())) {
+        throw new TrialException(
+            primary.name() + " does not archive " + nemesis.ask(primary, WAITING).orElse(last));
+      }
+    } catch (SQLException e) {
+      throw new TrialException(primary.name() + " does not answer: " + e.getMessage(), e);
+    }
+    Set<Long> rows = archive.restore(since);
+    log.accept("a restore from the archive has " + rows.size() + " rows");
+    return rows;
   }
 
   private boolean areAlike() throws SQLException, InterruptedException {

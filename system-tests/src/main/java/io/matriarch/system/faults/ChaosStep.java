@@ -51,12 +51,24 @@ record ChaosStep(Kind kind, int target, Optional<ChaosMode.Setting> setting, Dur
     CANCEL_WAITS,
     /** Starts its agent, if an earlier step has ended it. */
     START,
-    /** Ends all freezes, pauses, stalls and cuts. */
+    /** Ends all freezes, pauses, long queries, stalls and cuts. */
     RESUME,
     /** Gives the others the time to replace the primary. They may have reason not to. */
     AWAIT_FAILOVER,
     /** Only the primary has been struck, so the round fails unless another member takes over. */
-    REQUIRE_FAILOVER;
+    REQUIRE_FAILOVER,
+    /** Each call of the archive takes three seconds, until the faults end. */
+    ARCHIVE_SLOW,
+    /** No call of the archive returns until the faults end. */
+    ARCHIVE_HANGS,
+    /** Each call of the archive fails until the cluster is whole again. */
+    ARCHIVE_FAILS,
+    /** A long query on each replica holds up its replay. */
+    LONG_QUERIES,
+    /**
+     * Kills all nodes at once. The target's lock files then hold zeros, and the others' nothing.
+     */
+    POWER_CUT;
 
     String word() {
       return name().toLowerCase(Locale.ROOT).replace('_', '-');

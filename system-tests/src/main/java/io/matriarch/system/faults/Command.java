@@ -4,20 +4,25 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.matriarch.system.cluster.TrialException;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** Short programs of the system. */
 final class Command {
-  private static final int PATIENCE_SECONDS = 20;
+  private static final Duration PATIENCE = Duration.ofSeconds(20);
 
   private Command() {}
 
   /** Runs it to its end; what it says goes into the exception if it fails. */
   static void run(List<String> words) throws InterruptedException {
+    run(words, PATIENCE);
+  }
+
+  static void run(List<String> words, Duration longest) throws InterruptedException {
     try {
       Process process = new ProcessBuilder(words).redirectErrorStream(true).start();
-      if (!process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+      if (!process.waitFor(longest.toSeconds(), TimeUnit.SECONDS)) {
         process.destroyForcibly();
         throw new TrialException(String.join(" ", words) + ": does not end");
       }

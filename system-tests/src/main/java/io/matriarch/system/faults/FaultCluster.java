@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -40,6 +41,7 @@ final class FaultCluster {
   private final FaultOptions options;
   private final Path directory;
   private final AgentProgram program;
+  private final BiFunction<NodeSpec, String, String> edit;
   private final DiskStalls disks;
   private final Signals signals = new Signals();
   private final List<StoreServer> store = new ArrayList<>();
@@ -76,9 +78,11 @@ final class FaultCluster {
       Path directory,
       ServerPrograms programs,
       FaultOptions options,
-      AgentProgram program)
+      AgentProgram program,
+      BiFunction<NodeSpec, String, String> edit)
       throws IOException, InterruptedException {
     this.program = program;
+    this.edit = edit;
     this.disks = new DiskStalls(directory);
     this.network = network;
     this.directory = directory;
@@ -127,7 +131,19 @@ final class FaultCluster {
       FaultOptions options,
       AgentProgram program)
       throws IOException, InterruptedException {
-    FaultCluster cluster = new FaultCluster(network, directory, programs, options, program);
+    return start(network, directory, programs, options, program, (node, text) -> text);
+  }
+
+  /** The same with a change to the text of each node's file. */
+  static FaultCluster start(
+      ClusterNetwork network,
+      Path directory,
+      ServerPrograms programs,
+      FaultOptions options,
+      AgentProgram program,
+      BiFunction<NodeSpec, String, String> edit)
+      throws IOException, InterruptedException {
+    FaultCluster cluster = new FaultCluster(network, directory, programs, options, program, edit);
     try {
       for (StoreServer server : cluster.store) {
         server.join(cluster.store);
@@ -355,7 +371,7 @@ final class FaultCluster {
     NodeSpec spec =
         new NodeSpec(name, place.address(), network.port(place), network.port(place), home);
     Files.createSymbolicLink(spec.log(), Files.createFile(log));
-    String text = options.replication().in(file.text(spec));
+    String text = edit.apply(spec, options.replication().in(file.text(spec)));
     if (options.fastFailover()) {
       text =
           NodeFile.withDynamic(text, "fast_failover: on\nfast_failover_scale: " + options.scale());

@@ -5,13 +5,16 @@ import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.NodeRest;
 import io.matriarch.system.cluster.TrialException;
 import io.matriarch.system.cluster.Wait;
+import io.matriarch.system.faults.ChaosArchive.Gate;
 import io.matriarch.system.faults.ChaosHistory.Absence;
 import io.matriarch.system.faults.ChaosHistory.Reading;
 import io.matriarch.system.faults.ChaosHistory.Span;
 import io.matriarch.system.faults.ChaosStep.Kind;
 import io.matriarch.system.faults.FaultCluster.Member;
 import io.matriarch.system.load.Losses;
+import io.matriarch.system.load.Writer;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -28,6 +31,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Takes the steps of one round on a cluster, and undoes them. It notes when a node certainly
@@ -43,7 +48,14 @@ final class Nemesis {
   /** Covers the time for which a sick primary is tolerated, also on a busy machine. */
   private static final Duration REPLACEMENT = Duration.ofMinutes(1);
 
+  /** PostgreSQL's two, and the agent's notes of which processes run. */
+  private static final Pattern LOCK_FILE =
+      Pattern.compile("postmaster\\.pid|\\..*\\.(lock|postmaster|incarnation)");
+
+  private static final String LONG_QUERIES = " FROM pg_stat_activity WHERE wait_event = 'PgSleep'";
+
   private final FaultCluster cluster;
+  private final ChaosArchive archive;
   private final Duration ttl;
   private final Consumer<String> log;
   private final List<Member> replicas;
@@ -59,6 +71,7 @@ final class Nemesis {
   private final List<Thread> requests = new ArrayList<>();
   private final AtomicInteger switchovers = new AtomicInteger();
   private Member primary;
+  private boolean archiveFails;
   private int changesOfPrimary;
 
   private record Frozen(ProcessHandle process, long since) {}
@@ -69,11 +82,13 @@ final class Nemesis {
    */
   Nemesis(
       FaultCluster cluster,
+      ChaosArchive archive,
       Member primary,
       List<Member> replicas,
       Duration ttl,
       Consumer<String> log) {
     this.cluster = cluster;
+    this.archive = archive;
     this.primary = primary;
     this.replicas = new ArrayList<>(replicas);
     this.ttl = ttl;
@@ -91,6 +106,8 @@ final class Nemesis {
         switch (step.kind()) {
           case CHANGE_MODE -> " to " + step.setting().orElseThrow();
           case RESUME, AWAIT_FAILOVER, REQUIRE_FAILOVER, CANCEL_WAITS -> "";
+          case ARCHIVE_SLOW, ARCHIVE_HANGS, ARCHIVE_FAILS, LONG_QUERIES -> "";
+          case POWER_CUT -> ", with zeros in the lock files of " + target.name();
           default -> " " + target.name() + (target.equals(primary) ? ", the primary" : "");
         };
     log.accept(step.kind().word() + subject);
@@ -149,6 +166,14 @@ final class Nemesis {
           log.accept("  once its agent has ended");
         }
       }
+      case ARCHIVE_SLOW -> archive.set(Gate.SLOW);
+      case ARCHIVE_HANGS -> archive.set(Gate.HANGS);
+      case ARCHIVE_FAILS -> {
+        archiveFails = true;
+        archive.set(Gate.FAILS);
+      }
+      case LONG_QUERIES -> holdUpReplay();
+      case POWER_CUT -> cutPower(target);
       case RESUME -> resume();
       case AWAIT_FAILOVER -> {
         if (!Wait.within(ttl.plus(ELECTION), this::hasFailedOver)) {
@@ -168,9 +193,13 @@ final class Nemesis {
 
   /**
    * Undoes what can be undone now; true once no fault and no request is left. An agent that has
-   * ended by itself is not started.
+   * ended by itself is not started. An archive that fails goes on failing, so that a former primary
+   * rejoins without it.
    */
   boolean mend() throws InterruptedException {
+    if (!archiveFails) {
+      archive.set(Gate.OPEN);
+    }
     resume();
     List.copyOf(ended).forEach(this::start);
     return ended.isEmpty() && paused.isEmpty() && requests.stream().noneMatch(Thread::isAlive);
@@ -281,6 +310,50 @@ final class Nemesis {
     deadSince.putIfAbsent(member, System.nanoTime());
   }
 
+  private void cutPower(Member zeroed) throws InterruptedException {
+    List<Member> all = cluster.members();
+    cluster
+        .signals()
+        .freeze(() -> all.stream().flatMap(member -> member.processes().stream()).toList());
+    for (Member member : all) {
+      killNode(member);
+      try (Stream<Path> files =
+          Files.find(
+              member.node().spec().home(),
+              2,
+              (file, is) -> LOCK_FILE.matcher(file.getFileName().toString()).matches())) {
+        for (Path file : files.toList()) {
+          Files.write(file, new byte[member.equals(zeroed) ? (int) Files.size(file) : 0]);
+        }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  /** Each replica's query holds a lock on the table, which the primary then takes for a moment. */
+  private void holdUpReplay() throws SQLException, InterruptedException {
+    for (Member replica : replicas) {
+      paused.add(replica);
+      inBackground(() -> readLong(replica));
+      Wait.until("a long query", SOON, () -> ask(replica, "SELECT pid" + LONG_QUERIES).isPresent());
+    }
+    try (Connection connection =
+            cluster.database().unhurried().node(primary.node().spec(), "nemesis");
+        Statement statement = connection.createStatement()) {
+      statement.execute("BEGIN; LOCK " + Writer.TABLE + "; COMMIT");
+    }
+  }
+
+  private void readLong(Member replica) {
+    try (Connection connection = cluster.database().nodePatiently(replica.node().spec(), "reader");
+        Statement statement = connection.createStatement()) {
+      statement.execute("SELECT pg_sleep(600), count(*) FROM " + Writer.TABLE);
+    } catch (SQLException e) {
+      log.accept("  the long query on " + replica.name() + " has ended");
+    }
+  }
+
   private boolean start(Member member) {
     DemoNode node = member.node();
     if (node.isAgentAlive()) {
@@ -315,6 +388,7 @@ final class Nemesis {
 
   private boolean resumeReplay(Member member) {
     try {
+      ask(member, "SELECT pg_terminate_backend(pid)" + LONG_QUERIES);
       ask(member, "SELECT pg_wal_replay_resume() WHERE pg_is_in_recovery()");
       return true;
     } catch (SQLException notNow) {
@@ -342,10 +416,14 @@ final class Nemesis {
 
   /** The answer may take long, and the next faults are to strike meanwhile. */
   private void request(Member member, String method, String path, Map<String, Object> body) {
-    Thread thread = new Thread(() -> send(member, method, path, Json.compact(body)), "request");
+    requests.add(inBackground(() -> send(member, method, path, Json.compact(body))));
+  }
+
+  private static Thread inBackground(Runnable work) {
+    Thread thread = new Thread(work, "nemesis");
     thread.setDaemon(true);
-    requests.add(thread);
     thread.start();
+    return thread;
   }
 
   private void send(Member member, String method, String path, String body) {
@@ -413,7 +491,7 @@ final class Nemesis {
     }
   }
 
-  private Optional<String> ask(Member member, String query) throws SQLException {
+  Optional<String> ask(Member member, String query) throws SQLException {
     try (Connection connection = cluster.database().node(member.node().spec(), "nemesis");
         Statement statement = connection.createStatement();
         ResultSet rows = statement.executeQuery(query)) {

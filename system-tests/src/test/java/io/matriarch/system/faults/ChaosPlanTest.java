@@ -2,7 +2,9 @@ package io.matriarch.system.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -29,6 +31,14 @@ class ChaosPlanTest {
   }
 
   @Test
+  void theFirstRoundsOfVerifyHaveEachFaultOfTheSecondStream() {
+    assertThat(LongStream.of(41, 42, 43).mapToObj(seed -> ChaosPlan.draw(seed, ALL, 3)))
+        .flatExtracting(ChaosPlan::steps)
+        .extracting(ChaosStep::kind)
+        .containsAll(EnumSet.range(ChaosStep.Kind.ARCHIVE_SLOW, ChaosStep.Kind.POWER_CUT));
+  }
+
+  @Test
   void onlyTheChosenModesAreSet() {
     Stream<ChaosMode.Setting> settings =
         plans(List.of(ChaosMode.QUORUM), 3)
@@ -45,10 +55,17 @@ class ChaosPlanTest {
 
   @Test
   void aFailoverIsRequiredOnlyAfterOneFaultOfThePrimary() {
-    assertThat(plans(ALL, 3).filter(ChaosPlan::requiresFailover))
+    assertThat(plans(ALL, 3).filter(ChaosPlan::requiresFailover).map(ChaosPlanTest::onNodes))
         .isNotEmpty()
-        .allMatch(plan -> plan.steps().size() == 2)
-        .allMatch(plan -> plan.steps().get(0).target() == ChaosStep.PRIMARY);
+        .allMatch(steps -> steps.size() == 2)
+        .allMatch(steps -> steps.get(0).target() == ChaosStep.PRIMARY);
+  }
+
+  /** Leaves out the archive's faults and the long queries, which excuse no failover. */
+  private static List<ChaosStep> onNodes(ChaosPlan plan) {
+    Set<ChaosStep.Kind> others =
+        EnumSet.range(ChaosStep.Kind.ARCHIVE_SLOW, ChaosStep.Kind.LONG_QUERIES);
+    return plan.steps().stream().filter(step -> !others.contains(step.kind())).toList();
   }
 
   private static Stream<ChaosPlan> plans(List<ChaosMode> modes, int nodes) {
