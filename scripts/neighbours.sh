@@ -1,5 +1,5 @@
 # The software that our nodes must get along with: Patroni and etcd of two generations each, Consul, HAProxy,
-# PgBouncer, Prometheus, Chromium and rpm. To be sourced after fetch.sh.
+# PgBouncer, pgBackRest, Prometheus, Chromium and rpm. To be sourced after fetch.sh.
 
 patroni_libraries=$cache/patroni-libraries
 # What both generations import with any of our stores.
@@ -76,6 +76,8 @@ fetch_program() {
 
 usable_pgbouncer() { "$(program_in pgbouncer/bin pgbouncer)" --version >/dev/null 2>&1; }
 
+usable_pgbackrest() { "$(program_in pgbackrest/bin pgbackrest)" version >/dev/null 2>&1; }
+
 usable_chromium() { "$(program_in chromium/bin chromium)" --version >/dev/null 2>&1; }
 
 usable_prometheus() { "$(program_in prometheus/bin prometheus)" --version >/dev/null 2>&1; }
@@ -134,12 +136,13 @@ ensure_neighbours() {
   ensure_neighbour "$1/promtool.log" "promtool" usable_promtool "fetch_program promtool usr/bin/promtool prometheus"
   ensure_neighbour "$1/prometheus.log" Prometheus usable_prometheus fetch_prometheus
   ensure_neighbour "$1/pgbouncer.log" PgBouncer usable_pgbouncer "fetch_program pgbouncer usr/sbin/pgbouncer pgbouncer"
+  ensure_neighbour "$1/pgbackrest.log" pgBackRest usable_pgbackrest "fetch_program pgbackrest usr/bin/pgbackrest pgbackrest"
   ensure_neighbour "$1/chromium.log" Chromium usable_chromium "fetch_program chromium usr/lib/chromium/chromium chromium chromium-common"
 }
 
 # Names and versions of what is there.
 neighbours_here() {
-  local PATH=$cache/haproxy/bin:$cache/promtool/bin:$cache/pgbouncer/bin:$cache/chromium/bin:$PATH generation
+  local PATH=$cache/haproxy/bin:$cache/promtool/bin:$cache/pgbouncer/bin:$cache/pgbackrest/bin:$cache/chromium/bin:$PATH generation
   {
     for generation in 4.1 3.0; do
       usable_patroni "$generation" && "$cache/patroni-$generation/bin/patroni" --version
@@ -153,6 +156,7 @@ neighbours_here() {
     usable_haproxy && haproxy -v | sed -n '1s/^HAProxy version \([^ -]*\).*/haproxy \1/p'
     usable_promtool && promtool --version 2>&1 | sed -n '1s/^promtool, version \([^ +]*\).*/promtool \1/p'
     usable_pgbouncer && pgbouncer --version | sed -n 1p
+    usable_pgbackrest && pgbackrest version
     usable_chromium && chromium --version 2>/dev/null | cut -d ' ' -f 1,2
     true
   } | paste -s -d , | sed 's/,/, /g'

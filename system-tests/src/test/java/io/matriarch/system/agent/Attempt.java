@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -56,8 +57,12 @@ final class Attempt {
   }
 
   void start() throws IOException {
+    start(Map.of());
+  }
+
+  void start(Map<String, String> environment) throws IOException {
     NodeFile.write(spec.configuration(), text);
-    node.start();
+    node.start(environment);
   }
 
   /** The exit code; the node must end by itself. */

@@ -34,6 +34,7 @@ final class RootShell {
   private final Path root;
   private final DemoNode node;
   private final Path installed;
+  private final Map<String, String> variables;
   private String definitions = "";
 
   /**
@@ -41,6 +42,12 @@ final class RootShell {
    * @param installed the programs that {@code apt-get} brings
    */
   RootShell(Path root, DemoNode node, Path installed) {
+    this(root, node, installed, Map.of());
+  }
+
+  /** The same with more environment variables for the commands and the agent. */
+  RootShell(Path root, DemoNode node, Path installed, Map<String, String> variables) {
+    this.variables = variables;
     this.root = root;
     this.node = node;
     this.installed = installed;
@@ -63,7 +70,7 @@ final class RootShell {
   void run(String block, String... answers) throws IOException, InterruptedException {
     for (String line : block.lines().toList()) {
       switch (line) {
-        case "systemctl start matriarch" -> node.start();
+        case "systemctl start matriarch" -> node.start(variables);
         case "systemctl reload matriarch" -> bash("kill -HUP " + node.agentPid());
         case "systemctl stop matriarch" -> {
           node.terminate();
@@ -95,9 +102,10 @@ final class RootShell {
             .redirectOutput(output.toFile())
             .redirectErrorStream(true);
     Map<String, String> environment = builder.environment();
+    environment.putAll(variables);
     environment.put(
         "PATH",
-        Launcher.find().getParent() + ":" + installed + ":" + System.getenv("PATH") + ":/sbin");
+        Launcher.find().getParent() + ":" + installed + ":" + environment.get("PATH") + ":/sbin");
     environment.put("PATRONICTL_CONFIG_FILE", node.spec().configuration().toString());
     environment.put("PGPASSFILE", root.resolve("pgpass").toString());
     environment.put("PGHOST", node.spec().home().toString());

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Other software that nodes must get along with; {@code ./verify} fetches it. */
-final class Neighbours {
+public final class Neighbours {
   /** The generation whose contract we keep. */
   static final String CURRENT = "4.1";
 
@@ -76,6 +76,10 @@ final class Neighbours {
 
   static Path pgbouncer() {
     return require("PgBouncer", "pgbouncer", "pgbouncer");
+  }
+
+  public static Path pgbackrest() {
+    return require("pgBackRest", "pgbackrest", "pgbackrest");
   }
 
   static Path chromium() {

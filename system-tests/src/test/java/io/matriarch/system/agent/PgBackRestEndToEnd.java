@@ -1,0 +1,188 @@
+package io.matriarch.system.agent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.matriarch.system.cluster.DataOwner;
+import io.matriarch.system.cluster.Database;
+import io.matriarch.system.cluster.DemoCluster;
+import io.matriarch.system.cluster.DemoNode;
+import io.matriarch.system.cluster.NodeFile;
+import io.matriarch.system.cluster.NodeSpec;
+import io.matriarch.system.cluster.StoreKind;
+import io.matriarch.system.cluster.Timing;
+import io.matriarch.system.cluster.Wait;
+import io.matriarch.system.cluster.WorkDirectory;
+import io.matriarch.system.interop.Neighbours;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Runs the blocks of {@code docs/operation.md} on pgBackRest as the page prints them. */
+@Timeout(600)
+class PgBackRestEndToEnd {
+  private static final Duration SOON = Duration.ofSeconds(150);
+  private static final String ORDERS = "SELECT string_agg(id::text, ',' ORDER BY id) FROM orders";
+
+  private final DataOwner owner = DataOwner.ofThisProcess();
+  private Path program;
+  private RunningCluster running;
+  private DemoCluster cluster;
+  private Path root;
+  private Procedure setUp;
+  private String settings;
+
+  @BeforeEach
+  void prepare() throws Exception {
+    program = Neighbours.pgbackrest();
+    // Debian's pgBackRest may not know the newest PostgreSQL.
+    running =
+        RunningCluster.prepare(
+            new Timing(20, 2, 5),
+            2,
+            StoreKind.ZOOKEEPER,
+            RunningCluster.named("MATRIARCH_UPGRADED_POSTGRES_BIN"));
+    cluster = running.cluster();
+    root = running.work().path();
+    Files.createDirectories(root.resolve("backup"));
+    setUp = new Procedure("Set it up");
+    settings = setUp.next();
+    for (DemoNode node : cluster.nodes()) {
+      NodeFile.write(
+          node.spec().configuration(),
+          cluster
+              .file()
+              .text(node.spec())
+              .replace("directories: ''", "directories: " + node.spec().home())
+              .replace("  pg_hba:\n", "  pg_hba:\n    - local all all trust\n"));
+      owner.give(node.spec().configuration());
+    }
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    if (running != null) {
+      running.stop();
+    }
+  }
+
+  @Test
+  void backupsGiveAReplicaAPointInTimeAndTheWholeCluster() throws Exception {
+    DemoNode first = cluster.nodes().get(0);
+    DemoNode second = cluster.nodes().get(1);
+    RootShell leader = on(first);
+    first.start(variables(first.spec()));
+    cluster.awaitPrimary(SOON);
+    leader.run(setUp.next());
+    leader.run(setUp.next());
+    Path marker = first.spec().dataDirectory().resolve("only-in-the-backup");
+    owner.give(Files.createFile(marker));
+    leader.run(setUp.next());
+    Files.delete(marker);
+    leader.run(setUp.last());
+
+    second.start(variables(second.spec()));
+    value(first, "CREATE TABLE orders AS SELECT 1 AS id");
+    String between = value(first, "SELECT now()");
+    value(first, "INSERT INTO orders VALUES (2)");
+    cluster.awaitHealthy(SOON);
+    assertThat(second.spec().dataDirectory().resolve(marker.getFileName())).exists();
+    String segment = value(first, "SELECT pg_walfile_name(pg_switch_wal())");
+    awaitValue(first, "SELECT last_archived_wal >= '" + segment + "' FROM pg_stat_archiver", "t");
+
+    for (DemoNode node : List.of(second, first)) {
+      node.kill();
+      new WorkDirectory(node.spec().dataDirectory()).delete();
+    }
+    // The lease of the lost leader ends meanwhile.
+    assertThat(ordersAt(between)).isEqualTo("1");
+
+    for (DemoNode node : cluster.nodes()) {
+      on(node).run(new Procedure("Come back from backups alone").last());
+    }
+    cluster.awaitHealthy(SOON);
+    value(cluster.awaitPrimary(SOON), "INSERT INTO orders VALUES (3)");
+    for (DemoNode node : cluster.nodes()) {
+      awaitValue(node, ORDERS, "1,2,3");
+    }
+  }
+
+  private String ordersAt(String time) throws Exception {
+    Attempt copy = new Attempt(cluster, root.resolve("copy"), "copy1");
+    String file = cluster.file().text(copy.spec());
+    String section = new Procedure("Restore to a point in time").last();
+    copy.with("scope: " + DemoCluster.SCOPE, "scope: copy")
+        .with(
+            file.substring(file.indexOf("bootstrap:"), file.indexOf("\npostgresql:")),
+            RootShell.localize(section, root, copy.spec())
+                .replaceFirst("--target=[^\"]+", "--target=" + time));
+    try {
+      copy.start(variables(copy.spec()));
+      Wait.until("the restored primary", SOON, () -> copy.node().rest().isOk("/primary"));
+      assertThat(value(copy.node(), "SHOW archive_mode")).isEqualTo("off");
+      return value(copy.node(), ORDERS);
+    } finally {
+      copy.node().kill();
+    }
+  }
+
+  private RootShell on(DemoNode node) throws IOException {
+    return new RootShell(root, node, cluster.file().programs().directory(), variables(node.spec()));
+  }
+
+  /** Writes pgBackRest's file, and moves what it has once on each machine into the node's home. */
+  private Map<String, String> variables(NodeSpec node) throws IOException {
+    Path file = node.home().resolve("pgbackrest.conf");
+    owner.give(Files.writeString(file, RootShell.localize(settings, root, node)));
+    String home = node.home().toString();
+    return Map.of(
+        "PATH",
+        program.getParent() + ":" + System.getenv("PATH"),
+        "PGBACKREST_CMD",
+        program.toString(),
+        "PGBACKREST_CONFIG",
+        file.toString(),
+        "PGBACKREST_LOCK_PATH",
+        home,
+        "PGBACKREST_LOG_PATH",
+        home,
+        "PGBACKREST_SPOOL_PATH",
+        home,
+        "PGBACKREST_PG1_SOCKET_PATH",
+        home,
+        "PGBACKREST_PG1_PORT",
+        Integer.toString(node.sqlPort()),
+        "PGBACKREST_PG1_USER",
+        NodeFile.SUPERUSER);
+  }
+
+  private void awaitValue(DemoNode node, String query, String wanted) throws InterruptedException {
+    Wait.until(
+        node.name() + ": " + query + " = " + wanted, SOON, () -> value(node, query).equals(wanted));
+  }
+
+  /** The first value that the statement returns; empty if it is no query. */
+  private String value(DemoNode node, String sql) throws SQLException {
+    Database database = new Database(List.of(node.spec()), cluster.file().passwords()).unhurried();
+    try (Connection connection = database.node(node.spec(), "test");
+        Statement statement = connection.createStatement()) {
+      if (!statement.execute(sql)) {
+        return "";
+      }
+      try (ResultSet row = statement.getResultSet()) {
+        row.next();
+        return row.getString(1);
+      }
+    }
+  }
+}
