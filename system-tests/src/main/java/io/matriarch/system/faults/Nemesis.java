@@ -182,7 +182,8 @@ final class Nemesis {
       }
       case REQUIRE_FAILOVER -> {
         Duration longest = ttl.plus(REPLACEMENT);
-        if (!Wait.within(longest, () -> changesOfPrimary > 0 || lookForPrimary())) {
+        if (!Wait.within(
+            longest, () -> (changesOfPrimary > 0 || lookForPrimary()) && isPromoted())) {
           breaches.add(
               "no member took over within %d s, though only the primary was struck"
                   .formatted(longest.toSeconds()));
@@ -234,7 +235,7 @@ final class Nemesis {
         Wait.within(
             ELECTION,
             () ->
-                ask(primary, "SELECT 1 WHERE NOT pg_is_in_recovery()").isPresent()
+                isPromoted()
                     && readings.add(
                         new Reading(
                             primary.name(),
@@ -244,6 +245,10 @@ final class Nemesis {
         read
             ? "  it has " + readings.get(readings.size() - 1).rows().size() + " rows"
             : "  its rows cannot be read");
+  }
+
+  private boolean isPromoted() throws SQLException {
+    return ask(primary, "SELECT 1 WHERE NOT pg_is_in_recovery()").isPresent();
   }
 
   /** Failovers that were required and did not happen. */
