@@ -60,9 +60,7 @@ class PgBackRestEndToEnd {
     for (DemoNode node : cluster.nodes()) {
       NodeFile.write(
           node.spec().configuration(),
-          cluster
-              .file()
-              .text(node.spec())
+          NodeFile.withDynamic(cluster.file().text(node.spec()), "synchronous_mode: true")
               .replace("directories: ''", "directories: " + node.spec().home())
               .replace("  pg_hba:\n", "  pg_hba:\n    - local all all trust\n"));
       owner.give(node.spec().configuration());
@@ -107,9 +105,14 @@ class PgBackRestEndToEnd {
     // The lease of the lost leader ends meanwhile.
     assertThat(ordersAt(between)).isEqualTo("1");
 
+    Procedure back = new Procedure("Come back from backups alone");
+    String start = back.next();
     for (DemoNode node : cluster.nodes()) {
-      on(node).run(new Procedure("Come back from backups alone").last());
+      on(node).run(start);
     }
+    awaitValue(first, ORDERS, "1,2");
+    Wait.until("the end of the lease", SOON, () -> cluster.store().leader().isEmpty());
+    on(first).run(back.last());
     cluster.awaitHealthy(SOON);
     value(cluster.awaitPrimary(SOON), "INSERT INTO orders VALUES (3)");
     for (DemoNode node : cluster.nodes()) {
