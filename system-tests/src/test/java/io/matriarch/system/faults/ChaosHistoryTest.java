@@ -48,6 +48,16 @@ class ChaosHistoryTest {
   }
 
   @Test
+  void aRestoreNeedsEveryAcknowledgedCommitAndNoOther() {
+    acknowledged("node1", 1, 10, 11);
+    cancelled("node1", 1, 20, 21);
+    ChaosHistory history = new ChaosHistory(List.of(), commits, readings, absences, strict);
+
+    assertThat(history.lostInArchive(Set.of(10L))).isEmpty();
+    assertThat(history.lostInArchive(Set.of(20L)).orElseThrow()).contains("such as row 10");
+  }
+
+  @Test
   void aFormerPrimaryThatCommitsAfterTheNewOneIsASecondWriter() {
     acknowledged("node1", 1, 10, 11);
     acknowledged("node2", 2, 20, 21);
