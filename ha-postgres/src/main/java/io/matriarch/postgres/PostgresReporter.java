@@ -17,6 +17,7 @@ import io.matriarch.postgres.archive.ArchiveGate;
 import io.matriarch.postgres.archive.ArchiveKeeper;
 import io.matriarch.postgres.control.ControlFile;
 import io.matriarch.postgres.control.DataDirectory.Finding;
+import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.live.CertificateWatch;
 import io.matriarch.postgres.live.PendingRestarts;
@@ -243,6 +244,9 @@ final class PostgresReporter {
     List<ResourceReport.HistoryEntry> forks =
         history.upTo(Math.max(epoch, position.map(Position::epoch).orElse(epoch)));
     attributes.put("abandoned_slots", replicationSlots.abandoned());
+    if (Disk.isFull(instance.data().path().resolve("pg_wal"))) {
+      attributes.put("disk_full", true);
+    }
     addUnusedSettings(attributes, true);
     attributes.putAll(
         replicationSlots.consumers().seen(status, primary ? forks : List.of(), deadline));

@@ -22,6 +22,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -164,6 +165,20 @@ abstract class LeashContract {
     } finally {
       stranger.destroyForcibly();
     }
+  }
+
+  @Test
+  void aServerOfAnotherNameIsNoStranger() throws Exception {
+    a.stop(StopMode.IMMEDIATE);
+    Path link =
+        Files.createSymbolicLink(
+            harness.folder().resolve("dbserver"), PostgresHarness.binDir().resolve("postgres"));
+    a.with(config -> config.binNames(Map.of("postgres", link.toString()))).startAsPrimary();
+    assertThat(Path.of("/proc/" + a.pid() + "/comm")).hasContent("dbserver");
+
+    guardFor(Duration.ZERO);
+
+    awaitNothingLeft();
   }
 
   @Test

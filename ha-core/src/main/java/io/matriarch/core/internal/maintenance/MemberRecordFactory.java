@@ -206,6 +206,7 @@ public final class MemberRecordFactory {
     Map<String, Object> reported =
         state.resource().report().map(ResourceReport::attributes).orElse(Map.of());
     Map<String, Object> tags = new TreeMap<>();
+    tags.compute(Hangs.DISK_FULL, (key, absent) -> reported.get(key));
     List<Object> ignored = new ArrayList<>();
     Map<String, Object> kept = new TreeMap<>();
     for (ConfigProblem problem : LastGoodConfig.unusable(state.config())) {
