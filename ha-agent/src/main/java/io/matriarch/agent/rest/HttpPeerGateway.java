@@ -1,6 +1,7 @@
 package io.matriarch.agent.rest;
 
 import io.matriarch.core.config.Json;
+import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MemberReview;
 import io.matriarch.core.model.NodeName;
@@ -31,6 +32,7 @@ public final class HttpPeerGateway implements PeerLeaseGateway, ReviewGateway {
   private final PeerClient client;
   private final PeerLeaseClient peerLeases;
   private final Optional<String> ownInstance;
+  private volatile Optional<Envelope> envelope = Optional.empty();
 
   /** Peers are asked without credentials, and their certificates are not verified. */
   public HttpPeerGateway() {
@@ -87,6 +89,15 @@ public final class HttpPeerGateway implements PeerLeaseGateway, ReviewGateway {
   }
 
   @Override
+  public void asksFor(ClusterId cluster, NodeName self) {
+    envelope = Optional.of(new Envelope(cluster, self));
+  }
+
+  private Map<String, String> to(NodeName member) {
+    return envelope.map(own -> own.headers(member)).orElse(Map.of());
+  }
+
+  @Override
   public void nodeStarted(String ownApiUrl) {
     warmUp(ownApiUrl);
   }
@@ -98,11 +109,14 @@ public final class HttpPeerGateway implements PeerLeaseGateway, ReviewGateway {
     CompletableFuture<PeerStatus> answer = new CompletableFuture<>();
     try {
       CompletableFuture<HttpResponse<byte[]>> request =
-          client.get(URI.create(member.apiUrl()), timeout);
+          client.get(URI.create(member.apiUrl()), to(name), timeout);
       request.whenComplete(
           (response, failure) ->
               answer.complete(
-                  failure == null ? PeerAnswer.parse(name, response.body()) : unreachable));
+                  failure == null
+                      ? PeerAnswer.parse(
+                          envelope.map(own -> own.cluster().scope()), name, response.body())
+                      : unreachable));
       // The client's own limit ends with the headers; a body may trickle in for ever.
       answer.completeOnTimeout(unreachable, timeout.toMillis(), TimeUnit.MILLISECONDS);
       answer.whenComplete((status, failure) -> request.cancel(true));
@@ -139,7 +153,9 @@ public final class HttpPeerGateway implements PeerLeaseGateway, ReviewGateway {
       NodeName member, String apiUrl, FailsafePing ping, Duration timeout) {
     String body = FailsafeRequest.body(ping);
     return new FailsafeRequest(
-            member, () -> client.post(FailsafeRequest.address(apiUrl), body, timeout), timeout)
+            member,
+            () -> client.post(FailsafeRequest.address(apiUrl), to(member), body, timeout),
+            timeout)
         .ask();
   }
 
@@ -152,7 +168,8 @@ public final class HttpPeerGateway implements PeerLeaseGateway, ReviewGateway {
                 Json.object(stored).orElse(Map.of()), Json.object(proposed).orElse(Map.of())));
     try {
       URI address = URI.create(member.apiUrl()).resolve("/" + ReviewCodec.ROUTE);
-      CompletableFuture<HttpResponse<byte[]>> request = client.post(address, body, timeout);
+      CompletableFuture<HttpResponse<byte[]>> request =
+          client.post(address, to(member.name()), body, timeout);
       CompletableFuture<MemberReview> answer =
           request.handle(
               (response, failure) ->

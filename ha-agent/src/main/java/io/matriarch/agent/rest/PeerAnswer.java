@@ -20,10 +20,19 @@ final class PeerAnswer {
 
   /** Whatever cannot be used counts as no answer. */
   static PeerStatus parse(NodeName name, byte[] body) {
+    return parse(Optional.empty(), name, body);
+  }
+
+  /** So does the answer of a namesake in another cluster. */
+  static PeerStatus parse(Optional<String> scope, NodeName name, byte[] body) {
     Map<String, Object> answer =
         Json.object(new String(body, StandardCharsets.UTF_8)).orElse(Map.of());
     return Json.asObject(answer.getOrDefault("wal", answer.get("xlog")))
         .filter(log -> isOf(name, answer))
+        .filter(
+            log ->
+                scope.isEmpty()
+                    || scope.get().equals(agent(answer).getOrDefault("scope", scope.get())))
         .map(log -> status(name, answer, log))
         .orElse(PeerStatus.unreachable(name));
   }

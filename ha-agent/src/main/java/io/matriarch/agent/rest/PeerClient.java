@@ -9,6 +9,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -46,18 +47,31 @@ final class PeerClient implements AutoCloseable {
    * @throws IllegalArgumentException nobody can be asked at this address
    */
   CompletableFuture<HttpResponse<byte[]>> get(URI address, Duration timeout) {
-    return send(address, uri -> HttpRequest.newBuilder(uri).timeout(timeout).GET());
+    return get(address, Map.of(), timeout);
+  }
+
+  /** The same with further headers. */
+  CompletableFuture<HttpResponse<byte[]>> get(
+      URI address, Map<String, String> headers, Duration timeout) {
+    return send(address, uri -> request(uri, headers, timeout).GET());
+  }
+
+  private static HttpRequest.Builder request(
+      URI uri, Map<String, String> headers, Duration timeout) {
+    HttpRequest.Builder request = HttpRequest.newBuilder(uri).timeout(timeout);
+    headers.forEach(request::header);
+    return request;
   }
 
   /** The same with a document, and with the own credentials. */
-  CompletableFuture<HttpResponse<byte[]>> post(URI address, String json, Duration timeout) {
+  CompletableFuture<HttpResponse<byte[]>> post(
+      URI address, Map<String, String> headers, String json, Duration timeout) {
     Optional<String> authorization = authorization();
     return send(
         address,
         uri -> {
           HttpRequest.Builder request =
-              HttpRequest.newBuilder(uri)
-                  .timeout(timeout)
+              request(uri, headers, timeout)
                   .header("Content-Type", "application/json")
                   .POST(HttpRequest.BodyPublishers.ofString(json));
           authorization.ifPresent(header -> request.header("Authorization", header));

@@ -90,6 +90,10 @@ final class Router {
    * @throws IOException the client is gone
    */
   CompletionStage<Answer> route(Request request, AccessControl access) throws IOException {
+    Optional<Answer> misdirected = Envelope.refusal(request, node::status);
+    if (misdirected.isPresent()) {
+      return CompletableFuture.completedFuture(misdirected.get());
+    }
     return switch (request.method()) {
       case "HEAD", "OPTIONS" -> CompletableFuture.completedFuture(status.health(request));
       case "GET" -> {

@@ -153,7 +153,8 @@ class HealthRulesTest {
     assertThat(code("/leader", leader)).isEqualTo(200);
   }
 
-  @Test void aLeaderWhoseServerIsOnlyBusyStaysThePrimary() {
+  @Test
+  void aLeaderWhoseServerIsOnlyBusyStaysThePrimary() {
     assertThat(code("/primary", Statuses.primary().with(s -> s.running = RunPhase.UNRESPONSIVE)))
         .isEqualTo(200);
   }

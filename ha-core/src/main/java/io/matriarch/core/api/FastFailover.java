@@ -1,10 +1,13 @@
 package io.matriarch.core.api;
 
 import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.wire.PeerLeaseCodec;
+import io.matriarch.core.wire.PeerLeaseCodec.PeerLease;
+import io.matriarch.core.wire.SyncCodec;
 import java.util.List;
 import java.util.Optional;
 
@@ -42,11 +45,37 @@ public record FastFailover(boolean wanted, List<NodeName> voters, String reason)
     return view.flatMap(ClusterView::peerLease)
         .flatMap(document -> PeerLeaseCodec.decode(document.value()))
         .filter(lease -> leader.filter(lease::writtenBy).isPresent())
-        .map(lease -> new FastFailover(true, lease.voters(), lease.reason()))
+        .map(
+            lease ->
+                lack(lease, view.orElseThrow(), config)
+                    .map(why -> new FastFailover(true, List.of(), why))
+                    .orElse(new FastFailover(true, lease.voters(), lease.reason())))
         .orElse(new FastFailover(true, List.of(), otherwise));
   }
 
-  /** {@return whether a peer lease stands} */
+  /** Why these voters would leave the key alone. */
+  private static Optional<String> lack(PeerLease lease, ClusterView view, ClusterConfig config) {
+    List<NodeName> voters = lease.voters();
+    if (voters.isEmpty()) {
+      return Optional.empty();
+    }
+    if (voters.stream()
+        .allMatch(
+            name -> view.member(name).filter(member -> member.tags().nofailover()).isPresent())) {
+      return Optional.of("every voter has the tag nofailover");
+    }
+    boolean elects =
+        config.synchronous().mode() == Mode.OFF
+            || view.sync()
+                .flatMap(document -> SyncCodec.decode(document.value()))
+                .filter(sync -> voters.stream().filter(sync::lists).count() > sync.quorum())
+                .isPresent();
+    return elects
+        ? Optional.empty()
+        : Optional.of("too few of the voters are synchronous standbys to elect a primary");
+  }
+
+  /** {@return whether the voters would replace the primary now} */
   public boolean inForce() {
     return !voters.isEmpty();
   }

@@ -188,6 +188,7 @@ public final class HaNodeBuilder {
             .orElse(ClusterConfig.DEFAULT);
     ThreadPools pools =
         threads.map(HaThreads::pools).orElseGet(() -> ThreadPools.own(settings, threadFactory));
+    peers.asksFor(settings.cluster(), settings.name());
     Plugins plugins =
         new Plugins(store, resource, peers, watchdog, watchdogRequired, suspender, ticker);
     NodeRuntime node = new NodeRuntime(settings, config, plugins, pools, listener);

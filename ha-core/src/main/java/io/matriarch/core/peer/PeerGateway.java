@@ -1,5 +1,6 @@
 package io.matriarch.core.peer;
 
+import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import java.time.Duration;
@@ -55,6 +56,16 @@ public interface PeerGateway extends AutoCloseable {
    * @param ownApiUrl the address that this node publishes; may be empty
    */
   default void nodeStarted(String ownApiUrl) {}
+
+  /**
+   * Hears for whom it asks, before the first question. A gateway should let a member refuse a
+   * question that is meant for another one: addresses can be wrong. Does not block and does not
+   * fail. By default it does nothing.
+   *
+   * @param cluster the node's cluster
+   * @param self the node's name
+   */
+  default void asksFor(ClusterId cluster, NodeName self) {}
 
   /** Abandons what is in flight. Idempotent. */
   @Override

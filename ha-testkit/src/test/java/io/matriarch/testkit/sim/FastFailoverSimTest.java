@@ -79,6 +79,17 @@ class FastFailoverSimTest {
             "network gone",
             false,
             Stream.of(0, 1, 2).map(node -> Calm.of(node, Fault.CUT_OFF, 0, 3)).toList()),
+        arguments(
+            "network gone for longer than retry_timeout",
+            false,
+            Stream.of(0, 1, 2).map(node -> Calm.of(node, Fault.CUT_OFF, 0, 12)).toList()),
+        arguments(
+            "full store, voters restarted",
+            false,
+            List.of(
+                ofLeader(Fault.STORE_FULL, 0, 30),
+                Calm.of(NEXT, Fault.AGENT_CRASH, 2, 3),
+                Calm.of(LAST, Fault.AGENT_CRASH, 2, 3))),
         arguments("agent restarted", false, List.of(ofLeader(Fault.AGENT_CRASH, 0, 5))),
         arguments("agent frozen", false, List.of(ofLeader(Fault.AGENT_PAUSE, 0, 5))),
         arguments(
@@ -107,6 +118,39 @@ class FastFailoverSimTest {
                 line.startsWith("PEER LEASE TakeOver")
                     || line.startsWith("PROMOTED")
                     || line.matches("SERVER (STOP|DYING).* primary.*"));
+  }
+
+  @Test
+  void aPrimaryThatHearsNothingIsReplaced() {
+    RunResult run =
+        run(1, Calm.fast(3, Replication.SYNC, false, 0, List.of(ofLeader(Fault.DEAF, 0, 20))));
+
+    assertThat(time(run, "BECOMING PRIMARY") - time(run, "FAULT")).isLessThan(3.5);
+  }
+
+  @Test
+  void aSecondFaultSoonAfterTheFirstCostsNoMore() {
+    List<PlannedFault> faults =
+        List.of(ofLeader(Fault.NODE_CRASH, 0, 30), ofLeader(Fault.NODE_CRASH, 8, 20));
+    RunResult run = run(1, Calm.fast(3, Replication.ASYNC, false, 0, faults));
+
+    assertThat(
+            sinceTheFaults(run)
+                .filter(line -> line.text().startsWith("PROMOTED "))
+                .map(line -> line.worldNanos() / 1e9 - time(run, "FAULT")))
+        .hasSize(2)
+        .allMatch(seconds -> seconds < 8 + 3.5);
+  }
+
+  /** The only voter lacks the vote of the replica that is gone. */
+  @Test
+  void aLeaderThatNobodyCanSucceedIsResumed() {
+    List<PlannedFault> faults =
+        List.of(Calm.of(LAST, Fault.CUT_OFF, 0, 20), ofLeader(Fault.CUT_OFF, 6, 3));
+    RunResult run = run(1, Calm.fast(3, Replication.QUORUM, false, 0, faults));
+
+    assertThat(sinceTheFaults(run).map(TraceLine::text))
+        .noneMatch(line -> line.startsWith("PEER LEASE TakeOver"));
   }
 
   /** The server lives on for up to 3 s without its volume, so only some seeds get that far. */

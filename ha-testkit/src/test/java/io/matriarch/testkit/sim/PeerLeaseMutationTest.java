@@ -130,12 +130,37 @@ class PeerLeaseMutationTest {
                 PlannedFault.LEADER,
                 Moment.PEER_LEASE)),
         twoWriters(
+            "nobody compares names",
+            1,
+            3,
+            0,
+            IgnoresNames::new,
+            Calm.of(NEXT, Fault.WRONG_ADDRESS, -8, 40),
+            ofLeader(Fault.CUT_OFF, 8, 15)),
+        new Mutation(
+            "a voter hides that it has lost the store",
+            1,
+            Calm.fast(
+                2,
+                Replication.ASYNC,
+                false,
+                0,
+                List.of(Calm.of(NEXT, Fault.STORE_CUT, 0, 45), ofLeader(Fault.NODE_CRASH, 25, 15))),
+            IgnoresNames::new,
+            Set.of("L5")),
+        twoWriters(
             "an unknown outcome frees the leader",
             1,
             2,
             0,
             () -> succeeding(Optional::isEmpty),
-            cutOff),
+            ofLeader(Fault.ISOLATION, 0, 15),
+            new PlannedFault(
+                cutOff.at(),
+                Duration.ofSeconds(15),
+                Fault.STORE_CUT,
+                PlannedFault.LEADER,
+                Moment.PEER_LEASE)),
         twoWriters(
             "a conflict frees the leader",
             37,
@@ -215,8 +240,9 @@ class PeerLeaseMutationTest {
   private static HaMachine agreeing(BiPredicate<PeerMessage, PeerMessage> wrongly) {
     return new Miswired() {
       @Override
-      public PeerMessage answer(PeerLeases voter, PeerMessage question, MonoTime now) {
-        PeerMessage answer = voter.answer(question, now);
+      public PeerMessage answer(
+          PeerLeases voter, PeerMessage question, NodeState state, MonoTime now) {
+        PeerMessage answer = voter.answer(question, state, now);
         return wrongly.test(question, answer)
             ? new PeerMessage(Kind.YES, answer.lease(), answer.session(), answer.length())
             : answer;
@@ -242,10 +268,27 @@ class PeerLeaseMutationTest {
 
   private static final class ForgetsWaiver extends Miswired {
     @Override
-    public PeerMessage answer(PeerLeases voter, PeerMessage question, MonoTime now) {
+    public PeerMessage answer(
+        PeerLeases voter, PeerMessage question, NodeState state, MonoTime now) {
       Kind kind = question.kind() == Kind.WAIVER ? Kind.HEARTBEAT : question.kind();
       return voter.answer(
-          new PeerMessage(kind, question.lease(), question.session(), question.length()), now);
+          new PeerMessage(
+              kind, question.lease(), question.session(), question.length(), question.names(), ""),
+          state,
+          now);
+    }
+  }
+
+  /** Hears and answers as an older agent does: without names, and always fit. */
+  private static final class IgnoresNames extends Miswired {
+    @Override
+    public PeerMessage answer(
+        PeerLeases voter, PeerMessage question, NodeState state, MonoTime now) {
+      return bare(voter.answer(bare(question), state, now));
+    }
+
+    private static PeerMessage bare(PeerMessage message) {
+      return new PeerMessage(message.kind(), message.lease(), message.session(), message.length());
     }
   }
 

@@ -86,8 +86,9 @@ final class Isolation {
             .resource
             .report()
             .filter(report -> report.running().alive() && report.role() == Role.PRIMARY);
-    if (primary.isEmpty()) {
-      return ReplicaContact.NONE;
+    // A suspended primary hears nobody, so its silence counts only from its resumption.
+    if (primary.isEmpty() || draft.suspension.suspended()) {
+      return primary.isEmpty() ? ReplicaContact.NONE : before.unjudged();
     }
     ResourceReport report = primary.get();
     Optional<ClusterView> view = draft.store.view();

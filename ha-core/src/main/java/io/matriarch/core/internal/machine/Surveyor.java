@@ -62,6 +62,7 @@ final class Surveyor {
                   || draft.situation().awaitsVotesOfSwitchover()
                   || delaysHandOver(draft, member.name())
                   || isOnlyASource(draft.situation(), member)
+                  || wasNoVoter(draft.situation(), member.name())
               ? FORMER_LEADER_TIMEOUT
               : usual;
       questions.add(new PeerEffect.Question(member, timeout));
@@ -199,14 +200,7 @@ final class Surveyor {
    * answer at first. Later it may be back, as the replica with the most WAL.
    */
   private static Optional<NodeName> takenOverFrom(Situation s) {
-    Optional<String> inForce =
-        s.state()
-            .leadership()
-            .lastViewWithLeader()
-            .flatMap(ClusterView::peerLease)
-            .flatMap(document -> PeerLeaseCodec.decode(document.value()))
-            .filter(lease -> !lease.voters().isEmpty())
-            .map(PeerLeaseCodec.PeerLease::id);
+    Optional<String> inForce = lastPeerLease(s).map(PeerLeaseCodec.PeerLease::id);
     return s.state()
         .store()
         .documents()
@@ -218,6 +212,21 @@ final class Surveyor {
                     && s.leader().isEmpty()
                     && !s.leaderlessFor(AFTER_TAKE_OVER))
         .map(lease -> NodeName.of(lease.leader()));
+  }
+
+  /** Right after a take-over, such a member is most likely the victim of an earlier fault. */
+  private static boolean wasNoVoter(Situation s, NodeName member) {
+    return takenOverFrom(s).isPresent()
+        && lastPeerLease(s).filter(lease -> !lease.voters().contains(member)).isPresent();
+  }
+
+  private static Optional<PeerLeaseCodec.PeerLease> lastPeerLease(Situation s) {
+    return s.state()
+        .leadership()
+        .lastViewWithLeader()
+        .flatMap(ClusterView::peerLease)
+        .flatMap(document -> PeerLeaseCodec.decode(document.value()))
+        .filter(lease -> !lease.voters().isEmpty());
   }
 
   private static boolean positionCounts(Situation s, NodeName member) {

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /** A leader's messages to the other members, and the grants that it has from them. */
 final class Heartbeats {
@@ -27,7 +28,8 @@ final class Heartbeats {
     MonoTime askedAt = MonoTime.MIN;
     MonoTime answeredAt = MonoTime.MIN;
     MonoTime steadySince = MonoTime.MAX;
-    Optional<String> stranger = Optional.empty();
+    Optional<String> objection = Optional.empty();
+    String unfit = "";
   }
 
   Heartbeats(long firstNumber, List<PeerLeaseEffect> effects) {
@@ -87,13 +89,21 @@ final class Heartbeats {
             peer.askedAt = s.now();
             effects.add(
                 new PeerLeaseEffect.Send(
-                    peer.member,
-                    new PeerMessage(
-                        peer.session == 0 ? Kind.HELLO : kind, id(), peer.session, times.length()),
-                    s.now(),
-                    times.length()));
+                    peer.member, question(s, peer, kind, times), s.now(), times.length()));
           }
         });
+  }
+
+  /**
+   * A leader that hears nothing may still be heard. Its grants and waivers would then keep the
+   * voters from taking over while it is suspended, so it asks only those that it hears.
+   */
+  private PeerMessage question(Situation s, Peer peer, Kind wanted, PeerLeaseTimes times) {
+    boolean heard = s.now().isBefore(peer.answeredAt.plus(times.grant()));
+    boolean justHeard = s.now().isBefore(peer.answeredAt.plus(times.probe()));
+    Kind kind = peer.session == 0 ? Kind.HELLO : justHeard ? wanted : Kind.HEARTBEAT;
+    return PeerMessage.question(
+        s.state(), peer.member.name(), kind, id(), heard ? peer.session : 0, times.length());
   }
 
   void answered(PeerLeaseEffect.Send send, String text, MonoTime now) {
@@ -104,17 +114,29 @@ final class Heartbeats {
     }
     Optional<PeerMessage> answer = PeerMessage.parse(text).filter(it -> it.lease().equals(id()));
     if (answer.isEmpty()) {
-      peer.stranger = Optional.of(text.matches("[\\w ]{1,40}") ? " (" + text + ")" : "");
+      String words = text.matches("[\\w ]{1,40}") ? " (" + text + ")" : "";
+      peer.objection =
+          Optional.of("takes no part" + words + "; upgrade it, or check the REST credentials");
       return;
     }
-    peer.stranger = Optional.empty();
+    if (!answer.get().names().answer(question.names())) {
+      peer.objection =
+          Optional.of(
+              "publishes an address at which another agent answers; correct its restapi.connect_address");
+      return;
+    }
+    peer.objection = Optional.empty();
+    peer.unfit = answer.get().unfit().matches("[\\w ]{0,40}") ? answer.get().unfit() : "is unfit";
     if (!now.isBefore(peer.answeredAt.plus(new PeerLeaseTimes(question.length()).margin()))) {
       peer.steadySince = now;
+      hurry();
     }
     peer.answeredAt = now;
     if (question.kind() == Kind.HELLO) {
       // Only the first session counts: another one has forgotten what the first has promised.
       peer.session = peer.session == 0 ? answer.get().session() : peer.session;
+    } else if (question.session() == 0) {
+      return;
     } else if (answer.get().kind() == Kind.YES) {
       peer.grantedUntil =
           question.kind() == Kind.WAIVER
@@ -137,7 +159,7 @@ final class Heartbeats {
         .orElse(MonoTime.MIN);
   }
 
-  /** The members that have answered in time for long enough, and still do. */
+  /** The members that have answered in time for long enough, still do, and can vote. */
   List<NodeName> steady(MonoTime now, PeerLeaseTimes times) {
     return peers.entrySet().stream()
         .filter(
@@ -147,6 +169,7 @@ final class Heartbeats {
                         .answeredAt
                         .hasReached(entry.getValue().steadySince.plus(times.probation()))
                     && now.isBefore(entry.getValue().answeredAt.plus(times.margin())))
+        .filter(entry -> entry.getValue().unfit.isEmpty())
         .map(Map.Entry::getKey)
         .toList();
   }
@@ -169,6 +192,14 @@ final class Heartbeats {
         .findFirst();
   }
 
+  /** Says which of these members has told that it would be of no use, and why. */
+  Optional<String> unfit(Predicate<NodeName> among) {
+    return peers.entrySet().stream()
+        .filter(entry -> among.test(entry.getKey()) && !entry.getValue().unfit.isEmpty())
+        .map(entry -> entry.getKey() + " " + entry.getValue().unfit)
+        .findFirst();
+  }
+
   boolean anyRefused() {
     return peers.values().stream().anyMatch(peer -> peer.refused);
   }
@@ -176,17 +207,7 @@ final class Heartbeats {
   /** Why a member keeps fast failover from working: it would not go by the election's rules. */
   Optional<String> objection() {
     return peers.values().stream()
-        .flatMap(
-            peer ->
-                peer
-                    .stranger
-                    .map(
-                        words ->
-                            peer.member.name()
-                                + " takes no part"
-                                + words
-                                + "; upgrade it, or check the REST credentials")
-                    .stream())
+        .flatMap(peer -> peer.objection.map(why -> peer.member.name() + " " + why).stream())
         .findFirst();
   }
 }

@@ -49,12 +49,14 @@ final class Holder {
   private Optional<Term> spentTerm = Optional.empty();
   private String reason = "";
   private MonoTime notBefore = MonoTime.MIN;
+  private MonoTime troubledAt = MonoTime.MIN;
+  private String takenOver = "";
   private boolean writing;
 
   /** The peer lease that the write under way gives up. */
   private Optional<String> givingUp = Optional.empty();
 
-  private MonoTime writtenAt = MonoTime.MIN;
+  private MonoTime viewAfter = MonoTime.MIN;
   private MonoTime writeAt = MonoTime.MIN;
 
   /** When writes end under an inherited or a forfeited peer lease, which no grant prolongs. */
@@ -106,6 +108,13 @@ final class Holder {
   }
 
   void step(Situation s) {
+    PeerLeases.document(s)
+        .filter(document -> !document.takenOverBy().isEmpty() && !document.id().equals(takenOver))
+        .ifPresent(
+            document -> {
+              takenOver = document.id();
+              troubled(s);
+            });
     if (phase == Phase.FREE) {
       prepare(s);
     }
@@ -120,13 +129,20 @@ final class Holder {
     boolean before = suspended;
     suspended = s.reached(confirmed);
     if (suspended && !before && !voters.isEmpty()) {
-      notBefore = s.now().plus(times.caution());
+      troubled(s);
       effects.add(
           new PeerLeaseEffect.Note(
               "fast failover: writes are suspended, since neither the voters nor the store have answered in time"));
     } else if (before && !suspended && ResourceFacts.mayBeWritable(s.state())) {
       effects.add(new PeerLeaseEffect.Note("fast failover: writes are resumed"));
     }
+  }
+
+  private void troubled(Situation s) {
+    if (s.now().isBefore(troubledAt.plus(times.series()))) {
+      notBefore = s.now().plus(times.caution());
+    }
+    troubledAt = s.now();
   }
 
   /** Collects grants, and goes on to arm the suspender when they suffice. */
@@ -142,11 +158,10 @@ final class Holder {
       heartbeats.forget();
       return;
     }
-    if (PeerLeases.document(s).filter(document -> !document.takenOverBy().isEmpty()).isPresent()) {
-      notBefore = s.now().plus(times.caution());
-      reason = "the former leader was replaced a moment ago";
-    }
     if (!s.reached(notBefore)) {
+      reason =
+          suspenderProblem.orElse(
+              "writes were suspended, or a leader replaced, twice in a short time");
       return;
     }
     heartbeats.send(s, Kind.HEARTBEAT, List.of(), times);
@@ -155,6 +170,7 @@ final class Holder {
         heartbeats
             .objection()
             .or(() -> suspenderProblem)
+            .or(() -> heartbeats.unfit(any -> true))
             .orElse("waiting for a replica that answers in time");
     // Only over an own document can a later process tell that nobody has taken over.
     if (heartbeats.objection().isEmpty()
@@ -221,7 +237,7 @@ final class Holder {
       lastInstant = MonoTime.earlier(suspendAt(), s.now());
       phase = Phase.FORFEITED;
     } else if (phase != Phase.GIVING_UP) {
-      reasonToGiveUp(s).ifPresent(this::giveUp);
+      reasonToGiveUp(s).ifPresent(why -> giveUp(why, s.now()));
     }
   }
 
@@ -278,10 +294,11 @@ final class Holder {
                 && PeerLeases.document(s).filter(it -> it.id().equals(heartbeats.id())).isEmpty();
     return obstacle(s)
         .or(heartbeats::objection)
+        .or(() -> heartbeats.unfit(voters::contains))
         .or(() -> Optional.of("the peer lease is being made anew").filter(any -> changed));
   }
 
-  private void giveUp(String why) {
+  private void giveUp(String why, MonoTime now) {
     reason = why;
     if (phase == Phase.ARMING) {
       free();
@@ -289,6 +306,9 @@ final class Holder {
       effects.add(new PeerLeaseEffect.Note("fast failover: giving the peer lease up: " + why));
       phase = Phase.GIVING_UP;
       writeAt = MonoTime.MIN;
+      // A leader that cannot hear the store must not write: it would never learn that it is free.
+      viewAfter = now;
+      effects.add(new PeerLeaseEffect.Refresh(false));
       heartbeats.hurry();
     }
   }
@@ -368,10 +388,9 @@ final class Holder {
 
   void written(boolean applied, MonoTime now) {
     writing = false;
-    writtenAt = now;
+    viewAfter = now;
     writeAt =
-        now.plus(
-            applied ? Duration.ZERO : phase == Phase.FREE ? times.probation() : times.heartbeat());
+        now.plus(applied ? Duration.ZERO : phase == Phase.FREE ? times.retry() : times.heartbeat());
     effects.add(new PeerLeaseEffect.Refresh(false));
     if (applied && phase == Phase.GIVING_UP && givingUp.equals(Optional.of(heartbeats.id()))) {
       free();
@@ -402,7 +421,7 @@ final class Holder {
   private boolean mayWrite(Situation s) {
     return !writing
         && s.lease().isPresent()
-        && s.view().filter(view -> !view.sentAt().isBefore(writtenAt)).isPresent()
+        && s.view().filter(view -> !view.sentAt().isBefore(viewAfter)).isPresent()
         && s.reached(writeAt);
   }
 

@@ -25,10 +25,20 @@ record PeerLeaseTimes(Duration length) {
 
   /** How long a member must have answered in time to become a voter. */
   Duration probation() {
+    return times(2);
+  }
+
+  /** Between two attempts at what has failed and is not urgent. */
+  Duration retry() {
     return times(5);
   }
 
-  /** The wait after a suspension or a take-over, so that a bad network causes no series of them. */
+  /** Two suspensions or take-overs within this time are a series. */
+  Duration series() {
+    return times(60);
+  }
+
+  /** The wait after each further one, so that a bad network does not prolong the series. */
   Duration caution() {
     return times(10);
   }

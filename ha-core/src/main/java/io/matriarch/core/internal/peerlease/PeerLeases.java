@@ -70,19 +70,19 @@ public final class PeerLeases {
   }
 
   /** Answers another member's message. */
-  public PeerMessage answer(PeerMessage question, MonoTime now) {
-    return voter.answer(question, now);
+  public PeerMessage answer(PeerMessage question, NodeState state, MonoTime now) {
+    return voter.answer(question, state, now);
   }
 
   /** Takes in a member's answer; empty if it was silent. */
   public void answered(PeerLeaseEffect.Send send, Optional<String> text, MonoTime now) {
     if (send.message().kind() == Kind.TAKE_OVER) {
-      boolean yes =
+      Optional<PeerMessage> yes =
           text.flatMap(PeerMessage::parse)
               .filter(
                   answer ->
                       answer.kind() == Kind.YES && answer.lease().equals(send.message().lease()))
-              .isPresent();
+              .filter(answer -> answer.names().answer(send.message().names()));
       attempt.ifPresent(it -> it.answered(send, yes, now));
     } else {
       text.ifPresent(answer -> holder.answered(send, answer, now));

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * A voter's way to the key of a leader that has fallen silent. Each round reads the store, probes
@@ -30,6 +31,10 @@ final class TakeOverAttempt {
   private final MonoTime silentFrom;
   private final String lease;
   private final Set<NodeName> promised = new TreeSet<>();
+
+  /** Those of them that can also vote in the election. */
+  private final Set<NodeName> voting = new TreeSet<>();
+
   private final Map<NodeName, MonoTime> askAt = new TreeMap<>();
   private MonoTime roundAt = MonoTime.MIN;
   private boolean probing;
@@ -64,7 +69,7 @@ final class TakeOverAttempt {
       return;
     }
     boolean eager = s.now().isBefore(silentFrom.plus(times.restart()).plus(times.restart()));
-    Duration pause = eager ? times.margin() : times.probation();
+    Duration pause = eager ? times.margin() : times.retry();
     if (!roundAt.isFinite() || found.isPresent() && s.reached(foundAt.plus(pause))) {
       roundAt = s.now();
       found = Optional.empty();
@@ -103,14 +108,15 @@ final class TakeOverAttempt {
   private void collect(Situation s, PeerLease document, PeerLeaseTimes times) {
     ClusterView view = s.view().orElseThrow();
     int voters = document.voters().size();
-    if (promised.size() < voters - PeerLeases.grantsNeeded(voters)) {
-      PeerMessage question = new PeerMessage(Kind.TAKE_OVER, lease, 0, times.length());
+    if (promised.size() < voters - PeerLeases.grantsNeeded(voters) || !hasVotes(s)) {
       for (NodeName name : document.voters()) {
         if (!name.equals(s.self())
-            && !promised.contains(name)
+            && !voting.contains(name)
             && view.member(name).isPresent()
             && s.reached(askAt.getOrDefault(name, MonoTime.MIN))) {
           askAt.put(name, MonoTime.MAX);
+          PeerMessage question =
+              PeerMessage.question(s.state(), name, Kind.TAKE_OVER, lease, 0, times.length());
           effects.add(
               new PeerLeaseEffect.Send(view.member(name).get(), question, s.now(), times.length()));
         }
@@ -127,6 +133,18 @@ final class TakeOverAttempt {
     }
   }
 
+  /**
+   * A leader that nobody can succeed is better suspended than replaced: it goes on when it is back.
+   */
+  private boolean hasVotes(Situation s) {
+    return s.sync()
+        .map(
+            sync ->
+                Stream.concat(voting.stream(), Stream.of(s.self())).filter(sync::lists).count()
+                    > sync.quorum())
+        .orElse(true);
+  }
+
   void probed(PeerLeaseEffect.Probe probe, Suspender.Probe result, MonoTime now) {
     if (probing && !probe.sentAt().isBefore(roundAt)) {
       probing = false;
@@ -138,12 +156,15 @@ final class TakeOverAttempt {
     }
   }
 
-  void answered(PeerLeaseEffect.Send send, boolean yes, MonoTime now) {
+  void answered(PeerLeaseEffect.Send send, Optional<PeerMessage> yes, MonoTime now) {
     if (send.message().lease().equals(lease)) {
       // The other voter's grant ends at almost the same instant.
       askAt.put(send.member().name(), now.plus(send.timeout().dividedBy(20)));
-      if (yes) {
+      if (yes.isPresent()) {
         promised.add(send.member().name());
+      }
+      if (yes.filter(answer -> answer.unfit().isEmpty()).isPresent()) {
+        voting.add(send.member().name());
       }
     }
   }

@@ -1,7 +1,10 @@
 package io.matriarch.core.internal.peerlease;
 
 import io.matriarch.core.internal.peerlease.PeerMessage.Kind;
+import io.matriarch.core.internal.peerlease.PeerMessage.Names;
+import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.Role;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -36,15 +39,33 @@ final class Voter {
     return grantedUntil;
   }
 
-  PeerMessage answer(PeerMessage question, MonoTime now) {
+  PeerMessage answer(PeerMessage question, NodeState node, MonoTime now) {
     boolean yes =
-        switch (question.kind()) {
-          case HELLO -> begin(question.lease());
-          case HEARTBEAT, WAIVER -> grant(question, now);
-          case TAKE_OVER -> promise(question.lease(), now);
-          case YES, NO -> false;
-        };
-    return new PeerMessage(yes ? Kind.YES : Kind.NO, question.lease(), session, Duration.ZERO);
+        question.names().areFor(node)
+            && switch (question.kind()) {
+              case HELLO -> begin(question.lease());
+              case HEARTBEAT, WAIVER -> grant(question, now);
+              case TAKE_OVER -> promise(question.lease(), now);
+              case YES, NO -> false;
+            };
+    return new PeerMessage(
+        yes ? Kind.YES : Kind.NO,
+        question.lease(),
+        session,
+        Duration.ZERO,
+        Names.of(node, question.names().from()),
+        unfit(node));
+  }
+
+  private static String unfit(NodeState node) {
+    boolean replicates =
+        node.resource()
+            .report()
+            .filter(
+                report ->
+                    report.running().alive() && report.role() == Role.REPLICA && !report.isHung())
+            .isPresent();
+    return !node.store().reachable() ? "has lost the store" : replicates ? "" : "runs no replica";
   }
 
   private boolean begin(String id) {

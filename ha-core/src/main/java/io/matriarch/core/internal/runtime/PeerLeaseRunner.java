@@ -40,6 +40,10 @@ final class PeerLeaseRunner implements AutoCloseable {
   private final Lane<Runnable> storeLane;
   private final Lane<Runnable> suspenderLane;
   private MonoTime wakeAt = MonoTime.MAX;
+
+  /** As of this turn; questions are answered only within one. */
+  private Optional<NodeState> node = Optional.empty();
+
   private volatile boolean closed;
 
   /** When the suspender is asked again for an earlier process's order, which it could not tell. */
@@ -119,6 +123,7 @@ final class PeerLeaseRunner implements AutoCloseable {
 
   /** In the node's turn. Returns the event that has to be its next one, if there is any. */
   Optional<Event> step(NodeState state) {
+    node = Optional.of(state);
     for (Runnable result = inbox.poll(); result != null; result = inbox.poll()) {
       result.run();
     }
@@ -150,7 +155,10 @@ final class PeerLeaseRunner implements AutoCloseable {
       return CompletableFuture.failedStage(
           new IllegalStateException("the node is busy or has ended"));
     }
-    post(() -> replies.answer(open.id(), leases.answer(question.get(), ticker.now()).text()));
+    post(
+        () ->
+            replies.answer(
+                open.id(), leases.answer(question.get(), node.orElseThrow(), ticker.now()).text()));
     return open.reply();
   }
 

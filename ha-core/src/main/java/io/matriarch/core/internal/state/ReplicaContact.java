@@ -54,4 +54,9 @@ public record ReplicaContact(
         at,
         heard || next.isEmpty() ? Optional.empty() : silentSince.or(() -> Optional.of(at)));
   }
+
+  /** The same replicas, none of which counts as silent yet. */
+  public ReplicaContact unjudged() {
+    return new ReplicaContact(confirmed, offset, writing, lookedAt, Optional.empty());
+  }
 }

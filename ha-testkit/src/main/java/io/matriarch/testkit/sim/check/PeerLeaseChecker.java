@@ -28,6 +28,7 @@ public final class PeerLeaseChecker implements Checker {
               Fault.WATCHDOG_DEAF,
               Fault.DATA_AWAY,
               Fault.CUT_OFF,
+              Fault.DEAF,
               Fault.STORE_CUT,
               Fault.STORE_OUTAGE,
               Fault.SLOW_STORE,

@@ -16,6 +16,7 @@ public final class RecentFaults {
   private final int[] lasting;
   private final long[] feltUntil;
   private BigInteger bits = BigInteger.ZERO;
+  private long changes;
   private long nextToFade = Long.MAX_VALUE;
 
   /**
@@ -31,15 +32,22 @@ public final class RecentFaults {
 
   /** One of that kind began. */
   public void began(Enum<?> kind) {
+    changes++;
     lasting[kind.ordinal()]++;
     bits = bits.setBit(kind.ordinal());
   }
 
   /** One of that kind ended. */
   public void ended(Enum<?> kind) {
+    changes++;
     lasting[kind.ordinal()]--;
     feltUntil[kind.ordinal()] = world.nanos() + echo;
     nextToFade = Math.min(nextToFade, feltUntil[kind.ordinal()]);
+  }
+
+  /** How many faults have begun, and how many ended. */
+  long changes() {
+    return changes;
   }
 
   /** The kinds that are felt now. */

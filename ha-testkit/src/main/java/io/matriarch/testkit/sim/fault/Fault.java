@@ -317,7 +317,18 @@ public enum Fault {
   /** The same, and the archive has the timeline of a backup that somebody has promoted. */
   STRAY_TIMELINE(50, 50, Archive::openWithStray, Fault::nothing),
   /** The node restarts with a backup of its neighbour in place of its own data. */
-  COPY_EXCHANGED(1, 1, Operator::exchangeCopy, Fault::nothing);
+  COPY_EXCHANGED(1, 1, Operator::exchangeCopy, Fault::nothing),
+  /** Nothing reaches the node. For a second, its open connections still carry what it sends. */
+  DEAF(1, 60, FaultTargets::deafen, (field, node) -> field.cutOff(node, false)),
+  /** Whoever sends the node a message of fast failover reaches itself. */
+  WRONG_ADDRESS(
+      8,
+      60,
+      (field, node) -> field.network().misaddress(node.index(), true),
+      (field, node) -> field.network().misaddress(node.index(), false)),
+  /** The store writes no documents. */
+  STORE_FULL(
+      1, 60, (field, node) -> field.store().full(true), (field, node) -> field.store().full(false));
 
   private final Duration least;
   private final Duration most;
@@ -347,7 +358,7 @@ public enum Fault {
 
   /** Whether only runs with fast failover have it. */
   boolean ofFastFailover() {
-    return compareTo(CUT_OFF) >= 0 && compareTo(PATRONI_MEMBER) <= 0;
+    return (compareTo(CUT_OFF) >= 0 && compareTo(PATRONI_MEMBER) <= 0) || compareTo(DEAF) >= 0;
   }
 
   Duration least() {

@@ -7,6 +7,7 @@ import io.matriarch.testkit.sim.postgres.RemoteSite;
 import io.matriarch.testkit.sim.store.SimStore;
 import io.matriarch.testkit.sim.world.World;
 import io.matriarch.testkit.store.StoreKeys;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -79,6 +80,13 @@ public interface FaultTargets {
       }
     }
     store().linksChanged();
+  }
+
+  /** Cuts the node off, at first in one direction only. */
+  default void deafen(SimNode node) {
+    network().stillHeard(node.index(), true);
+    world().after(Duration.ofSeconds(1), () -> network().stillHeard(node.index(), false));
+    cutOff(node, true);
   }
 
   /** Places of all nodes but this one. */

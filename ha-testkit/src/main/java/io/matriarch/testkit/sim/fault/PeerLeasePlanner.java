@@ -27,7 +27,9 @@ final class PeerLeasePlanner {
           Fault.STORE_CUT,
           Fault.STORE_CUT,
           Fault.SLOW_STORE,
-          Fault.LOST_ANSWERS);
+          Fault.LOST_ANSWERS,
+          Fault.WRONG_ADDRESS,
+          Fault.STORE_FULL);
   private static final List<Fault> BLOWS =
       List.of(
           Fault.CUT_OFF,
@@ -35,6 +37,7 @@ final class PeerLeasePlanner {
           Fault.CUT_OFF,
           Fault.CUT_OFF,
           Fault.NODE_CRASH,
+          Fault.DEAF,
           Fault.ISOLATION,
           Fault.ISOLATION,
           Fault.AGENT_CRASH,

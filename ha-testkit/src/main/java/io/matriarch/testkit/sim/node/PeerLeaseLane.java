@@ -11,6 +11,7 @@ import io.matriarch.core.model.Call;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.resource.Suspender;
 import io.matriarch.core.store.WriteResult;
+import io.matriarch.core.wire.PeerLeaseCodec;
 import io.matriarch.testkit.sim.net.Latency;
 import io.matriarch.testkit.sim.node.AgentProcess.SimThread;
 import io.matriarch.testkit.sim.postgres.SimPostgres;
@@ -115,12 +116,15 @@ final class PeerLeaseLane {
     if (effect instanceof PeerLeaseEffect.Put put) {
       write(
           put.call(),
-          keys -> keys.putPeerLease(put.token(), put.text(), put.expected()),
+          keys ->
+              store.isFull() && !givesUp(put)
+                  ? WriteResult.CONFLICT
+                  : keys.putPeerLease(put.token(), put.text(), put.expected()),
           result -> leases.written(wiring.applied(result), node.clock().now()));
     } else if (effect instanceof PeerLeaseEffect.TakeOver it) {
       write(
           it.call(),
-          keys -> wiring.takeOver(keys, it),
+          keys -> store.isFull() ? WriteResult.CONFLICT : wiring.takeOver(keys, it),
           result -> leases.tookOver(wiring.applied(result)));
     } else if (effect instanceof PeerLeaseEffect.Probe probe) {
       probe(probe);
@@ -132,8 +136,18 @@ final class PeerLeaseLane {
     }
   }
 
+  /** A full store still lets a leader give its peer lease up. */
+  private static boolean givesUp(PeerLeaseEffect.Put put) {
+    return PeerLeaseCodec.decode(put.text()).orElseThrow().voters().isEmpty();
+  }
+
   private void send(PeerLeaseEffect.Send send) {
-    SimNode other = around.others().apply(send.member().name()).orElse(null);
+    SimNode other =
+        around
+            .others()
+            .apply(send.member().name())
+            .map(meant -> around.network().isMisaddressed(meant.index()) ? node : meant)
+            .orElse(null);
     Consumer<Optional<String>> result =
         once(
             text -> {
@@ -148,20 +162,21 @@ final class PeerLeaseLane {
       Runnable ask =
           () ->
               other.askedForPeerLease(
-                  send.message(), text -> travel(other, latency.next(), () -> result.accept(text)));
-      travel(other, latency.next(), ask);
+                  send.message(),
+                  text -> travel(other, node, latency.next(), () -> result.accept(text)));
+      travel(node, other, latency.next(), ask);
       if (dice.chance(latency.slowShare() / 10)) {
-        travel(other, dice.spread(Duration.ofMillis(1), LATEST_COPY), ask);
+        travel(node, other, dice.spread(Duration.ofMillis(1), LATEST_COPY), ask);
       }
     }
   }
 
-  private void travel(SimNode other, Duration delay, Runnable arrived) {
+  private void travel(SimNode from, SimNode to, Duration delay, Runnable arrived) {
     if (!dice.chance(latency.slowShare() / 5)) {
       world.after(
           delay,
           () -> {
-            if (around.network().connected(node.index(), other.index())) {
+            if (around.network().delivers(from.index(), to.index())) {
               arrived.run();
             }
           });
@@ -172,7 +187,7 @@ final class PeerLeaseLane {
   void asked(PeerMessage question, Consumer<Optional<String>> reply) {
     thread.run(
         () -> {
-          PeerMessage answer = wiring.answer(leases, question, node.clock().now());
+          PeerMessage answer = wiring.answer(leases, question, agent.state(), node.clock().now());
           if (!answer.equals(lastAnswer)) {
             lastAnswer = answer;
             lastText = Optional.of(answer.text());

@@ -27,8 +27,9 @@ public interface PeerLeaseWiring {
   }
 
   /** A voter's answer. */
-  default PeerMessage answer(PeerLeases voter, PeerMessage question, MonoTime now) {
-    return voter.answer(question, now);
+  default PeerMessage answer(
+      PeerLeases voter, PeerMessage question, NodeState state, MonoTime now) {
+    return voter.answer(question, state, now);
   }
 
   /** The message that an answer is taken to belong to. */

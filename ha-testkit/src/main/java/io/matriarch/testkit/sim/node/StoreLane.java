@@ -38,6 +38,10 @@ public final class StoreLane {
             client.read(
                 image -> image.view(sentAt, client.session(), flavour),
                 back(answer, view -> new StoreEvent.Read(read.id(), view), failed));
+          } else if (client.isFull() && !(effect instanceof StoreEffect.Remove)) {
+            Event refusal =
+                failed.apply(new Failure(Failure.Knowledge.REJECTED, "the store is full"));
+            client.read(image -> refusal, back(answer, event -> event, failed));
           } else {
             client.change(
                 operation(effect),

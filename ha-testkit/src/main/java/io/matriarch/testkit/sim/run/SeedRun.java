@@ -9,6 +9,7 @@ import io.matriarch.testkit.sim.check.CommandChecker;
 import io.matriarch.testkit.sim.check.ElectionChecker;
 import io.matriarch.testkit.sim.check.FactChecker;
 import io.matriarch.testkit.sim.check.Findings;
+import io.matriarch.testkit.sim.check.InForceChecker;
 import io.matriarch.testkit.sim.check.LeaseChecker;
 import io.matriarch.testkit.sim.check.LivenessChecker;
 import io.matriarch.testkit.sim.check.LossChecker;
@@ -88,6 +89,7 @@ public final class SeedRun {
             new PermitChecker(findings, swarm.guarded()),
             new LeaseChecker(findings, cluster.nodes(), cluster.store()),
             new PeerLeaseChecker(world, findings, facts, unrest),
+            new InForceChecker(findings, facts, unrest, cluster.network(), swarm.slowShare() > 0),
             new PauseChecker(findings),
             new ElectionChecker(findings, cluster.store(), swarm.maximumLag()),
             new LossChecker(findings, cluster.store(), swarm.maximumLag()),

@@ -37,6 +37,7 @@ public final class SimStore {
   private final Deque<Past> past = new ArrayDeque<>();
   private StoreImage snapshot;
   private int outages;
+  private int full;
   private long expiryChecks;
 
   private record Past(long until, StoreImage image) {}
@@ -84,6 +85,19 @@ public final class SimStore {
 
   void disconnect(StoreClient client) {
     clients.remove(client);
+  }
+
+  /** The store refuses to write documents, or does so no more. Leases are renewed. */
+  public void full(boolean begin) {
+    full += begin ? 1 : -1;
+  }
+
+  boolean isFull() {
+    return full > 0;
+  }
+
+  boolean hears(int host) {
+    return outages == 0 && network.delivers(host, SimNetwork.STORE);
   }
 
   boolean reachableFrom(int host) {

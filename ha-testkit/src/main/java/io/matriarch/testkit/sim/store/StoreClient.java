@@ -43,6 +43,10 @@ public final class StoreClient {
     return session;
   }
 
+  public boolean isFull() {
+    return store.isFull();
+  }
+
   /** Grows with every new connection, behind which another server may be. */
   public long connection() {
     return connection;
@@ -101,14 +105,14 @@ public final class StoreClient {
   }
 
   private <T> void send(Duration latency, Supplier<T> operation, Back<T> back) {
-    if (!store.reachableFrom(host)) {
+    if (!store.hears(host)) {
       refuse(back);
       return;
     }
     world.after(
         latency,
         () -> {
-          if (store.reachableFrom(host)) {
+          if (store.hears(host)) {
             T result = operation.get();
             answer(result, back);
           }
