@@ -19,6 +19,7 @@ import io.matriarch.core.store.ClusterStore;
 import io.matriarch.core.store.StoreConnection;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreRejectedException;
+import io.matriarch.core.store.StoreUnavailableException;
 import io.matriarch.postgres.leash.Leash;
 import io.matriarch.postgres.predecessor.ConfigHistoryFile;
 import io.matriarch.postgres.predecessor.DynamicConfigCache;
@@ -31,6 +32,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -44,6 +46,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class PostgresNodeBuilder {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresNodeBuilder.class);
+  private static final int READS_AFTER_A_CRASH = 4;
+  private static final Duration BETWEEN_READS = Duration.ofMillis(500);
   private static final Duration READ_STORE = Duration.ofSeconds(5);
 
   /** A store's client can need several seconds for its first answer on a busy machine. */
@@ -529,17 +533,32 @@ public final class PostgresNodeBuilder {
     /** If the store cannot be read now, the dead process's leader key has to expire. */
     Optional<ClusterView> viewAfterCrash() {
       try {
-        return incarnation.hadPredecessor()
-            ? Optional.of(keys.read(within(READ_STORE)))
-            : Optional.empty();
+        return incarnation.hadPredecessor() ? Optional.of(read(READ_STORE)) : Optional.empty();
       } catch (StoreException unreadable) {
         return Optional.empty();
       }
     }
 
+    /**
+     * Without a view the node cannot adopt its predecessor's key, and would end a healthy primary.
+     */
+    private ClusterView read(Duration time) throws StoreException {
+      Call call = within(time);
+      for (int left = incarnation.hadPredecessor() ? READS_AFTER_A_CRASH : 1; ; left--) {
+        try {
+          return keys.read(call);
+        } catch (StoreUnavailableException e) {
+          if (left == 1 || ticker.now().hasReached(call.deadline())) {
+            throw e;
+          }
+          LockSupport.parkNanos(BETWEEN_READS.toNanos());
+        }
+      }
+    }
+
     Optional<ClusterView> viewForCheck() throws StartRefusedException {
       try {
-        return Optional.of(keys.read(within(CHECK_STORE)));
+        return Optional.of(read(CHECK_STORE));
       } catch (StoreRejectedException e) {
         throw new StartRefusedException("the store refuses this node: " + e.getMessage());
       } catch (StoreException e) {
@@ -587,6 +606,7 @@ public final class PostgresNodeBuilder {
       guard(node, leash);
       HaNode ha = node.build();
       takenOver = true;
+      resource.afterEachLook(() -> incarnation.keep(ha.status()));
       changes.first(
           () -> {
             cache.keep(ha.status(), resource::withLastGoodValues);

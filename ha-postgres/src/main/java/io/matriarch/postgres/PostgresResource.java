@@ -72,6 +72,7 @@ public final class PostgresResource
   private static final Logger LOG = LoggerFactory.getLogger(PostgresResource.class);
 
   private final List<ResourceListener> listeners = new CopyOnWriteArrayList<>();
+  private volatile Runnable afterLook = () -> {};
   private final Instance instance;
   private final InterruptedWork interrupted;
   private final Checkpoints checkpoints;
@@ -138,6 +139,7 @@ public final class PostgresResource
   public ResourceReport observe(Call call) {
     ResourceReport report = hangWatch.report(() -> reporter.look(call));
     reconnector.seen(report);
+    afterLook.run();
     archive.seen(report);
     if (report.running() == RunPhase.RUNNING) {
       instance.callbacks().seen(report.role() == Role.PRIMARY ? Role.PRIMARY : instance.kind());
@@ -361,6 +363,11 @@ public final class PostgresResource
     } catch (ResourceException e) {
       LOG.warn("{}", e.getMessage());
     }
+  }
+
+  /** Work that is done after each look, so at least once a loop. */
+  void afterEachLook(Runnable work) {
+    afterLook = work;
   }
 
   /** The member's tags; they count from the next {@link #configure} or start on. */

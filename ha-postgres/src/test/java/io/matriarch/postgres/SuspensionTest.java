@@ -162,6 +162,45 @@ class SuspensionTest {
   }
 
   @Test
+  void followsALinkThatIsChanged() throws Exception {
+    Path link = Files.createSymbolicLink(harness.folder().resolve("link"), harness.folder());
+    leash = new Leash(program, link, socket, clock);
+    leash.free(WITHIN);
+    Files.delete(link);
+    Files.createSymbolicLink(link, a.dataDir);
+
+    suspend();
+
+    assertThat(state(a.pid())).isEqualTo("T");
+  }
+
+  @Test
+  void failsAnOrderThatALeashOfAnotherServerHasConfirmed() throws Exception {
+    try (Leash other = new Leash(program, harness.folder(), socket, clock)) {
+      other.free(WITHIN);
+    }
+
+    assertThatThrownBy(() -> leash.suspendAt(clock.now().plus(LONG), WITHIN))
+        .hasMessageContaining("does not hold");
+  }
+
+  @Test
+  void failsTheOrdersOfALeashThatHasWokenLate() throws Exception {
+    leash.suspendAt(clock.now().plus(LONG), WITHIN);
+    freezeLeash();
+    a.sql("SELECT pg_sleep(0.5)");
+    for (ProcessHandle process : leashProcesses()) {
+      TestNode.signal("CONT", Long.toString(process.pid()));
+    }
+
+    for (int peerLease = 0; peerLease < 2; peerLease++) {
+      assertThatThrownBy(() -> leash.suspendAt(clock.now().plus(LONG), Duration.ofSeconds(1)))
+          .hasMessageContaining("late");
+      leash.suspendAt(MonoTime.MAX, WITHIN);
+    }
+  }
+
+  @Test
   void suspendsAPrimaryBesideAStandbySignal() throws Exception {
     Files.createFile(a.dataDir.resolve("standby.signal"));
     suspend();

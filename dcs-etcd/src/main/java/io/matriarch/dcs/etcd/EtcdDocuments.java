@@ -13,8 +13,10 @@ import io.matriarch.core.store.DocumentKind;
 import io.matriarch.core.store.Expected;
 import io.matriarch.core.store.StoreDocument;
 import io.matriarch.core.store.StoreException;
+import io.matriarch.core.store.StoreRejectedException;
 import io.matriarch.core.store.WriteResult;
 import io.matriarch.core.wire.KeyLayout;
+import io.matriarch.core.wire.PeerLeaseCodec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -52,7 +54,17 @@ final class EtcdDocuments {
     List<Cmp> checks = new ArrayList<>(List.of(compared(Bytes.of(keys.peerLease()), expected)));
     checks.add(
         new Cmp(Bytes.of(keys.leader()), Cmp.Op.EQUAL, CmpTarget.modRevision(leaderRevision)));
-    return changePeerLease(checks, call, peerLease(text));
+    try {
+      return changePeerLease(checks, call, peerLease(text));
+    } catch (StoreRejectedException full) {
+      // A full etcd still deletes, and no take-over passes its comparison after that.
+      if (!(expected instanceof Expected.Version)
+          || PeerLeaseCodec.decode(text).filter(lease -> lease.voters().isEmpty()).isEmpty()) {
+        throw full;
+      }
+      return changePeerLease(
+          checks, call, Op.delete(Bytes.of(keys.peerLease()), DeleteOption.DEFAULT));
+    }
   }
 
   /** A leader key that was last written before the peer lease is the one that it was put under. */

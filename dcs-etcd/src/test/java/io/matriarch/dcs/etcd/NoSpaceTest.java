@@ -14,6 +14,7 @@ import io.matriarch.core.api.LeadershipListener;
 import io.matriarch.core.api.LeadershipPermit;
 import io.matriarch.core.api.RevocationReason;
 import io.matriarch.core.model.LeaderBeacon;
+import io.matriarch.core.store.Expected;
 import io.matriarch.core.store.LeaseResult;
 import io.matriarch.core.store.StoreRejectedException;
 import io.matriarch.core.store.StoreServers;
@@ -46,8 +47,18 @@ class NoSpaceTest {
       if (program.equals(EtcdBinary.older())) {
         assertThat(before.faulty()).singleElement().asString().startsWith("etcd 3.4.");
       }
+      store.putPeerLease(
+          held.token(), "{\"leader\":\"a\",\"voters\":[\"b\"]}", Expected.ABSENT, call());
       fill(server);
       assertThat(store.servers(lasting()).full()).isTrue();
+
+      String version = store.read(call()).peerLease().orElseThrow().version();
+      assertThat(
+              store.putPeerLease(
+                  held.token(), "{\"leader\":\"a\"}", new Expected.Version(version), call()))
+          .as("it can give its peer lease up")
+          .isEqualTo(WriteResult.APPLIED);
+      assertThat(store.read(call()).peerLease()).isEmpty();
 
       for (int position = 1; position <= 3; position++) {
         LeaderBeacon news = LeaderBeacon.EMPTY.withPosition(position);

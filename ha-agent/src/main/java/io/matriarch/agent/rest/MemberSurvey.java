@@ -170,7 +170,12 @@ final class MemberSurvey implements AutoCloseable {
     return waits
         .await(
             longest,
-            () -> call(member, "restart", longest, to -> client().post(to, conditions, longest)))
+            () ->
+                call(
+                    member,
+                    "restart",
+                    longest,
+                    to -> client().post(to, Map.of(), conditions, longest)))
         .orElseThrow(() -> new RefusedRequest(Answer.plain(503, "too many commands are waiting")))
         .thenApply(
             response -> response.flatMap(any -> any).map(r -> relayed(member, r)).orElse(unknown));

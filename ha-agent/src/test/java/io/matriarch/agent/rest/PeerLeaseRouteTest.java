@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpServer;
 import io.matriarch.agent.config.BasicCredentials;
 import io.matriarch.agent.config.RestSection;
+import io.matriarch.core.api.NodeStatus;
+import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.peer.FailsafePing;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -17,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
@@ -50,6 +54,28 @@ class PeerLeaseRouteTest {
     gateway.reconfigure(PeerAccess.as(credentials));
 
     assertThat(send(port, MESSAGE, LONG).get()).contains(MESSAGE);
+  }
+
+  @Test
+  void aQuestionForAnotherMemberOrClusterIsNotAnswered() throws Exception {
+    String url = "http://127.0.0.1:" + serve(new Sections().build()) + "/patroni";
+    NodeStatus there = node.status();
+    NodeName self = NodeName.of("asker");
+    FailsafePing ping = new FailsafePing(self, "", "", new TreeMap<>(), LONG);
+    MemberRecord member = MemberRecord.addressOnly(there.name(), url);
+
+    gateway.asksFor(there.cluster(), self);
+    assertThat(gateway.ask(member, LONG).toCompletableFuture().get().reachable()).isTrue();
+    assertThat(
+            gateway
+                .mayGoOn(NodeName.of("another"), url, ping, LONG)
+                .toCompletableFuture()
+                .get()
+                .toString())
+        .contains("421");
+
+    gateway.asksFor(new ClusterId("elsewhere", there.cluster().scope()), self);
+    assertThat(gateway.ask(member, LONG).toCompletableFuture().get().reachable()).isFalse();
   }
 
   @Test

@@ -55,6 +55,7 @@ public final class Leash implements Watchdog, Suspender {
   private Optional<LeashLink> link = Optional.empty();
   private long signals;
   private final Suspension suspension;
+  private final SuspensionCheck check;
   private final PortProbe probe = new PortProbe();
   private volatile CompletableFuture<Void> repair = CompletableFuture.completedFuture(null);
   private Optional<String> lastCommand = Optional.empty();
@@ -86,6 +87,7 @@ public final class Leash implements Watchdog, Suspender {
     this.socket = socket;
     this.ticker = ticker;
     this.suspension = new Suspension(socket, ticker);
+    this.check = new SuspensionCheck(dataDir, ticker);
   }
 
   /**
@@ -206,7 +208,9 @@ public final class Leash implements Watchdog, Suspender {
     boolean never = instant.equals(MonoTime.MAX);
     if (!never) {
       refuseUnlessAble();
+      check.beforeOrder(instant);
     }
+    Optional<Long> postmaster = never ? Optional.empty() : check.postmaster();
     suspension.want(instant);
     try {
       suspension.deliver(deadline);
@@ -218,6 +222,8 @@ public final class Leash implements Watchdog, Suspender {
     } catch (IOException e) {
       repairAndDeliver(deadline);
     }
+    // The node allows an order the peer lease's length, and the voters leave a leash half of that.
+    check.confirmed(instant, postmaster, suspension.shown(), within.dividedBy(2));
   }
 
   private boolean isCompiled() {

@@ -124,6 +124,17 @@ final class LeashProcess {
         .isPresent();
   }
 
+  static boolean runs(long pid) {
+    return ProcessHandle.of(pid).filter(LeashProcess::runs).isPresent();
+  }
+
+  /** A server under another name is left to the leash's own judgement. */
+  static boolean isPostgres(long pid) {
+    return ProcessHandle.of(pid)
+        .filter(process -> commandLine(process).matches("(?s)[^\0]*post.*"))
+        .isPresent();
+  }
+
   private static boolean runs(ProcessHandle process) {
     return field(process, STATE).filter(List.of("R", "S")::contains).isPresent();
   }

@@ -50,7 +50,12 @@ final class PortProbe {
         Endpoint.of(leader.apiUrl())
             .filter(agent -> agent.host().equalsIgnoreCase(server.get().host()) && agent.port() > 0)
             .map(Endpoint::port);
-    for (InetAddress address : addresses(server.get().host(), within)) {
+    Optional<List<InetAddress>> addresses = addresses(server.get().host(), within);
+    if (addresses.isEmpty()) {
+      // A slow name server says nothing about the machine. The next probe has its answer.
+      return Probe.ANSWERS;
+    }
+    for (InetAddress address : addresses.get()) {
       Probe found = at(new InetSocketAddress(address, port), agentPort, deadline);
       if (found != Probe.GONE || System.nanoTime() - deadline >= 0) {
         return found;
@@ -99,19 +104,23 @@ final class PortProbe {
     return (int) Math.max(1, Math.min(millis, Integer.MAX_VALUE));
   }
 
-  private List<InetAddress> addresses(String host, Duration within) {
+  /** Empty if the name server has not answered in time. */
+  private Optional<List<InetAddress>> addresses(String host, Duration within) {
     CompletableFuture<List<InetAddress>> fresh = new CompletableFuture<>();
     CompletableFuture<List<InetAddress>> running = lookups.putIfAbsent(host, fresh);
     if (running == null) {
       LeashProcess.inBackground("matriarch-name-lookup", () -> lookUp(host, fresh));
     }
     try {
-      return (running == null ? fresh : running).get(within.toNanos(), TimeUnit.NANOSECONDS);
-    } catch (ExecutionException | TimeoutException unknown) {
-      return List.of();
+      return Optional.of(
+          (running == null ? fresh : running).get(within.toNanos(), TimeUnit.NANOSECONDS));
+    } catch (ExecutionException noSuchName) {
+      return Optional.of(List.of());
+    } catch (TimeoutException unknown) {
+      return Optional.empty();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return List.of();
+      return Optional.empty();
     }
   }
 

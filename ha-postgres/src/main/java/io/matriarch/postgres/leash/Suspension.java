@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
  */
 final class Suspension {
   private static final Logger LOG = LoggerFactory.getLogger(Suspension.class);
-  private static final Pattern ANSWER = Pattern.compile("suspend (\\d{1,18}) (\\d{1,18})");
+  private static final Pattern ANSWER =
+      Pattern.compile("suspend (\\d{1,18}) (\\d{1,18})(?: (\\d{1,9}) (\\d{1,18}))?");
   private static final long NEVER = 0;
 
   /** Well above the steps of the node's clock, and well below the half second that a leash has. */
@@ -40,6 +41,15 @@ final class Suspension {
 
   private boolean formerWasOrdered;
   private boolean adoptionDue;
+  private Optional<Shown> shown = Optional.empty();
+
+  /**
+   * What the leash has told with its last confirmation.
+   *
+   * @param postmaster the process that it would suspend; 0: none
+   * @param late the most by which it has woken late in the last minute or two
+   */
+  record Shown(long postmaster, Duration late) {}
 
   /** No leash runs, or one that cannot suspend. */
   static final class NobodyListens extends IOException {
@@ -84,9 +94,14 @@ final class Suspension {
       say("ask", deadline);
     }
     ordered |= order != NEVER;
-    if (say("suspend " + order, deadline) != order) {
+    if (say("suspend " + order + (order == NEVER ? "" : " show"), deadline) != order) {
       throw new IOException("the leash has not taken the order to suspend");
     }
+  }
+
+  /** Empty if the last order named no instant, or the leash is an older one. */
+  synchronized Optional<Shown> shown() {
+    return shown;
   }
 
   synchronized MonoTime inherited(MonoTime deadline) throws IOException, ResourceException {
@@ -190,6 +205,12 @@ final class Suspension {
             "the leash cannot suspend PostgreSQL: it goes by the boot clock, and this node by one that is %d ms away"
                 .formatted(there.since(before).abs().toMillis()));
       }
+      shown =
+          Optional.ofNullable(answer.group(3))
+              .map(
+                  pid ->
+                      new Shown(
+                          Long.parseLong(pid), Duration.ofMillis(Long.parseLong(answer.group(4)))));
       return Long.parseLong(answer.group(1));
     } catch (IOException | ResourceException e) {
       unlink();

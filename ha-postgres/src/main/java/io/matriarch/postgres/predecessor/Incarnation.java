@@ -27,12 +27,18 @@ public final class Incarnation {
 
   private final NodeName name;
   private final Path file;
+
+  /** Has the key's fingerprint. A key that its holder writes anew may show others a later term. */
+  private final Path keyFile;
+
   private final LocalProcesses processes;
   private Optional<Term> written = Optional.empty();
+  private String writtenKey = "";
 
   Incarnation(NodeName name, Path file, LocalProcesses processes) {
     this.name = name;
     this.file = file;
+    this.keyFile = file.resolveSibling(file.getFileName() + ".key");
     this.processes = processes;
   }
 
@@ -51,16 +57,23 @@ public final class Incarnation {
   /** True if the leader key is of this name, and of a process that ran here and is dead. */
   public boolean leftLeaderKey(ClusterView view) {
     Optional<LeaderRecord> key = view.leader().filter(record -> record.holder().equals(name));
-    return key.isPresent() && isOfDeadProcess(key.get().term());
+    return key.isPresent()
+        && (isOfDeadProcess(file, key.get().term().toString())
+            || isOfDeadProcess(keyFile, fingerprint(key.get())));
   }
 
-  private boolean isOfDeadProcess(Term term) {
+  /** Only one that is the term that others see can tell this key from every other one. */
+  private static String fingerprint(LeaderRecord key) {
+    return key.fingerprint().equals(Long.toString(key.term().value())) ? key.fingerprint() : "none";
+  }
+
+  private boolean isOfDeadProcess(Path file, String term) {
     if (!Files.exists(file)) {
       return false;
     }
     try {
       String[] line = Files.readString(file).strip().split(" ", 2);
-      return line[0].equals(term.toString())
+      return line[0].equals(term)
           && ProcessMark.parse(line[line.length - 1]).filter(processes::isDead).isPresent();
     } catch (IOException unreadable) {
       LOG.info("{}: cannot be read, a leader key left behind has to expire", file);
@@ -78,21 +91,31 @@ public final class Incarnation {
   }
 
   /** False if the status shows no leader key of this process. */
-  synchronized boolean keep(NodeStatus status) {
-    Optional<Term> held =
+  public synchronized boolean keep(NodeStatus status) {
+    Optional<LeaderRecord> held =
         status
             .view()
             .flatMap(ClusterView::leader)
-            .filter(record -> status.leading() && record.heldByThisSession())
-            .map(LeaderRecord::term);
-    if (held.isPresent() && !held.equals(written)) {
-      written = held;
-      processes.self().ifPresent(self -> write(held.get(), self));
+            .filter(record -> status.leading() && record.heldByThisSession());
+    if (held.isEmpty()) {
+      return false;
     }
-    return held.isPresent();
+    Term term = held.get().term();
+    String key = held.get().fingerprint();
+    if (!written.equals(Optional.of(term))) {
+      written = Optional.of(term);
+      processes.self().ifPresent(self -> write(file, term.toString(), self));
+    }
+    if (key.matches("\\d+")
+        && !key.equals(writtenKey)
+        && !key.equals(Long.toString(term.value()))) {
+      writtenKey = key;
+      processes.self().ifPresent(self -> write(keyFile, key, self));
+    }
+    return true;
   }
 
-  private void write(Term term, ProcessMark self) {
+  private static void write(Path file, String term, ProcessMark self) {
     Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
     try {
       Files.writeString(temporary, term + " " + self.toLine() + "\n");

@@ -17,6 +17,9 @@
  *   adopt              a stopped server counts as suspended by this leash, since a former one did it
  *   ask                changes nothing
  *
+ * With " show" at its end, an order's answer goes on with "POSTMASTER LATE": the process that the leash
+ * holds, or 0, and the most milliseconds by which it has woken late within the last minute or two.
+ *
  * A leash that replaces another finds its first orders in the environment: LEASH_UNTIL="FENCE KILL"
  * and LEASH_SUSPEND=INSTANT. With LEASH_UNTIL, it takes the sockets from a leash that still runs.
  *
@@ -39,6 +42,7 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/timerfd.h>
 #include <sys/un.h>
 #include <syslog.h>
@@ -46,6 +50,7 @@
 #include <unistd.h>
 
 enum { AGAIN_MS = 100, ALONE_MS = 10000, SUSPENDED_MS = 80, STOPPING_MS = 10, PIDS = 1 << 22 };
+enum { MEASURE_MS = 100, MINUTE_MS = 60000, SLICE_NS = 100000 };
 static char data[PATH_MAX], program[32] = "postgres\n";
 static int younger, partner = -1, timer = -1, changes = -1;
 static int suspend_server = -1, suspend_agent = -1;
@@ -55,6 +60,7 @@ static volatile struct {
   unsigned signals;
   int ends, adopts;
   intmax_t suspend_at;         /* 0: never */
+  intmax_t late[2], measure_until; /* by minute; it goes on measuring for a while without an order */
   unsigned stops, resumed;     /* they differ while there may be something to resume */
   uint32_t stopped[PIDS / 32]; /* a bit for each process that this leash has stopped */
 } *shared;
@@ -189,7 +195,26 @@ static void hear_suspend(void) {
   if (sscanf(line, "suspend %jd", &instant) == 1) shared->suspend_at = instant;
   if (strcmp(line, "adopt\n") == 0) shared->adopts = 1;
   send(partner, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
-  dprintf(suspend_agent, "suspend %jd %jd\n", shared->suspend_at, now_ms());
+  if (strstr(line, " show\n") == NULL) {
+    dprintf(suspend_agent, "suspend %jd %jd\n", shared->suspend_at, now_ms());
+    return;
+  }
+  find_postmaster();
+  shared->measure_until = now_ms() + 2 * MINUTE_MS;
+  dprintf(suspend_agent, "suspend %jd %jd %d %jd\n", shared->suspend_at, now_ms(), postmaster_pid,
+          shared->late[0] > shared->late[1] ? shared->late[0] : shared->late[1]);
+}
+
+/* Notes by how much this process has missed the instant at which it wanted to wake. */
+static void measure(intmax_t wanted) {
+  static intmax_t minute;
+  intmax_t now = now_ms(), this_minute = now / MINUTE_MS;
+  if (minute != 0 && this_minute > minute + 1) shared->late[(this_minute + 1) % 2] = 0;
+  if (minute != 0 && this_minute != minute) shared->late[this_minute % 2] = 0;
+  minute = this_minute;
+  if (now < shared->measure_until && now - wanted > shared->late[minute % 2]) {
+    shared->late[minute % 2] = now - wanted;
+  }
 }
 
 static void mark(pid_t pid) {
@@ -386,6 +411,9 @@ static void detach(void) {
   setsid();
   for (int i = 1; i < NSIG; i++) signal(i, SIG_IGN); /* who means it sends SIGKILL to both */
   for (int nice = -20; nice < 0 && setpriority(PRIO_PROCESS, 0, nice) != 0; nice++) {}
+  struct { uint32_t size, policy; uint64_t flags; int32_t nice; uint32_t priority; uint64_t slice, unused[2]; }
+      urgent = {.size = sizeof urgent, .nice = getpriority(PRIO_PROCESS, 0), .slice = SLICE_NS};
+  syscall(SYS_sched_setattr, 0, &urgent, 0); /* since Linux 6.12 a short slice is served sooner */
   int locked = mlockall(MCL_CURRENT | MCL_FUTURE) == 0;
   dprintf(1, "ready %d%s\n", getpid(), locked ? "" : ", its memory may be swapped out");
   int null = chdir("/") == 0 ? open("/dev/null", O_RDWR) : -1;
@@ -413,6 +441,7 @@ int main(int argc, char **argv) {
   int server = -1, agent = -1;
   shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   if (argc == 3 && shared != MAP_FAILED && realpath(argv[1], data) != NULL) {
+    if (argv[1][0] == '/') snprintf(data, sizeof data, "%s", argv[1]); /* a link may be changed */
     server = serve(argv[2], getenv("LEASH_UNTIL") != NULL);
   }
   if (server < 0) {
@@ -460,12 +489,15 @@ int main(int argc, char **argv) {
     }
     if (shared->ends) break;
     again = shared->suspend_at == suspend_at ? sooner(again, look) : now; /* heard during a scan */
+    if (younger && now < shared->measure_until) again = sooner(again, now + MEASURE_MS);
+    intmax_t asleep_at = now_ms();
     struct itimerspec wake = {.it_value = {again / 1000, again % 1000 * 1000000}};
     timerfd_settime(timer, TFD_TIMER_ABSTIME, &wake, NULL);
     struct pollfd fds[] = {{timer, POLLIN, 0}, {changes, POLLIN, 0}, {partner, POLLIN, 0},
                            {younger ? server : -1, POLLIN, 0}, {agent, POLLIN, 0},
                            {younger ? suspend_server : -1, POLLIN, 0}, {suspend_agent, POLLIN, 0}};
     poll(fds, 7, -1);
+    if (younger) measure(again > asleep_at ? again : asleep_at);
     if (fds[5].revents || fds[6].revents) hear_suspend();
     ssize_t n;
     while (read(timer, scrap, sizeof scrap) > 0 || read(changes, scrap, sizeof scrap) > 0) {}

@@ -208,6 +208,7 @@ fence_at=0 kill_at=0 done_at=0 signals=0 agent=- number=0 postmaster=0 begun=0 p
 write_down
 note
 echo "ready $me, a shell script: its memory may be swapped out, a busy machine may delay it, it is a second late after a suspend, and it looks only twenty times a second for a late promotion"
+case $1 in /*) data=$1 ;; esac # a link may be changed
 cd /
 exec </dev/null >/dev/null 2>&1
 be_the_elder

@@ -25,10 +25,16 @@ final class Examples {
   private Examples() {}
 
   static ClusterView view(String holder, long term, boolean own, String config) {
+    return view(holder, term, own, config, "");
+  }
+
+  static ClusterView view(
+      String holder, long term, boolean own, String config, String fingerprint) {
     return new ClusterView(
         MonoTime.MIN,
         Optional.of(
-            new LeaderRecord(NodeName.of(holder), new Term(term), own, "", Optional.empty())),
+            new LeaderRecord(
+                NodeName.of(holder), new Term(term), own, fingerprint, Optional.empty())),
         new TreeMap<>(),
         Optional.of(new Versioned(config, "1")),
         Optional.empty(),

@@ -81,6 +81,19 @@ class IncarnationTest {
   }
 
   @Test
+  void aKeyThatItsHolderHasWrittenAnewIsStillItsOwn() throws Exception {
+    String later = Long.toString(TERM + 5);
+    incarnation.keep(
+        Examples.status(RunState.RUNNING, true, Examples.view("a", TERM, true, "{}", later)));
+    Files.delete(stat());
+
+    assertThat(incarnation().leftLeaderKey(Examples.view("a", TERM + 5, false, "{}", later)))
+        .isTrue();
+    assertThat(incarnation().leftLeaderKey(Examples.view("a", TERM + 6, false, "{}", later)))
+        .isFalse();
+  }
+
+  @Test
   void aTermIsWrittenOnlyByItsHolder() throws Exception {
     Files.delete(file());
 

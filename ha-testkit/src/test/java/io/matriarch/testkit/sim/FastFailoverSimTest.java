@@ -13,7 +13,9 @@ import io.matriarch.testkit.sim.run.RunResult;
 import io.matriarch.testkit.sim.run.SeedRun;
 import io.matriarch.testkit.sim.run.StartupScenario;
 import io.matriarch.testkit.sim.world.TraceLine;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -29,7 +31,7 @@ class FastFailoverSimTest {
 
   /**
    * The model's server takes up to 0.9 s to be promoted, which is not counted. It also delays one
-   * look in a hundred by up to two seconds, so the first run without a stale answer is judged.
+   * look in a hundred by up to two seconds, so the first run without such a look is judged.
    */
   @ParameterizedTest
   @CsvSource({
@@ -49,17 +51,29 @@ class FastFailoverSimTest {
   void writesGoOnAboutTwoSecondsAfterTheMachineDied(int nodes, Replication mode) {
     Swarm swarm = Calm.fast(nodes, mode, false, 0, List.of(ofLeader(Fault.NODE_CRASH, 0, 8)));
     RunResult run =
-        LongStream.rangeClosed(1, 3)
+        LongStream.rangeClosed(1, 6)
             .mapToObj(seed -> run(seed, swarm))
-            .filter(
-                each ->
-                    sinceTheFaults(each)
-                        .takeWhile(line -> !line.text().startsWith("PROMOTED "))
-                        .noneMatch(line -> line.text().contains("stale=true")))
+            .filter(FastFailoverSimTest::hasNoSlowLook)
             .findFirst()
             .orElseThrow();
     double promoting = time(run, "PROMOTED") - time(run, "BECOMING PRIMARY");
     assertThat(time(run, "FIRST COMMIT") - time(run, "FAULT") - promoting).isBetween(1.3, 2.2);
+  }
+
+  private static boolean hasNoSlowLook(RunResult run) {
+    Map<Integer, Long> askedAt = new HashMap<>();
+    for (TraceLine line :
+        sinceTheFaults(run).takeWhile(each -> !each.text().startsWith("FIRST COMMIT")).toList()) {
+      Long asked = line.text().startsWith("Reported") ? askedAt.remove(line.column()) : null;
+      if (line.text().contains("stale=true")
+          || (asked != null && line.worldNanos() - asked > 200_000_000)) {
+        return false;
+      }
+      if (line.text().contains("Observe")) {
+        askedAt.putIfAbsent(line.column(), line.worldNanos());
+      }
+    }
+    return true;
   }
 
   static Stream<Arguments> harmless() {

@@ -40,6 +40,7 @@ final class TakeOverAttempt {
   private boolean probing;
   private Optional<Suspender.Probe> found = Optional.empty();
   private MonoTime foundAt = MonoTime.MIN;
+  private boolean machineSeen;
   private boolean writing;
   private MonoTime writeAt = MonoTime.MIN;
 
@@ -98,8 +99,8 @@ final class TakeOverAttempt {
         && found
             .filter(
                 probe ->
-                    probe == Suspender.Probe.GONE
-                        || probe == Suspender.Probe.ACCEPTS
+                    probe == Suspender.Probe.GONE && !machineSeen
+                        || probe != Suspender.Probe.ANSWERS
                             && foundAt.hasReached(silentFrom.plus(times.restart())))
             .isPresent();
   }
@@ -153,6 +154,8 @@ final class TakeOverAttempt {
           now.isAfter(probe.call().deadline().plus(probe.call().deadline().since(probe.sentAt())));
       found = Optional.of(late ? Suspender.Probe.ANSWERS : result);
       foundAt = now;
+      // Once clients have filled its queues, a suspended server looks like a machine that is gone.
+      machineSeen |= found.get() == Suspender.Probe.ACCEPTS;
     }
   }
 
