@@ -230,6 +230,32 @@ class PlannedChangeTest {
   }
 
   @Test
+  void aRoleThatTakesTheLocksSilencesNobodyAndProlongsNoHold() throws Exception {
+    startPrimary(60);
+    try (Connection guest = primary.connect("app", "app-secret");
+        Statement statement = guest.createStatement()) {
+      statement.execute("SELECT pg_advisory_lock(1835103346, 1), pg_advisory_lock(1835103346, 2)");
+      listening("postgres", LONG).drained.complete(null);
+      listening("postgres", LONG);
+      TestTask task = new TestTask(LONG);
+      FutureTask<?> stop = stop(task);
+      applications.forEach(application -> application.saw(HOLD));
+
+      inBackground(
+          () ->
+              statement.execute(
+                  "SELECT pg_advisory_lock(1835103346, objid::int) FROM pg_locks"
+                      + " WHERE classid = 1835103346 AND objid > 2 AND mode = 'ExclusiveLock'"));
+      String queued = "SELECT count(*) FROM pg_locks WHERE mode = 'ExclusiveLock' AND NOT granted";
+      soon().until(() -> primary.ask(queued).equals("1"));
+      task.cancel();
+
+      assertThat(stop.get(20, TimeUnit.SECONDS)).isInstanceOf(TaskCancelled.class);
+      applications.forEach(application -> application.saw(HOLD, Outcome.GIVEN_UP));
+    }
+  }
+
+  @Test
   void aDatabaseThatTheAgentCannotEnterDelaysNothing() throws Exception {
     startPrimary(60);
     primary.sql("CREATE DATABASE closed");

@@ -10,6 +10,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.postgresql.PGConnection;
 import org.slf4j.Logger;
@@ -30,14 +31,16 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>Connect to the primary. Run {@code LISTEN matriarch_planned_change}, then {@code SELECT
- *       pg_advisory_lock_shared(1835103346, 1)}. The agent waits for sessions that have this lock.
- *   <li>Now and after each notification, look in {@code pg_locks} for a superuser who has the
- *       advisory lock {@code (1835103346, 2)} of this database exclusively. That lock is the
- *       announcement; the notification is only a hint.
- *   <li>If there is one, hold new work. When the running work has ended, call {@code
- *       pg_advisory_unlock_shared(1835103346, 1)}.
- *   <li>Wait in {@code pg_advisory_xact_lock_shared(1835103346, 2)}. The call returns or fails when
- *       the server stops, the change is given up or the agent dies.
+ *       pg_try_advisory_lock_shared(1835103346, 1)}. Any role can be in the way; then take a random
+ *       second key above 2. The agent waits for sessions that have such a lock.
+ *   <li>Now and after each notification, look in {@code pg_locks} for a superuser who has an
+ *       advisory lock {@code (1835103346, KEY)} of this database exclusively. That lock is the
+ *       announcement; the notification is only a hint. KEY is 2, unless another role has that lock.
+ *   <li>If there is one, hold new work. When the running work has ended, release your lock.
+ *   <li>Wait in {@code pg_advisory_xact_lock_shared(1835103346, KEY)}. The call returns or fails
+ *       when the server stops, the change is given up or the agent dies. Another role may be ahead
+ *       in the lock's queue, so wait with a {@code lock_timeout}, and only while the announcement
+ *       stands.
  *   <li>Begin again with a <em>new</em> connection, which a server that is shutting down refuses.
  *       Release the held work when step 2 finds no announcement, or when your own limit ends.
  * </ol>
@@ -62,6 +65,7 @@ public final class PlannedChangeListener implements AutoCloseable {
   private static final Duration PING_EVERY = Duration.ofSeconds(10);
   private static final Duration SHORTEST_PAUSE = Duration.ofMillis(50);
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(5);
+  private static final String LOCK_TIMEOUT = "55P03";
   private static final Duration CLOSE_WITHIN = Duration.ofSeconds(5);
 
   // The session idles and waits by design. Older servers lack some of these settings. The
@@ -69,7 +73,7 @@ public final class PlannedChangeListener implements AutoCloseable {
   private static final String TIMEOUTS =
       """
       SELECT pg_catalog.set_config(name, wanted, false) FROM pg_catalog.pg_settings JOIN (VALUES
-        ('idle_session_timeout', '0'), ('statement_timeout', '0'), ('lock_timeout', '0'),
+        ('idle_session_timeout', '0'), ('statement_timeout', '0'), ('lock_timeout', '2s'),
         ('transaction_timeout', '0'), ('tcp_keepalives_idle', '30'),
         ('tcp_keepalives_interval', '10'), ('tcp_keepalives_count', '3')) v (name, wanted)
         USING (name)
@@ -84,14 +88,14 @@ public final class PlannedChangeListener implements AutoCloseable {
   // Any role may take an advisory lock, but only a superuser may make others hold their work.
   private static final String ANNOUNCER =
       """
-      SELECT l.pid FROM pg_catalog.pg_locks l
+      SELECT l.pid || ' ' || l.objid FROM pg_catalog.pg_locks l
         JOIN pg_catalog.pg_stat_activity a ON a.pid = l.pid
         JOIN pg_catalog.pg_roles r ON r.oid = a.usesysid
-       WHERE l.locktype = 'advisory' AND l.classid = %s AND l.objid = %s AND l.objsubid = 2
+       WHERE l.locktype = 'advisory' AND l.classid = %s AND l.objid <> %s AND l.objsubid = 2
          AND l.mode = 'ExclusiveLock' AND l.granted
          AND a.datname = pg_catalog.current_database() AND r.rolsuper
       """
-          .formatted(LOCK_CLASS, ANNOUNCEMENT_LOCK);
+          .formatted(LOCK_CLASS, LISTENER_LOCK);
 
   /** Whose work is held. All methods are called on the listener's thread, one after another. */
   public interface Client {
@@ -253,8 +257,9 @@ public final class PlannedChangeListener implements AutoCloseable {
     }
     ask(connection, TIMEOUTS);
     ask(connection, "LISTEN " + CHANNEL);
-    if (!lock(connection, "pg_try_advisory_lock_shared", LISTENER_LOCK)) {
-      throw new SQLException("another session has the listeners' advisory lock", "55P03");
+    int key = LISTENER_LOCK;
+    while (!lock(connection, "pg_try_advisory_lock_shared", key)) {
+      key = ThreadLocalRandom.current().nextInt(ANNOUNCEMENT_LOCK + 1, Integer.MAX_VALUE);
     }
     lastFailure = "";
     pause = SHORTEST_PAUSE;
@@ -264,7 +269,7 @@ public final class PlannedChangeListener implements AutoCloseable {
       // An announcement that has outlasted its hold must not begin another one.
       if (!announcer.isEmpty() && (hold != null || !announcement.equals(obeyed))) {
         obeyed = announcement;
-        obey(connection, primarySince);
+        obey(connection, primarySince, announcer, key);
         return;
       }
       listening = true;
@@ -280,7 +285,7 @@ public final class PlannedChangeListener implements AutoCloseable {
   }
 
   /** Returns or throws when the announcement has ended, or the hold is over. */
-  private void obey(Connection connection, String primarySince)
+  private void obey(Connection connection, String primarySince, String announcer, int ownKey)
       throws SQLException, InterruptedException {
     if (hold == null) {
       begin(primarySince);
@@ -288,15 +293,24 @@ public final class PlannedChangeListener implements AutoCloseable {
     // The session cannot wait for the agent's lock yet, since it must stay free to unlock its own.
     while (!hold.drained().await(SHORTEST_PAUSE.toMillis(), TimeUnit.MILLISECONDS)) {
       limit(connection, answerWithin());
-      if (hold.left().isZero()
-          || lock(connection, "pg_try_advisory_xact_lock_shared", ANNOUNCEMENT_LOCK)) {
+      if (hold.left().isZero() || !ask(connection, ANNOUNCER).equals(announcer)) {
         return;
       }
     }
     listening = false;
-    lock(connection, "pg_advisory_unlock_shared", LISTENER_LOCK);
-    limit(connection, hold.left());
-    lock(connection, "pg_advisory_xact_lock_shared", ANNOUNCEMENT_LOCK);
+    lock(connection, "pg_advisory_unlock_shared", ownKey);
+    int key = Integer.parseUnsignedInt(announcer.split(" ", -1)[1]);
+    do {
+      limit(connection, hold.left());
+      try {
+        lock(connection, "pg_advisory_xact_lock_shared", key);
+        return;
+      } catch (SQLException e) {
+        if (!LOCK_TIMEOUT.equals(e.getSQLState())) {
+          throw e;
+        }
+      }
+    } while (ask(connection, ANNOUNCER).equals(announcer));
   }
 
   private void begin(String primarySince) {

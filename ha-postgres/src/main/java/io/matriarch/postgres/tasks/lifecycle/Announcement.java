@@ -2,7 +2,6 @@ package io.matriarch.postgres.tasks.lifecycle;
 
 import static io.matriarch.postgres.datasource.PlannedChangeListener.ANNOUNCEMENT_LOCK;
 import static io.matriarch.postgres.datasource.PlannedChangeListener.CHANNEL;
-import static io.matriarch.postgres.datasource.PlannedChangeListener.LISTENER_LOCK;
 import static io.matriarch.postgres.datasource.PlannedChangeListener.LOCK_CLASS;
 
 import io.matriarch.core.model.MonoTime;
@@ -20,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,20 +45,20 @@ final class Announcement implements AutoCloseable {
       SELECT a.datname, format('pid %%s (%%s)', a.pid,
                concat_ws(', ', a.usename, nullif(a.application_name, ''), host(a.client_addr)))
         FROM pg_locks l JOIN pg_stat_activity a ON a.pid = l.pid
-       WHERE l.locktype = 'advisory' AND l.classid = %s AND l.objid = %s AND l.objsubid = 2
+       WHERE l.locktype = 'advisory' AND l.classid = %s AND l.objid <> %s AND l.objsubid = 2
          AND l.mode = 'ShareLock' AND l.granted AND a.datname IS NOT NULL
       """
-          .formatted(LOCK_CLASS, LISTENER_LOCK);
+          .formatted(LOCK_CLASS, ANNOUNCEMENT_LOCK);
 
   // A listener shares the lock for a moment when it looks whether an earlier announcement stands.
   private static final String ANNOUNCE =
       """
       SELECT set_config(name, '0', false) FROM pg_settings WHERE name = 'idle_session_timeout';
-      SET lock_timeout = 500;
-      SELECT pg_advisory_lock(%s, %s);
+      SET lock_timeout = 50;
+      SELECT pg_advisory_lock(%s, %%s);
       NOTIFY %s
       """
-          .formatted(LOCK_CLASS, ANNOUNCEMENT_LOCK, CHANNEL);
+          .formatted(LOCK_CLASS, CHANNEL);
 
   private record Listener(String database, String description) {}
 
@@ -132,7 +132,13 @@ final class Announcement implements AutoCloseable {
       sessions.add(session);
       session.setNetworkTimeout(Runnable::run, (int) forOneCall(limit).toMillis());
       try (Statement statement = session.createStatement()) {
-        statement.execute(ANNOUNCE);
+        try {
+          statement.execute(ANNOUNCE.formatted(ANNOUNCEMENT_LOCK));
+        } catch (SQLException taken) {
+          // Any role can have the usual lock, but none can have them all.
+          int key = ThreadLocalRandom.current().nextInt(ANNOUNCEMENT_LOCK + 1, Integer.MAX_VALUE);
+          statement.execute(ANNOUNCE.formatted(key));
+        }
       }
     } catch (SQLException e) {
       unreachable.add(database);
