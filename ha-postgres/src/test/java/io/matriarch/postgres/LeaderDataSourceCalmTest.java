@@ -13,6 +13,7 @@ import io.matriarch.postgres.datasource.LeaderDataSource;
 import io.matriarch.postgres.datasource.OnUnknown;
 import io.matriarch.postgres.datasource.RoutingDataSource;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.sql.Statement;
@@ -22,6 +23,8 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
@@ -263,6 +266,88 @@ class LeaderDataSourceCalmTest {
     } finally {
       cluster.sql("node2", "SELECT pg_wal_replay_resume()");
       cluster.sql("node3", "SELECT pg_wal_replay_resume()");
+    }
+  }
+
+  @Test
+  @DisplayName("has one session on both sides, and leaves nothing of it in the pools")
+  void aRoutedConnectionIsOneSession() throws Exception {
+    cluster.sql(
+        "node1", "CREATE ROLE clerk; GRANT clerk TO app; CREATE SCHEMA tenant AUTHORIZATION clerk");
+    String state =
+        "SELECT concat(current_user, ' ', current_schema, current_setting('app.x', true),"
+            + " (SELECT ' locked' FROM pg_locks WHERE objid = 7 AND pid = pg_backend_pid()))";
+    try (RoutingDataSource routed = routing()) {
+      await().atMost(ThreeNodes.SOON).until(cluster::allHaveAll);
+      try (Connection connection = routed.getConnection()) {
+        connection.setSchema("tenant");
+        connection.setHoldability(ResultSet.HOLD_CURSORS_OVER_COMMIT);
+        connection.setReadOnly(true);
+        connection.createStatement().execute("SET ROLE clerk; SET app.x = 1");
+        assertThat(cluster.server(connection)).isNotEqualTo("node1");
+        assertThat(ask(connection, state)).isEqualTo("clerk tenant1");
+        connection.setReadOnly(false);
+        assertThat(cluster.server(connection)).isEqualTo("node1");
+        assertThat(ask(connection, state)).isEqualTo("clerk tenant1");
+      }
+      try (Connection connection = routed.getConnection()) {
+        assertThat(connection.getHoldability()).isEqualTo(ResultSet.CLOSE_CURSORS_AT_COMMIT);
+        assertThat(ask(connection, state)).isEqualTo("app public");
+      }
+      await().atMost(ThreeNodes.SOON).until(() -> !reader(routed).equals("node1"));
+      try (Connection connection = routed.getConnection()) {
+        connection.setReadOnly(true);
+        assertThat(ask(connection, state)).isEqualTo("app public");
+        ask(connection, "SELECT pg_advisory_lock(7)");
+        connection.setReadOnly(false);
+        assertThatThrownBy(connection::createStatement).hasMessageContaining("advisory lock");
+      }
+      try (Connection connection = routed.getConnection()) {
+        connection.setReadOnly(true);
+        assertThat(ask(connection, state)).isEqualTo("app public");
+      }
+    }
+  }
+
+  @Test
+  @DisplayName("reads a thread's own writes from the primary until a replica has them")
+  void aThreadReadsItsOwnWrites() throws Exception {
+    try (RoutingDataSource routed = routing()) {
+      cluster.sql("node2", "SELECT pg_wal_replay_pause()");
+      cluster.sql("node3", "SELECT pg_wal_replay_pause()");
+      try (Connection connection = routed.getConnection()) {
+        write(connection, -7);
+      }
+      assertThat(reader(routed)).isEqualTo("node1");
+      FutureTask<String> other = new FutureTask<>(() -> reader(routed));
+      new Thread(other).start();
+      assertThat(other.get(30, TimeUnit.SECONDS)).isNotEqualTo("node1");
+
+      cluster.sql("node2", "SELECT pg_wal_replay_resume()");
+      cluster.sql("node3", "SELECT pg_wal_replay_resume()");
+      await().atMost(ThreeNodes.SOON).until(() -> !reader(routed).equals("node1"));
+    } finally {
+      cluster.sql("node2", "SELECT pg_wal_replay_resume()");
+      cluster.sql("node3", "SELECT pg_wal_replay_resume()");
+    }
+  }
+
+  private RoutingDataSource routing() {
+    RoutingDataSource routed =
+        cluster
+            .dataSource()
+            .loginTimeout(ThreeNodes.SOON)
+            .build()
+            .routing(1L << 30, LeaderDataSourceCalmTest::pool);
+    await().atMost(ThreeNodes.SOON).until(() -> !reader(routed).equals("node1"));
+    return routed;
+  }
+
+  private static String ask(Connection connection, String sql) throws SQLException {
+    try (Statement statement = connection.createStatement();
+        ResultSet row = statement.executeQuery(sql)) {
+      row.next();
+      return row.getString(1);
     }
   }
 

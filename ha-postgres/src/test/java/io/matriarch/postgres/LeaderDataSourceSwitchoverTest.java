@@ -75,10 +75,31 @@ class LeaderDataSourceSwitchoverTest {
         AS $$ SELECT set_config('app.region', $1, false) $$
       """;
 
+  private static final String DOUBTFUL =
+      """
+      CREATE SCHEMA odd AUTHORIZATION app; SET ROLE app; SET search_path = odd;
+      CREATE FUNCTION put(text) RETURNS text LANGUAGE sql AS $$ SELECT set_config($1, '1', false) $$;
+      CREATE FUNCTION dynamic() RETURNS int LANGUAGE plpgsql
+        AS $$ BEGIN EXECUTE concat('SE', 'T app.b = 1'); RETURN 1; END $$;
+      CREATE VIEW indirect AS SELECT dynamic();
+      CREATE VIEW setting AS SELECT set_config('app.c', '1', false);
+      CREATE FUNCTION through() RETURNS text LANGUAGE sql AS 'TABLE odd.setting';
+      CREATE UNLOGGED TABLE staging (x int);
+      CREATE TABLE audited (x int);
+      CREATE FUNCTION fire() RETURNS trigger LANGUAGE plpgsql
+        AS $$ BEGIN EXECUTE concat('SE', 'T app.d = 1'); RETURN NULL; END $$;
+      CREATE TRIGGER fire AFTER INSERT ON audited EXECUTE FUNCTION fire();
+      RESET ROLE;
+      """;
+
   private final AtomicLong ids = new AtomicLong();
   private final Deque<AutoCloseable> opened = new ArrayDeque<>();
   private ThreeNodes cluster;
   private String leader = "node1";
+
+  private interface Question {
+    Object ask(Connection connection) throws SQLException;
+  }
 
   private interface Order {
     void place(long id) throws Exception;
@@ -351,22 +372,154 @@ class LeaderDataSourceSwitchoverTest {
   }
 
   @Test
-  @DisplayName("cannot move if a function may have made a setting that nobody can name")
-  void aComputedNameInAFunctionIsAnObstacle() throws Exception {
-    Connection connection = kept(kept(dataSource().build()).getConnection());
-    cluster.sql(
-        leader,
-        "CREATE FUNCTION put(text) RETURNS text LANGUAGE sql AS $$ SELECT set_config($1, '1', false) $$");
-    kept(() -> cluster.sql(leader, "DROP FUNCTION put"));
+  @DisplayName("goes on in a pool whatever it did, and otherwise only if nothing can be lost")
+  void doubtStopsOnlyAConnectionThatIsHeld() throws Exception {
+    cluster.sql(leader, DOUBTFUL);
+    kept(() -> cluster.sql(leader, "DROP SCHEMA odd CASCADE"));
+    LeaderDataSource source = kept(dataSource().build());
+    Map<String, String> doubts =
+        Map.of(
+            "function put, which has computed", "SELECT odd.put('app.a')",
+            "function dynamic, which runs dynamic", "TABLE odd.indirect",
+            "view or rule setting", "SELECT odd.through()",
+            "table staging, which is unlogged", "COPY odd.staging FROM STDIN",
+            "function fire", "INSERT INTO odd.audited VALUES (1)");
+    Map<String, Connection> held = new HashMap<>();
+    HikariDataSource pool = kept(pool(source));
+    pool.setMaximumPoolSize(1);
+    pool.setConnectionInitSql("SELECT odd.put('app.init')");
+    for (Map.Entry<String, String> doubt : doubts.entrySet()) {
+      held.put(doubt.getKey(), kept(source.getConnection()));
+      try (Connection borrowed = pool.getConnection()) {
+        for (Connection each : List.of(borrowed, held.get(doubt.getKey()))) {
+          if (doubt.getValue().startsWith("COPY")) {
+            each.unwrap(PGConnection.class)
+                .getCopyAPI()
+                .copyIn(doubt.getValue(), new StringReader("1\n"));
+          } else {
+            run(each, doubt.getValue());
+          }
+          each.clearWarnings();
+        }
+        run(borrowed, "CREATE TEMP TABLE IF NOT EXISTS basket ()");
+      }
+    }
+    Connection plain = kept(source.getConnection());
+    run(plain, "SELECT count(*), 'odd.put' FROM orders");
+
+    try (Connection borrowed = pool.getConnection()) {
+      endSessionsInAChange();
+      assertThat(ask(borrowed, "SHOW app.init")).isEqualTo("1");
+    }
+
+    assertThat(ask(plain, "SELECT 1")).isEqualTo("1");
+    held.forEach(
+        (reason, connection) -> {
+          assertThatThrownBy(() -> run(connection, "SELECT 1"))
+              .hasMessageContaining(reason)
+              .matches(Failovers::isRetryable);
+        });
+  }
+
+  @Test
+  @DisplayName("never hears that a committed transaction was lost")
+  void aGetterAfterTheCommitIsNotRetryable() throws Exception {
+    LeaderDataSource source = kept(dataSource().build());
+    Map<Connection, Question> after = new HashMap<>();
+    for (Question getter :
+        List.<Question>of(
+            Connection::getTransactionIsolation, Connection::getSchema, Connection::getMetaData)) {
+      Connection connection = kept(source.getConnection());
+      connection.setAutoCommit(false);
+      run(connection, "CREATE TEMP TABLE basket ()");
+      connection.commit();
+      after.put(connection, getter);
+    }
+
+    endSessionsInAChange();
+
+    after.forEach(
+        (connection, getter) -> {
+          assertThat(Failovers.outcome(catchThrowable(() -> getter.ask(connection))))
+              .isEqualTo(Failovers.Outcome.UNKNOWN);
+          assertThat(Failovers.outcome(catchThrowable(connection::commit)))
+              .isEqualTo(Failovers.Outcome.UNKNOWN);
+        });
+  }
+
+  @Test
+  @DisplayName("can cancel a statement that is held, and its idle pools delay nothing")
+  void cancelsAreObeyedAndIdlePoolsDrain() throws Exception {
+    LeaderDataSource source = kept(dataSource().build());
+    HikariDataSource idle = kept(pool(source));
+    idle.setAutoCommit(false);
+    idle.setSchema("shop");
+    idle.setConnectionTestQuery("SELECT 2");
+    try (Connection first = idle.getConnection();
+        Connection second = idle.getConnection()) {
+      first.setSchema("public");
+      second.rollback();
+      assertThat(second.getSchema()).isEqualTo("shop");
+    }
+    Connection connection = kept(source.getConnection());
+    Statement statement = connection.createStatement();
     awaitListeners(1);
     Connection agent = announce();
     awaitListeners(0);
-    run(agent, "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'app'");
-    awaitCount(0, "pg_stat_activity WHERE pid = " + ((PGConnection) connection).getBackendPID());
-    agent.close();
 
-    assertThatThrownBy(() -> run(connection, "SELECT 1"))
-        .hasMessageContaining("the function put computes the name of a setting");
+    for (AutoCloseable cancel :
+        List.<AutoCloseable>of(statement::cancel, ((PGConnection) connection)::cancelQuery)) {
+      FutureTask<String> insert =
+          heldUp(() -> "" + statement.execute("INSERT INTO orders VALUES (-1)"));
+      cancel.close();
+      assertThatThrownBy(() -> insert.get(30, TimeUnit.SECONDS)).hasMessageContaining("cancelled");
+    }
+
+    agent.close();
+    statement.execute("INSERT INTO orders VALUES (-2)");
+    assertThat(cluster.ids(leader)).containsExactly(-2L);
+  }
+
+  /** With {@code -Dsequences=N} there is more than one, and {@code -Dseed=S} names the first. */
+  @Test
+  @DisplayName("gets the results of a plain server from random calls, or a true outcome")
+  void randomCallsBehaveAsOnOneServer() throws Exception {
+    cluster.sql(leader, DOUBTFUL + RandomCalls.SCHEMA);
+    kept(() -> cluster.sql(leader, "DROP SCHEMA odd, north, south CASCADE"));
+    long first = Long.getLong("seed", 1);
+    for (long seed = first; seed < first + Integer.getInteger("sequences", 1); seed++) {
+      RandomCalls calls = new RandomCalls(seed, () -> cluster.connect(leader));
+      AtomicBoolean real = new AtomicBoolean(seed % 2 == 1);
+      awaitReplicas();
+      try (RoutingDataSource routed = dataSource().build().routing(1L << 30, RandomCalls::pool)) {
+        calls.check(
+            routed,
+            () -> {
+              awaitListeners(1);
+              if (real.getAndSet(false)) {
+                done(cluster.node(leader).switchover(next()));
+                leader = next();
+                awaitReplicas();
+              } else {
+                endSessionsInAChange();
+              }
+            });
+      }
+      awaitListeners(0);
+    }
+  }
+
+  /** What clients see of a restart, in a fraction of its time. */
+  private void endSessionsInAChange() throws SQLException {
+    awaitListeners(1);
+    try (Connection agent = announce()) {
+      awaitListeners(0);
+      String sessions = "pg_stat_activity WHERE usename = 'app' AND application_name !~ 'Leader'";
+      String pids = ask(agent, "SELECT ARRAY(SELECT pid FROM " + sessions + ")");
+      String those = "pg_stat_activity WHERE pid = ANY ('" + pids + "')";
+      run(agent, "SELECT pg_terminate_backend(pid) FROM " + those);
+      awaitCount(0, those);
+    }
   }
 
   @Test
@@ -448,7 +601,7 @@ class LeaderDataSourceSwitchoverTest {
     return cluster.dataSource().longestHold(SOON).loginTimeout(SOON);
   }
 
-  private static DataSource pool(DataSource source) {
+  private static HikariDataSource pool(DataSource source) {
     HikariDataSource pool = new HikariDataSource();
     pool.setDataSource(source);
     pool.setMaximumPoolSize(3);
@@ -517,6 +670,8 @@ class LeaderDataSourceSwitchoverTest {
 
   private void awaitCount(int count, String from) {
     await(from)
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(20))
         .atMost(SOON)
         .ignoreExceptionsInstanceOf(SQLException.class)
         .until(

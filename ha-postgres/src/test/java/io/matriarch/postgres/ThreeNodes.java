@@ -69,7 +69,7 @@ final class ThreeNodes implements AutoCloseable {
     await("both replicas have what the application needs").atMost(SOON).until(this::allHaveAll);
   }
 
-  private boolean allHaveAll() throws SQLException {
+  boolean allHaveAll() throws SQLException {
     try (Connection connection = connect("node1");
         Statement asked = connection.createStatement();
         ResultSet row =

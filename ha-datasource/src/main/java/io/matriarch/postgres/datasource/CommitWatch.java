@@ -1,121 +1,146 @@
 package io.matriarch.postgres.datasource;
 
+import io.matriarch.postgres.datasource.Connector.Link;
 import io.matriarch.postgres.datasource.Failovers.Outcome;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
-import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLWarning;
 import java.sql.Statement;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.regex.Pattern;
-import org.postgresql.PGStatement;
 import org.postgresql.core.BaseConnection;
+import org.postgresql.util.PSQLWarning;
 
 /**
- * Wraps a connection and its statements, to note for {@link Failovers} whether a commit could be
- * under way when the connection failed. The driver's exception is the same either way. As thread
- * safe as the driver.
+ * Follows what a connection has sent, to note for {@link Failovers} what became of a transaction.
+ * The driver's exception is the same either way. Guarded by the connection's lock.
  */
 final class CommitWatch {
-  /** Matches too much rather than too little, but not the END of a CASE. */
-  private static final Pattern MAY_COMMIT =
-      Pattern.compile(
-          "\\bcommit\\b|(^|;|\\*/)\\s*(--.*\\R\\s*)*(end|prepare)\\b", Pattern.CASE_INSENSITIVE);
+  /** The server's function that warns of a cancelled wait. Its name is never translated. */
+  private static final String WAIT_FOR_STANDBY = "SyncRepWaitForLSN";
 
-  private final Connection driver;
-  private final LeaderSockets tenure;
-  private final boolean replica;
-  private final BooleanSupplier outdated;
-  private final Connection wrapped;
+  /** The open transaction has work of the caller's. */
+  private boolean pending;
+
+  /** A commit may have been sent since the connection was made or borrowed. */
+  private boolean committed;
+
+  private boolean wrote;
 
   /** Of the first failure: a rollback that fails after it says nothing new. Null before. */
   private volatile Outcome outcome;
 
-  private CommitWatch(
-      Connection driver, LeaderSockets tenure, boolean replica, BooleanSupplier outdated) {
-    this.driver = driver;
-    this.tenure = tenure;
-    this.replica = replica;
-    this.outdated = outdated;
-    this.wrapped = (Connection) new Calls(driver, "").proxy(BaseConnection.class);
+  /** Makes the call. Success of a commit means that its wait for the standbys was not cut short. */
+  Object call(
+      Link link,
+      Object target,
+      JdbcCall call,
+      CallKind kind,
+      SqlTraits sql,
+      BooleanSupplier cancelled)
+      throws SQLException {
+    BaseConnection driver = link.driver();
+    boolean commits =
+        mayCommit(link, call, kind, sql) && !link.replica() && link.tenure().ended().isEmpty();
+    committed |= commits;
+    wrote |= commits && !driver.isReadOnly();
+    long limit = commits && target instanceof Statement sent ? sent.getQueryTimeout() : 0;
+    long begin = limit == 0 ? 0 : System.nanoTime();
+    Object result;
+    try {
+      result = call.on(target);
+    } catch (SQLException e) {
+      throw commits ? note(e, link, Outcome.UNKNOWN) : uncommitted(e, link, kind);
+    } finally {
+      pending = link.isInTransaction() && (pending || kind == CallKind.SENDS);
+    }
+    // With client_min_messages = error there is no warning, so the cancel itself counts too.
+    if (commits
+        && (cancelled.getAsBoolean()
+            || (limit > 0 && System.nanoTime() - begin >= TimeUnit.SECONDS.toNanos(limit))
+            || warnsOfCancel(driver, target))) {
+      String text =
+          "a timeout or a cancel has met the commit: the primary has it, but a synchronous standby"
+              + " may not, so a failover can lose it";
+      throw note(new SQLException(text, "08007"), link, Outcome.UNKNOWN);
+    }
+    return result;
+  }
+
+  private static boolean mayCommit(Link link, JdbcCall call, CallKind kind, SqlTraits sql)
+      throws SQLException {
+    if (kind == CallKind.SENDS) {
+      return !link.driver().isClosed()
+          && (sql.mayCommit || (!link.isInTransaction() && link.driver().getAutoCommit()));
+    }
+    String name = call.method().getName();
+    return kind != CallKind.PREPARES
+        && (name.equals("commit")
+            || (name.equals("setAutoCommit") && (Boolean) call.arguments()[0]))
+        && link.isInTransaction()
+        && !link.driver().isClosed();
+  }
+
+  private static boolean warnsOfCancel(BaseConnection driver, Object target) throws SQLException {
+    SQLWarning warning =
+        target instanceof Statement sent ? sent.getWarnings() : driver.getWarnings();
+    for (; warning != null; warning = warning.getNextWarning()) {
+      if (warning instanceof PSQLWarning server
+          && WAIT_FOR_STANDBY.equals(server.getServerErrorMessage().getRoutine())) {
+        driver.clearWarnings(); // The next commit would find it again.
+        return true;
+      }
+    }
+    return false;
   }
 
   /**
-   * @param replica the server is in recovery, so nothing is committed there
-   * @param outdated while true, {@code isValid} is false, though the connection works
+   * For the failure of a call that has sent no commit. A getter or setter after a commit belongs to
+   * no transaction, and its caller may be about to repeat the committed one. It gets no note.
    */
-  static Connection of(
-      Connection driver, LeaderSockets tenure, boolean replica, BooleanSupplier outdated) {
-    return new CommitWatch(driver, tenure, replica, outdated).wrapped;
+  SQLException uncommitted(SQLException failure, Link link, CallKind kind) {
+    boolean lost = pending || !committed || kind == CallKind.PREPARES || kind == CallKind.SENDS;
+    return note(failure, link, lost ? Outcome.LOST : null);
   }
 
-  static boolean mayCommit(String sql) {
-    return MAY_COMMIT.matcher(sql).find();
-  }
-
-  /** The calls to the connection, or to one statement. */
-  private final class Calls implements InvocationHandler {
-    private final Object target;
-    private final String prepared;
-    private volatile boolean batchMayCommit;
-
-    Calls(Object target, String prepared) {
-      this.target = target;
-      this.prepared = prepared;
-    }
-
-    Object proxy(Class<?>... types) {
-      return Proxy.newProxyInstance(BaseConnection.class.getClassLoader(), types, this);
-    }
-
-    @Override
-    @SuppressWarnings("ReferenceEquality")
-    public Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
-      String name = method.getName();
-      if (name.equals("equals")) {
-        return proxy == arguments[0];
-      }
-      if (name.equals("isValid") && outdated.getAsBoolean()) {
-        return false;
-      }
-      String sql = arguments != null && arguments[0] instanceof String text ? text : prepared;
-      if (name.equals("addBatch") && arguments != null && mayCommit(sql)) {
-        batchMayCommit = true;
-      }
-      boolean executes = name.startsWith("execute");
-      boolean mayEndTransaction = executes || name.equals("commit");
-      boolean unsent = mayEndTransaction && tenure.ended().isPresent();
-      boolean inTransaction = executes && !driver.isClosed() && !driver.getAutoCommit();
-      try {
-        return wrap(method.invoke(target, arguments), method.getReturnType(), sql);
-      } catch (InvocationTargetException e) {
-        if (e.getCause() instanceof SQLException failure && Failovers.isOfConnection(failure)) {
-          boolean lost = replica || unsent || inTransaction && !batchMayCommit && !mayCommit(sql);
-          if (lost || mayEndTransaction || outcome != null) {
-            note(failure, lost);
-          }
-        }
-        throw e.getCause();
-      }
-    }
-
-    private Object wrap(Object result, Class<?> type, String sql) {
-      if (type == Connection.class) {
-        return wrapped;
-      }
-      return Statement.class.isAssignableFrom(type)
-          ? new Calls(result, sql).proxy(type, PGStatement.class)
-          : result;
-    }
-
-    private void note(SQLException failure, boolean lost) throws SQLException {
-      Outcome now = outcome != null ? outcome : lost ? Outcome.LOST : Outcome.UNKNOWN;
-      if (driver.isClosed()) {
-        outcome = now; // The server also reports class 08 on connections that go on.
-      }
+  /**
+   * Any thread.
+   *
+   * @param found null if this call tells nothing
+   */
+  SQLException note(SQLException failure, Link link, Outcome found) {
+    Outcome now = outcome != null ? outcome : found;
+    if (now != null && Failovers.isOfConnection(failure)) {
+      // The server also reports class 08 on connections that go on.
+      outcome = link.driver().getQueryExecutor().isClosed() ? now : null;
       failure.addSuppressed(new Failovers.Note(now));
     }
+    return failure;
+  }
+
+  boolean hasPendingWork() {
+    return pending;
+  }
+
+  /** A transaction was begun or ended past this class. */
+  void setPending(boolean now) {
+    pending = now;
+  }
+
+  /** The caller can use the driver past this class. */
+  void loseTrack() {
+    committed = true;
+    wrote = true;
+  }
+
+  /** Whether a write may have been committed since the last question. */
+  boolean takeWrote() {
+    boolean was = wrote;
+    wrote = false;
+    return was;
+  }
+
+  void nextBorrower() {
+    committed = false;
+    wrote = false;
   }
 }

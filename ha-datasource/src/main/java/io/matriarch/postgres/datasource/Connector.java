@@ -12,6 +12,7 @@ import java.util.Properties;
 import java.util.function.BooleanSupplier;
 import org.postgresql.Driver;
 import org.postgresql.core.BaseConnection;
+import org.postgresql.core.TransactionState;
 
 /** Connects, and asks who answers. Thread safe; blocks no longer than it is given. */
 final class Connector {
@@ -66,16 +67,16 @@ final class Connector {
    * One session on one server.
    *
    * @param driver the driver's own connection
-   * @param watched the same behind a {@link CommitWatch}
    * @param replica the server was in recovery when the session began
    * @param outdated as in {@link Use}
    */
   record Link(
-      BaseConnection driver,
-      Connection watched,
-      LeaderSockets tenure,
-      boolean replica,
-      BooleanSupplier outdated) {}
+      BaseConnection driver, LeaderSockets tenure, boolean replica, BooleanSupplier outdated) {
+
+    boolean isInTransaction() {
+      return driver.getTransactionState() != TransactionState.IDLE;
+    }
+  }
 
   /** The first look at a connection that has just been made. */
   interface Check {
@@ -101,12 +102,8 @@ final class Connector {
       Answer answer = ask(connection);
       check.on(answer);
       connection.setNetworkTimeout(Runnable::run, networkTimeout());
-      return new Link(
-          (BaseConnection) connection,
-          CommitWatch.of(connection, tenure, answer.recovery(), use.outdated()),
-          tenure,
-          answer.recovery(),
-          use.outdated());
+      return new Link((BaseConnection) connection, tenure, answer.recovery(), use.outdated());
+
     } catch (SQLException e) {
       connection.close();
       throw e;

@@ -16,7 +16,7 @@ import org.postgresql.core.BaseConnection;
 
 /**
  * Holds new transactions during a planned change of the primary, and parks each connection as soon
- * as it is idle. Thread safe; only {@link #await} blocks.
+ * as it is idle. Thread safe; only {@link #await} and {@link #follow} block.
  */
 final class Gate {
   private final Ticker ticker;
@@ -25,6 +25,7 @@ final class Gate {
   // Weak, so that the driver can still clean up a connection that the program has leaked.
   private final Set<MovingConnection> connections = Collections.newSetFromMap(new WeakHashMap<>());
   private volatile Hold hold;
+  private volatile StoredCode code;
   private long holds;
   private long calls;
   private long exceptions;
@@ -33,18 +34,9 @@ final class Gate {
   final class Hold {
     private final MonoTime until = ticker.now().plus(longestHold);
     private final CompletableFuture<Void> drained = new CompletableFuture<>();
-    private SessionState.Clues functions;
 
     Duration left() {
       return until.since(ticker.now());
-    }
-
-    /** Read once for all connections, on the thread that drains. */
-    SessionState.Clues functions(BaseConnection driver) throws SQLException {
-      if (functions == null) {
-        functions = SessionState.Clues.inFunctions(driver);
-      }
-      return functions;
     }
 
     private boolean stands() {
@@ -75,6 +67,27 @@ final class Gate {
 
   Duration longestHold() {
     return longestHold;
+  }
+
+  boolean moves() {
+    return !longestHold.isZero();
+  }
+
+  /**
+   * Adds what the SQL can reach in the database. All connections share one reading.
+   *
+   * @param sinceNanos the reading must be newer than this {@code nanoTime}
+   */
+  SqlTraits follow(SqlTraits sql, BaseConnection driver, long sinceNanos) throws SQLException {
+    if (sql.words.isEmpty()) {
+      return sql;
+    }
+    StoredCode known = code;
+    if (known == null || !known.wasReadAfter(sinceNanos)) {
+      known = new StoredCode(driver);
+      code = known;
+    }
+    return known.follow(sql);
   }
 
   boolean isHolding() {
@@ -116,10 +129,10 @@ final class Gate {
     }
   }
 
-  /** Waits for the end of the present hold. */
-  synchronized void await() throws SQLException {
+  /** Waits for the end of the present hold. {@link #callEnded} makes it look at the condition. */
+  synchronized void await(BooleanSupplier givesUp) throws SQLException {
     try {
-      waitWhile(hold, () -> true);
+      waitWhile(hold, () -> !givesUp.getAsBoolean());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       // As a cancelled query, which nobody retries: the call may be a clean-up after a commit.

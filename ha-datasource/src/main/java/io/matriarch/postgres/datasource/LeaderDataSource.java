@@ -39,28 +39,42 @@ import javax.sql.DataSource;
  * stops. The data source has one more connection, on which it {@linkplain PlannedChangeListener
  * listens} for the announcement. Running transactions end, new ones are {@linkplain
  * LeaderDataSourceBuilder#longestHold held}, and each connection goes on in a new session at the
- * next primary. It keeps its statements, what JDBC has set, and the settings and role from {@code
- * SET} and {@code set_config}. No statement is ever sent twice. These still fail:
+ * next primary. No statement of the program's is ever sent twice. A transaction or a batch that
+ * outlasts the cluster's {@code primary_drain_timeout} fails. That includes one that waits for a
+ * second connection while held threads have emptied the pool.
+ *
+ * <p>Between two borrowings from a pool, a connection always goes on. The new session gets the
+ * pool's set-up and the settings that can be read; temporary objects and locks of earlier borrowers
+ * end, as when the pool replaces a connection. The data source recognises the borrowings of
+ * HikariCP, and of a pool that calls {@code beginRequest} and {@code endRequest} and runs no SQL
+ * before. Any other pool has to validate a connection before it lends it. A transaction that only
+ * HikariCP or a setter has begun is committed, so that idle connections delay no change.
+ *
+ * <p>A connection that somebody holds keeps its statements, what JDBC has set, and the settings and
+ * role from {@code SET} and {@code set_config}. It fails as {@linkplain Failovers.Outcome#LOST
+ * lost}, and names the reason, if the holder may have more than that:
  *
  * <ul>
- *   <li>a transaction or a batch that outlasts the cluster's {@code primary_drain_timeout}. That
- *       includes one that waits for a second connection while held threads have emptied the pool;
- *   <li>a connection with temporary objects, a session's advisory lock, {@code LISTEN}, a cursor
- *       {@code WITH HOLD}, {@code PREPARE}, {@code LOAD} or a seed, or one that was unwrapped to a
- *       class of the driver instead of an interface. The exception names the reason;
- *   <li>a connection that has computed the name of a session's setting, and all connections of a
- *       database in which a function does so. No catalog lists custom settings;
- *   <li>{@code currval} of the former session, and a statement that is run again without setting
- *       its stream, array or other mutable parameter again.
+ *   <li>temporary objects, a session's advisory lock, {@code LISTEN}, a cursor {@code WITH HOLD},
+ *       {@code PREPARE}, {@code LOAD} or a seed;
+ *   <li>rows in an unlogged table that its statements can reach;
+ *   <li>a custom setting whose name no text shows, since no catalog lists these. So its statements
+ *       must reach no dynamic SQL, no {@code set_config} with a computed name or in a view, no
+ *       function in a language other than SQL and PL/pgSQL, and no volatile one in C except those
+ *       for UUIDs and pgcrypto's. Any statement can reach a policy or an operator, and any write a
+ *       trigger;
+ *   <li>the driver's own connection, from {@code unwrap} to a class instead of an interface.
  * </ul>
  *
- * <p>A pool's idle connections must be outside of a transaction, or each change waits for the whole
- * limit: give HikariCP {@code isolateInternalQueries} if it runs SQL of its own without
- * auto-commit.
+ * <p>After a move {@code currval} fails, and so does a statement that is run again without setting
+ * its stream, array or other mutable parameter again. SQL that is sent through the driver's {@code
+ * ResultSet.getStatement} is not seen: a program that makes custom settings or fills unlogged
+ * tables that way has to switch moving off.
  *
- * <p>What an extension or a procedural language keeps in the session's memory cannot be seen, and
- * is lost in a move. So is a custom setting that was made through {@code ResultSet.getStatement}. A
- * program that relies on such state has to switch moving off.
+ * <p>A query timeout or a cancel that meets a commit ends the wait for a synchronous standby, and
+ * PostgreSQL reports success. The call then fails here, with state 08007 and the outcome {@link
+ * Failovers.Outcome#UNKNOWN}. A cancel from another session is seen unless {@code
+ * client_min_messages} hides warnings.
  *
  * <p>It is not a pool: {@link #getConnection} connects. A pool such as HikariCP goes on top, given
  * this as its {@code dataSource}; connections that have ended in it fail its validation, and are
@@ -81,12 +95,12 @@ public final class LeaderDataSource extends PlainDataSource implements AutoClose
   private final NewestPrimary newest;
   private final List<Readers> readers = new CopyOnWriteArrayList<>();
   private final boolean passwordChanges;
-  private final Optional<Gate> gate;
+  private final Gate gate;
   private final Optional<Announcements> announcements;
 
-  /** Makes a session. */
+  /** Makes a session that sees all up to the LSN. */
   interface Opener {
-    Connector.Link open(Login as, Attempts attempts) throws SQLException;
+    Connector.Link open(Login as, Attempts attempts, long lsn) throws SQLException;
   }
 
   LeaderDataSource(LeaderDataSourceBuilder builder, LeaderSource source) {
@@ -99,11 +113,11 @@ public final class LeaderDataSource extends PlainDataSource implements AutoClose
     watcher = new Watcher(source, ticker, builder.every, builder.silence, builder.onUnknown);
     watcher.tell(snapshot -> readers.forEach(reader -> reader.show(snapshot)));
     passwordChanges = builder.hasPasswordSupplier();
-    gate =
-        Optional.of(builder.longestHold)
-            .filter(hold -> !hold.isZero())
-            .map(hold -> new Gate(ticker, hold));
-    announcements = gate.map(held -> new Announcements(watcher, held, this::connect));
+    gate = new Gate(ticker, builder.longestHold);
+    announcements =
+        gate.moves()
+            ? Optional.of(new Announcements(watcher, gate, this::connect))
+            : Optional.empty();
     watcher.start();
   }
 
@@ -169,7 +183,7 @@ public final class LeaderDataSource extends PlainDataSource implements AutoClose
     return connection(this, Login.of(user, password), this::write, this::write);
   }
 
-  private Connector.Link write(Login as, Attempts attempts) throws SQLException {
+  private Connector.Link write(Login as, Attempts attempts, long lsn) throws SQLException {
     return open(as, Connector.Use.WRITING, attempts);
   }
 
@@ -179,19 +193,16 @@ public final class LeaderDataSource extends PlainDataSource implements AutoClose
    */
   Connection connection(PlainDataSource owner, Login as, Opener first, Opener next)
       throws SQLException {
-    long revision = gate.map(Gate::revision).orElse(0L);
-    Connector.Link link = first.open(as, new Attempts(ticker, owner.timeout()));
-    if (gate.isEmpty()) {
-      return link.watched();
-    }
+    long revision = gate.revision();
+    Connector.Link link = first.open(as, new Attempts(ticker, owner.timeout()), 0);
     Login later = renewable(as);
     return MovingConnection.of(
         link,
-        gate.get(),
+        gate,
         revision,
-        limit ->
+        (limit, lsn) ->
             next.open(
-                later, new Attempts(ticker, Collections.min(List.of(limit, owner.timeout())))),
+                later, new Attempts(ticker, Collections.min(List.of(limit, owner.timeout()))), lsn),
         dialer.sendsReadOnly());
   }
 
@@ -201,7 +212,7 @@ public final class LeaderDataSource extends PlainDataSource implements AutoClose
   }
 
   boolean movesConnections() {
-    return gate.isPresent();
+    return gate.moves();
   }
 
   Connector.Link open(Login as, Connector.Use use, Attempts attempts) throws SQLException {

@@ -69,15 +69,16 @@ final class Readers extends PlainDataSource implements AutoCloseable {
     return primary.connection(
         this,
         as,
-        (login, attempts) -> open(login, attempts, fallback == Fallback.ALWAYS),
-        (login, attempts) -> open(login, attempts, fallback != Fallback.NEVER));
+        (login, attempts, lsn) -> open(login, attempts, lsn, fallback == Fallback.ALWAYS),
+        (login, attempts, lsn) -> open(login, attempts, lsn, fallback != Fallback.NEVER));
   }
 
-  private Connector.Link open(Login as, Attempts attempts, boolean orPrimary) throws SQLException {
+  private Connector.Link open(Login as, Attempts attempts, long lsn, boolean orPrimary)
+      throws SQLException {
     while (true) {
       Watcher.Known known = watcher.known();
       Optional<Connector.Link> connection =
-          watcher.isClosed() ? Optional.empty() : connect(known, as, attempts, orPrimary);
+          watcher.isClosed() ? Optional.empty() : connect(known, as, attempts, lsn, orPrimary);
       if (connection.isPresent()) {
         return connection.get();
       }
@@ -103,7 +104,8 @@ final class Readers extends PlainDataSource implements AutoCloseable {
   }
 
   private Optional<Connector.Link> connect(
-      Watcher.Known known, Login as, Attempts attempts, boolean orPrimary) throws SQLException {
+      Watcher.Known known, Login as, Attempts attempts, long lsn, boolean orPrimary)
+      throws SQLException {
     List<ClusterSnapshot.Replica> candidates = candidates(known);
     int first = turn.getAndIncrement();
     for (int i = 0; i < candidates.size(); i++) {
@@ -117,7 +119,7 @@ final class Readers extends PlainDataSource implements AutoCloseable {
                 as,
                 Connector.Use.READING,
                 share,
-                answer -> refuseUnfit(answer, position));
+                answer -> refuseUnfit(answer, position, lsn));
         failingUntil = MonoTime.MIN;
         return Optional.of(connection);
       } catch (SQLException e) {
@@ -130,10 +132,14 @@ final class Readers extends PlainDataSource implements AutoCloseable {
     return Optional.empty();
   }
 
-  private void refuseUnfit(Connector.Answer answer, OptionalLong position) throws SQLException {
+  private void refuseUnfit(Connector.Answer answer, OptionalLong position, long lsn)
+      throws SQLException {
     long lag = position.orElse(answer.replayed()) - answer.replayed();
     if (!answer.recovery()) {
       throw new SQLException("it is no replica any more", "08004");
+    }
+    if (answer.replayed() < lsn) {
+      throw new SQLException("it lacks the reader's own writes", "08004");
     }
     if (lag > maximumLag) {
       throw new SQLException("it is " + lag + " bytes behind", "08004");

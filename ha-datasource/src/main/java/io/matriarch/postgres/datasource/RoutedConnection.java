@@ -8,43 +8,60 @@ import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 
 /**
  * A connection of a {@link RoutingDataSource}. It chooses its pool in {@code setReadOnly}, which
  * the driver refuses within a transaction, and moves there before its next statement. So a reader
- * that is only reset and closed never needs the primary. For one thread at a time.
+ * that is only reset and closed never needs the primary. Its settings move along, and each session
+ * goes back to its pool without them. For one thread at a time.
  */
 final class RoutedConnection implements InvocationHandler {
-  private static final String AUTO_COMMIT = "setAutoCommit";
+  /** Without auto-commit. */
+  private static final Set<String> BEGIN_A_TRANSACTION =
+      Set.of("setSchema", "getSchema", "getCatalog");
 
   private final DataSource primaryPool;
   private final DataSource replicaPool;
   private final BooleanSupplier replicaWillDo;
-  private final Map<String, JdbcCall> settings = new LinkedHashMap<>();
+  private final Supplier<OwnWrites> threadsWrites;
+  private final Map<String, JdbcCall> setters = new LinkedHashMap<>();
   private volatile Connection borrowed;
   private volatile boolean closed;
+  private Loan loan;
+  private OwnWrites writes;
+  private Integer holdability;
+  private Map<String, Class<?>> typeMap;
   private SQLException noConnection;
   private boolean onReplica;
   private boolean wantsReplica;
-  private boolean usedPrimary;
+  private boolean checksReplica;
   private boolean serializable;
 
   private RoutedConnection(
-      DataSource primaryPool, DataSource replicaPool, BooleanSupplier replicaWillDo) {
+      DataSource primaryPool,
+      DataSource replicaPool,
+      BooleanSupplier replicaWillDo,
+      Supplier<OwnWrites> threadsWrites) {
     this.primaryPool = primaryPool;
     this.replicaPool = replicaPool;
     this.replicaWillDo = replicaWillDo;
+    this.threadsWrites = threadsWrites;
   }
 
   static Connection of(
-      DataSource primaryPool, DataSource replicaPool, BooleanSupplier replicaWillDo) {
+      DataSource primaryPool,
+      DataSource replicaPool,
+      BooleanSupplier replicaWillDo,
+      Supplier<OwnWrites> threadsWrites) {
     return (Connection)
         Proxy.newProxyInstance(
             RoutedConnection.class.getClassLoader(),
             new Class<?>[] {Connection.class},
-            new RoutedConnection(primaryPool, replicaPool, replicaWillDo));
+            new RoutedConnection(primaryPool, replicaPool, replicaWillDo, threadsWrites));
   }
 
   @Override
@@ -58,13 +75,21 @@ final class RoutedConnection implements InvocationHandler {
       case "toString" -> "RoutedConnection[" + now + "]";
       case "isClosed" -> closed || now != null && now.isClosed();
       case "isValid" -> !closed && (Boolean) pass(call);
-      case "close", "abort" -> {
+      case "abort" -> {
         closed = true;
         yield now == null ? null : call.on(now);
       }
+      case "close" -> {
+        closed = true;
+        giveBack();
+        yield null;
+      }
       case "setReadOnly" -> {
         boolean replica =
-            (Boolean) arguments[0] && !usedPrimary && !serializable && replicaWillDo.getAsBoolean();
+            (Boolean) arguments[0]
+                && writes == null
+                && !serializable
+                && replicaWillDo.getAsBoolean();
         if (now == null) {
           wantsReplica = replica;
         }
@@ -72,20 +97,25 @@ final class RoutedConnection implements InvocationHandler {
         if (now != null) {
           wantsReplica = replica;
         }
+        checksReplica = wantsReplica;
         yield null;
       }
       case "setTransactionIsolation" -> {
-        pass(call);
         // A hot standby refuses serializable transactions.
-        serializable = (Integer) arguments[0] == Connection.TRANSACTION_SERIALIZABLE;
-        wantsReplica &= !serializable;
+        boolean wanted = (Integer) arguments[0] == Connection.TRANSACTION_SERIALIZABLE;
+        if (wanted && !closed && (now == null || !loan.isAtWork())) {
+          wantsReplica = false;
+          takeSide();
+        }
+        pass(call);
+        serializable = wanted;
         yield null;
       }
       default -> pass(call);
     };
   }
 
-  private Object pass(JdbcCall call) throws Throwable {
+  private Object pass(JdbcCall call) throws SQLException {
     if (noConnection != null) { // Or each call of a framework's clean-up would wait for the pool.
       throw new SQLException(noConnection.getMessage(), noConnection.getSQLState(), noConnection);
     }
@@ -94,15 +124,38 @@ final class RoutedConnection implements InvocationHandler {
     }
     String name = call.method().getName();
     boolean works = isWork(name);
-    if (borrowed == null || works && wantsReplica != onReplica) {
-      move();
+    if (borrowed == null) {
+      takeSide();
     }
-    usedPrimary |= works && !onReplica;
-    Object result = call.on(borrowed);
-    if (!works && name.startsWith("set")) {
-      settings.put(name.equals("setClientInfo") ? name + call.arguments()[0] : name, call);
+    if (works || (BEGIN_A_TRANSACTION.contains(name) && !borrowed.getAutoCommit())) {
+      takeSide();
+      if (checksReplica && onReplica && !loan.isAtWork()) {
+        long lsn = threadsWrites.get().lsn();
+        wantsReplica = lsn != Loan.UNKNOWN_LSN && loan.sees(lsn);
+        takeSide();
+      }
+      checksReplica &= !works;
+    }
+    if (works && !onReplica && writes == null) {
+      writes = threadsWrites.get();
+      writes.begin(loan);
+    }
+    Object result = send(call);
+    if (!works && name.startsWith("set") && !ConnectionHandle.ON_SERVER.contains(name)) {
+      setters.put(name, call);
     }
     return result;
+  }
+
+  /** Keeps the former values that neither a pool nor the server resets. */
+  private Object send(JdbcCall call) throws SQLException {
+    String name = call.method().getName();
+    if (name.equals("setHoldability") && holdability == null) {
+      holdability = borrowed.getHoldability();
+    } else if (name.equals("setTypeMap") && typeMap == null) {
+      typeMap = borrowed.getTypeMap();
+    }
+    return call.on(borrowed);
   }
 
   /** Whether the call gives out something that belongs to the session. */
@@ -114,30 +167,26 @@ final class RoutedConnection implements InvocationHandler {
         || method.equals("unwrap");
   }
 
-  private void move() throws Throwable {
-    Connection former = borrowed;
-    borrowed = null;
-    if (former != null) {
-      former.close(); // First: threads that hold one and wait for another could block each other.
+  private void takeSide() throws SQLException {
+    if (borrowed != null && (wantsReplica == onReplica || (wantsReplica && loan.isAtWork()))) {
+      return;
     }
-    Connection next = borrow();
+    Map<String, String> settings = borrowed == null ? Map.of() : loan.settings();
+    giveBack(); // First: threads that hold one and wait for another could block each other.
     try {
-      for (Map.Entry<String, JdbcCall> setting : settings.entrySet()) {
-        if (!setting.getKey().equals(AUTO_COMMIT)) {
-          setting.getValue().on(next);
-        }
+      borrowed = borrow();
+      onReplica = wantsReplica;
+      loan = borrowed.unwrap(Loan.class);
+      loan.begin(settings);
+      for (JdbcCall setter : setters.values()) {
+        send(setter);
       }
-      // Last, or setSchema would begin a transaction, in which other settings are refused.
-      if (settings.containsKey(AUTO_COMMIT)) {
-        settings.get(AUTO_COMMIT).on(next);
-      }
-      borrowed = next;
-    } finally {
-      if (borrowed == null) {
-        next.close();
-      }
+    } catch (SQLException e) {
+      noConnection = e;
+      closed = true;
+      giveBack();
+      throw e;
     }
-    onReplica = wantsReplica;
   }
 
   private Connection borrow() throws SQLException {
@@ -148,12 +197,34 @@ final class RoutedConnection implements InvocationHandler {
         wantsReplica = false;
       }
     }
-    try {
-      return primaryPool.getConnection();
+    return primaryPool.getConnection();
+  }
+
+  private void giveBack() throws SQLException {
+    boolean usable = false;
+    try (Connection former = borrowed) {
+      borrowed = null;
+      if (former != null && loan != null) {
+        if (writes != null) {
+          writes.end(loan, former.isClosed());
+        }
+
+        usable = !former.isClosed() && loan.end();
+        if (usable && holdability != null) {
+          former.setHoldability(holdability);
+        }
+        if (usable && typeMap != null) {
+          former.setTypeMap(typeMap);
+        }
+      }
     } catch (SQLException e) {
-      noConnection = e;
-      closed = true;
-      throw e;
+      if (usable) { // Otherwise the pool has only noticed that the session is closed.
+        throw e;
+      }
+    } finally {
+      loan = null;
+      holdability = null;
+      typeMap = null;
     }
   }
 }

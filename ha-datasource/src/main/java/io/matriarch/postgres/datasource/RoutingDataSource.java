@@ -14,8 +14,15 @@ import javax.sql.DataSource;
  * While no replica is near enough, or their pool times out, the primary serves the reads too. It
  * also serves connections that were set to serializable, which a replica refuses.
  *
+ * <p>A thread reads its own writes. At the first statement after {@code setReadOnly(true)}, the
+ * primary takes the place of a replica that has not replayed the thread's last commit through this
+ * data source. For that, closing a connection that has committed asks the primary for its LSN.
+ *
  * <p>A connection that has made a statement on the primary stays there, with its session. One that
- * leaves a replica takes along what was set through JDBC, but not what was set in SQL.
+ * changes sides takes its settings and its role along, and its statements are closed. If it holds
+ * more than a {@link LeaderDataSource} could move, the call fails with state 55000 and the reason.
+ * A session goes back to its pool without the settings, role, locks and temporary objects of the
+ * caller. Only a function that is less than 10 s old can leave some, as it would in any pool.
  *
  * <p>In a switchover, readers on the replica that is promoted end their transactions there, and
  * then move to another replica or stand in on the primary. A replica's restart is not announced.
@@ -31,6 +38,9 @@ public final class RoutingDataSource implements DataSource, AutoCloseable {
 
   @SuppressWarnings("ThreadLocalUsage") // Each data source has its own callers.
   private final ThreadLocal<Boolean> ownWrites = ThreadLocal.withInitial(() -> false);
+
+  @SuppressWarnings("ThreadLocalUsage")
+  private final ThreadLocal<OwnWrites> writes = ThreadLocal.withInitial(OwnWrites::new);
 
   /**
    * Work that reads.
@@ -57,8 +67,9 @@ public final class RoutingDataSource implements DataSource, AutoCloseable {
   }
 
   /**
-   * Runs work that has to see all that was committed before: the read-only transactions that it
-   * begins on this thread go to the primary. A transaction that has begun stays where it is.
+   * Runs work that has to see all that was committed before, also by other threads: the read-only
+   * transactions that it begins on this thread go to the primary. A transaction that has begun
+   * stays where it is.
    *
    * @param <T> its result
    * @param <E> its failure
@@ -81,7 +92,7 @@ public final class RoutingDataSource implements DataSource, AutoCloseable {
   @Override
   public Connection getConnection() {
     return RoutedConnection.of(
-        primaryPool, replicaPool, () -> !ownWrites.get() && readers.hasReplica());
+        primaryPool, replicaPool, () -> !ownWrites.get() && readers.hasReplica(), writes::get);
   }
 
   @Override

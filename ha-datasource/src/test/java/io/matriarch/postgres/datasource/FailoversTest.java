@@ -60,11 +60,12 @@ class FailoversTest {
         "UPDATE t SET x = 1;END WORK",
         "/* done */ END",
         "-- done\nEND",
+        "ROLLBACK; INSERT INTO t VALUES (1)",
         "PREPARE TRANSACTION 'a'"
       })
   @DisplayName("may be that of a commit in SQL")
   void commitsInSqlAreSeen(String sql) {
-    assertThat(CommitWatch.mayCommit(sql)).isTrue();
-    assertThat(CommitWatch.mayCommit("SELECT CASE WHEN committed THEN 1\nEND FROM t")).isFalse();
+    assertThat(SqlTraits.of(sql).mayCommit).isTrue();
+    assertThat(SqlTraits.of("SELECT CASE WHEN committed THEN 1\nEND FROM t").mayCommit).isFalse();
   }
 }

@@ -3,16 +3,24 @@ package io.matriarch.postgres.datasource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.matriarch.core.api.SystemTicker;
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.Ticker;
+import java.lang.reflect.Array;
 import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.postgresql.core.BaseConnection;
+import org.postgresql.core.TransactionState;
 
 @DisplayName("A connection over two pools")
 class RoutedConnectionTest {
@@ -54,12 +62,18 @@ class RoutedConnectionTest {
   }
 
   private Connection routed(boolean primary, boolean replica) {
-    return RoutedConnection.of(pool("primary", primary), pool("replica", replica), () -> true);
+    return RoutedConnection.of(
+        pool("primary", primary), pool("replica", replica), () -> true, OwnWrites::new);
   }
 
   private DataSource pool(String name, boolean answers) {
     InvocationHandler connection =
         (proxy, method, arguments) -> {
+          if (method.getName().equals("unwrap")) {
+            return loan();
+          } else if (method.getName().equals("isClosed")) {
+            return false;
+          }
           calls.add(name + " " + method.getName());
           return null;
         };
@@ -72,6 +86,29 @@ class RoutedConnectionTest {
           }
           return fake(Connection.class, connection);
         });
+  }
+
+  /** Of a session that nothing was done to, on a driver that answers with no rows. */
+  private static Loan loan() throws SQLException {
+    InvocationHandler driver =
+        new InvocationHandler() {
+          @Override
+          public Object invoke(Object proxy, Method method, Object[] arguments) {
+            Class<?> type = method.getReturnType();
+            if (type.isInterface()) {
+              return fake(type, this);
+            }
+            return type == TransactionState.class
+                ? TransactionState.IDLE
+                : type == void.class ? null : Array.get(Array.newInstance(type, 1), 0);
+          }
+        };
+    Ticker ticker = new SystemTicker();
+    LeaderSockets tenure = new LeaderSockets(null, MonoTime.MAX, ticker, () -> {});
+    Connector.Link link =
+        new Connector.Link(fake(BaseConnection.class, driver), tenure, false, () -> false);
+    return MovingConnection.of(link, new Gate(ticker, Duration.ZERO), 1, null, false)
+        .unwrap(Loan.class);
   }
 
   private static <T> T fake(Class<T> type, InvocationHandler handler) {

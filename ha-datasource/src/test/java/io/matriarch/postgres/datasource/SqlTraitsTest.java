@@ -7,8 +7,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("The text of a statement")
-class SessionStateTest {
-  private final SessionState.Clues clues = new SessionState.Clues();
+class SqlTraitsTest {
 
   @ParameterizedTest
   @ValueSource(
@@ -19,14 +18,14 @@ class SessionStateTest {
         "SET \"app.tenant\" = 1",
         "SELECT pg_catalog.set_config( 'app.tenant'::text, ?, false)",
         "DO 'BEGIN PERFORM set_config(''app.tenant'', ''1'', false); END'",
-        "DO $$ BEGIN EXECUTE format('SET app.tenant = %L', 1); END $$"
+        "SELECT $a$ ' $a$, E'\\'', '\\' /* /* ' */ ' */, \"set_config\" -- '\n ('app.tenant', '', false)"
       })
   @DisplayName("names a custom setting")
   void namesAreFound(String sql) {
-    clues.read(sql);
+    SqlTraits traits = SqlTraits.of(sql);
 
-    assertThat(clues.names()).containsExactly("app.tenant");
-    assertThat(clues.obstacle()).isEmpty();
+    assertThat(traits.settings).containsExactly("app.tenant");
+    assertThat(traits.doubt).isNull();
   }
 
   @ParameterizedTest
@@ -36,14 +35,20 @@ class SessionStateTest {
         "SELECT set_config('app.' || ?, ?, ?)",
         "DO $$ BEGIN EXECUTE 'SET ' || 'a.b = 1'; END $$",
         "DO $$ BEGIN EXECUTE format('SET app.%I = 1', 'b'); END $$",
+        "DO $$ BEGIN EXECUTE concat('SE', 'T a.b = 1'); END $$",
+        "DO LANGUAGE plperl $$ 1 $$",
+        "SELECT query_to_xml(?, true, true, '')",
+        "SELECT U&\"set\\005fconfig\"('a.b', '', false)",
+        "SELECT set_config(?, f(1, true), false)",
+        "SET seed = 0",
         "SELECT setseed(0.5)",
         "LOAD 'auto_explain'"
       })
   @DisplayName("shows state that cannot be read")
   void obstaclesAreFound(String sql) {
-    clues.read(sql);
+    SqlTraits traits = SqlTraits.of(sql);
 
-    assertThat(clues.obstacle()).isPresent();
+    assertThat(traits.doubt).isNotNull();
   }
 
   @ParameterizedTest
@@ -51,13 +56,14 @@ class SessionStateTest {
       strings = {
         "UPDATE plant SET seed = 1.5, load = 'the sun has set' OFFSET 1",
         "SELECT set_config(?, ?, true), set_config('search_path', ?, false)",
+        "INSERT INTO note VALUES ('set_config(x, y, false); LOAD ''x'' ') -- setseed(1)",
         "SET LOCAL app.tenant = 1"
       })
   @DisplayName("may leave nothing to look for")
   void othersAreHarmless(String sql) {
-    clues.read(sql);
+    SqlTraits traits = SqlTraits.of(sql);
 
-    assertThat(clues.names()).isEmpty();
-    assertThat(clues.obstacle()).isEmpty();
+    assertThat(traits.settings).isEmpty();
+    assertThat(traits.doubt).isNull();
   }
 }

@@ -1,0 +1,212 @@
+package io.matriarch.postgres.datasource;
+
+import io.matriarch.postgres.datasource.Connector.Link;
+import io.matriarch.postgres.datasource.MovingConnection.Question;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.postgresql.core.BaseConnection;
+
+/**
+ * A session as the {@link RoutedConnection} that has borrowed it sees it, through {@code unwrap} of
+ * any pool. Thread safe; the methods block as the connection does.
+ */
+final class Loan {
+  /** An LSN that no replica reaches. */
+  static final long UNKNOWN_LSN = Long.MAX_VALUE;
+
+  private static final long CODE_AGE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  // DISCARD ALL would also drop the driver's prepared statements.
+  private static final String RESET =
+      "SET SESSION AUTHORIZATION DEFAULT; RESET ALL; CLOSE ALL; DISCARD TEMP; UNLISTEN *;"
+          + " SELECT pg_catalog.pg_advisory_unlock_all()";
+
+  private final MovingConnection connection;
+
+  /** The state in which the pool first lent the session. */
+  private SessionState clean;
+
+  private volatile boolean lent;
+  private volatile long neededLsn;
+
+  // How far this session was last seen to have replayed.
+  private Link seenOn;
+  private long seenLsn;
+
+  Loan(MovingConnection connection) {
+    this.connection = connection;
+  }
+
+  /** Begins the loan, with the settings that the borrower has made on the other side. */
+  void begin(Map<String, String> settings) throws SQLException {
+    locked(
+        clean == null || !settings.isEmpty() ? CallKind.SESSION : CallKind.LOCAL,
+        () -> {
+          Borrowing borrowing = connection.borrowing;
+          if (clean == null) {
+            SessionState found =
+                connection.save(borrowing.sentWithSetUp(), MovingConnection.ANSWER_WITHIN);
+            if (found.settings() == null) {
+              throw new SQLException("a session cannot be lent: " + found.obstacle(), "08006");
+            }
+            clean = found;
+          }
+          if (clean.obstacle() == null) {
+            borrowing.ends();
+          }
+          lent = true;
+          connection.commits.nextBorrower();
+          borrowing.sent().changesSession |= !settings.isEmpty();
+          settings.keySet().stream()
+              .filter(name -> name.contains("."))
+              .forEach(borrowing.sent().settings::add);
+          SessionState.set(driver(), settings);
+          return null;
+        });
+  }
+
+  /**
+   * The settings that the borrower has made.
+   *
+   * @throws SQLException with state 55000 if the session has more than those
+   */
+  Map<String, String> settings() throws SQLException {
+    Borrowing borrowing = connection.borrowing;
+    boolean used = borrowing.hasSent() || borrowing.sent().changesSession || connection.isPinned();
+    return locked(
+        used ? CallKind.SESSION : CallKind.LOCAL,
+        () -> {
+          if (connection.isAtWork()) {
+            throw immovable("it is in the middle of a transaction");
+          } else if (!used) {
+            return Map.of();
+          }
+          SessionState now = connection.save(borrowing.sent(), MovingConnection.ANSWER_WITHIN);
+          if (connection.loss(now) != null) {
+            throw immovable(connection.loss(now));
+          }
+          return now.changesSince(clean);
+        });
+  }
+
+  private SQLException immovable(String reason) throws SQLException {
+    return new SQLException(
+        "the connection cannot change between a replica and the primary: " + reason,
+        driver().isClosed() ? "08006" : "55000");
+  }
+
+  /** Takes away what the borrower has set. A session that cannot be cleaned is closed. */
+  boolean end() throws SQLException {
+    if (!lent) {
+      return true;
+    }
+    lent = false;
+    neededLsn = 0;
+    return locked(
+        CallKind.LOCAL,
+        () -> {
+          boolean usable = false;
+          try {
+            usable = connection.ask(MovingConnection.ANSWER_WITHIN, this::reset);
+          } catch (SQLException broken) {
+            // The pool replaces it. The borrower's work is over, so this is not its failure.
+          }
+          if (!usable) {
+            driver().close();
+          }
+          return usable;
+        });
+  }
+
+  private boolean reset() throws SQLException {
+    if (connection.link().isInTransaction()) {
+      driver().execSQLUpdate("ROLLBACK");
+      connection.commits.setPending(false);
+    }
+    SqlTraits sent = connection.borrowing.sent();
+    SqlTraits all = connection.gate.follow(sent, driver(), System.nanoTime() - CODE_AGE_NANOS);
+    if (!all.changesSession && !connection.isPinned()) {
+      return true;
+    } else if (connection.isParked() || clean.obstacle() != null) {
+      return false;
+    }
+    String more = all.words.contains("prepare") ? "DEALLOCATE ALL; " : "";
+    driver().execSQLQuery(more + RESET).getStatement().close();
+    SessionState.set(driver(), clean.settings());
+    return true;
+  }
+
+  /** An LSN after the writes that were committed since the last question; 0 without any. */
+  long writtenLsn(boolean always) throws SQLException {
+    return locked(
+        CallKind.LOCAL,
+        () -> {
+          if (!connection.commits.takeWrote() && !always) {
+            return 0L;
+          }
+          try {
+            // The flushed LSN would miss a commit with synchronous_commit = off.
+            return connection.isParked() || connection.unfinished.get() > 0
+                ? UNKNOWN_LSN
+                : lsn("pg_current_wal_insert_lsn");
+          } catch (SQLException e) {
+            return UNKNOWN_LSN;
+          }
+        });
+  }
+
+  /** Whether the session sees all up to the LSN. If so, it will also after a move. */
+  boolean sees(long lsn) throws SQLException {
+    neededLsn = lsn;
+    return lsn == 0
+        || locked(
+            CallKind.SESSION,
+            () -> {
+              Link link = connection.link();
+              if (link.replica() && (!link.equals(seenOn) || seenLsn < lsn)) {
+                seenLsn = lsn("pg_last_wal_replay_lsn");
+                seenOn = link;
+              }
+              return !link.replica() || seenLsn >= lsn;
+            });
+  }
+
+  long neededLsn() {
+    return neededLsn;
+  }
+
+  boolean isAtWork() {
+    return connection.isAtWork();
+  }
+
+  private long lsn(String function) throws SQLException {
+    String sql = "SELECT pg_catalog.pg_wal_lsn_diff(pg_catalog." + function + "(), '0/0')::int8";
+    return connection.ask(
+        MovingConnection.ANSWER_WITHIN,
+        () -> {
+          try (Statement asked = driver().execSQLQuery(sql).getStatement()) {
+            ResultSet row = asked.getResultSet();
+            row.next();
+            return row.getLong(1);
+          }
+        });
+  }
+
+  private BaseConnection driver() {
+    return connection.link().driver();
+  }
+
+  private <T> T locked(CallKind kind, Question<T> work) throws SQLException {
+    connection.enter(kind, () -> false);
+    try {
+      return work.ask();
+    } catch (SQLException e) {
+      throw connection.commits.uncommitted(e, connection.link(), kind);
+    } finally {
+      connection.leave();
+    }
+  }
+}

@@ -1,0 +1,39 @@
+package io.matriarch.postgres.datasource;
+
+/**
+ * The calls that HikariCP makes for itself. It does not mark its borrowings with {@code endRequest}
+ * by default, so only the stack tells its calls from a borrower's. A call that is not recognised
+ * counts as a borrower's, which can only keep a connection from moving.
+ */
+enum PoolCall {
+  /** The pool prepares a new connection. */
+  SET_UP("hikari.pool.PoolBase", "setupConnection"),
+  /** The pool prepares, tests or resets a connection. */
+  ANY("hikari.pool.PoolBase", null),
+  /** A borrower gives the connection back. */
+  RETURN("hikari.pool.ProxyConnection", "close");
+
+  /** Leaves room for a few wrappers between the pool and the data source. */
+  private static final int MOST_FRAMES = 16;
+
+  private static final StackWalker STACK =
+      StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
+
+  private final String type;
+  private final String method;
+
+  PoolCall(String type, String method) {
+    this.type = type;
+    this.method = method;
+  }
+
+  /** Whether this thread is in such a call. */
+  boolean isRunning() {
+    return STACK.walk(frames -> frames.limit(MOST_FRAMES).anyMatch(this::matches));
+  }
+
+  private boolean matches(StackWalker.StackFrame frame) {
+    return frame.getClassName().endsWith(type)
+        && (method == null || frame.getMethodName().equals(method));
+  }
+}

@@ -1,0 +1,166 @@
+package io.matriarch.postgres.datasource;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * What SQL can do to its session. No catalog lists a custom setting such as {@code app.tenant}, so
+ * only the text can show that a session has no others. Text that does not show it for certain is a
+ * doubt. For one thread at a time; the results of {@link #of} are shared and never changed.
+ */
+final class SqlTraits {
+  static final SqlTraits NONE = new SqlTraits();
+
+  private static final int MOST_WORDS = 100_000;
+  private static final int MOST_CACHED = 1000;
+  private static final int LONGEST_CACHED = 4000;
+  private static final Map<String, SqlTraits> CACHE = new ConcurrentHashMap<>();
+
+  private static final Set<String> ENDS = words("commit end prepare rollback abort");
+  private static final Set<String> RUNS_NO_CODE =
+      words("set reset show begin start commit end rollback abort savepoint release");
+  private static final Set<String> BEFORE_A_STATEMENT = words("; begin then else loop");
+  private static final Set<String> ENDS_WITH_TRANSACTION = words("local transaction constraints");
+  private static final Set<String> CHANGING_COMMANDS = words("reset discard listen prepare");
+  private static final Set<String> CHANGING_WORDS =
+      words(
+          "temp temporary pg_temp hold pg_settings pg_advisory_lock pg_advisory_lock_shared"
+              + " pg_try_advisory_lock pg_try_advisory_lock_shared");
+
+  /** PostgreSQL's own functions that keep unlisted state, or run a text as SQL. */
+  static final Set<String> OPAQUE =
+      words("setseed query_to_xml query_to_xml_and_xmlschema ts_stat ts_rewrite");
+
+  /** The words of statements that can reach a table or a function. */
+  final Set<String> words = new HashSet<>();
+
+  /** The custom settings that it may make. */
+  final Set<String> settings = new HashSet<>();
+
+  /** Why the session may have state that nobody can read, such as "runs LOAD"; or null. */
+  String doubt;
+
+  /** It may leave something in the session beyond its transaction. */
+  boolean changesSession;
+
+  boolean mayCommit;
+
+  static Set<String> words(String list) {
+    return Set.of(list.split(" "));
+  }
+
+  /** Of a client's statements. */
+  static SqlTraits of(String sql) {
+    SqlTraits known = CACHE.get(sql);
+    if (known == null) {
+      known = new SqlTraits().read(sql, false);
+      if (CACHE.size() > MOST_CACHED) {
+        CACHE.clear();
+      }
+      if (sql.length() <= LONGEST_CACHED) {
+        CACHE.put(sql, known);
+      }
+    }
+    return known;
+  }
+
+  /** Of a function in SQL or PL/pgSQL. */
+  static SqlTraits ofBody(String body) {
+    return new SqlTraits().read(body, true);
+  }
+
+  SqlTraits add(SqlTraits more) {
+    if (words.size() + settings.size() > MOST_WORDS) {
+      doubt("has used more than " + MOST_WORDS + " names");
+    } else {
+      words.addAll(more.words);
+      settings.addAll(more.settings);
+    }
+    changesSession |= more.changesSession;
+    mayCommit |= more.mayCommit;
+    return more.doubt == null ? this : doubt(more.doubt);
+  }
+
+  SqlTraits doubt(String reason) {
+    doubt = doubt == null ? reason : doubt;
+    changesSession = true;
+    return this;
+  }
+
+  private SqlTraits read(String sql, boolean body) {
+    SqlTokens tokens = new SqlTokens(sql);
+    boolean runsCode = true;
+    for (int i = 0; i < tokens.size(); i++) {
+      String token = tokens.get(i);
+      String before = tokens.get(i - 1);
+      if (body ? BEFORE_A_STATEMENT.contains(before) : before.equals(";")) {
+        command(tokens, i);
+        boolean alone = tokens.get(i + 1).equals(";"); // Numbers are no tokens: SELECT 1.
+        runsCode = body || !(RUNS_NO_CODE.contains(token) || (alone && token.equals("select")));
+      }
+      if (token.equals("set_config")) {
+        setConfig(tokens, i);
+      } else if (OPAQUE.contains(token)) {
+        doubt("calls " + token);
+      } else if (body && token.equals("execute")) {
+        doubt("runs dynamic SQL");
+      } else if (token.equals(SqlTokens.ESCAPED_NAME)) {
+        doubt("has a name with Unicode escapes");
+      }
+      changesSession |= CHANGING_WORDS.contains(token);
+      if (runsCode && !token.startsWith("'") && !token.equals(";")) {
+        words.add(token);
+      }
+    }
+    return this;
+  }
+
+  private void command(SqlTokens tokens, int at) {
+    String command = tokens.get(at);
+    String next = tokens.get(at + 1);
+    mayCommit |= ENDS.contains(command);
+    changesSession |= CHANGING_COMMANDS.contains(command);
+    if (command.equals("load") && next.startsWith("'")) {
+      doubt("runs LOAD");
+    } else if (command.equals("do")) {
+      boolean readable = next.startsWith("'") && tokens.get(at + 2).equals(";");
+      add(readable ? ofBody(next.substring(1)) : new SqlTraits().doubt("runs a DO block"));
+    } else if (command.equals("set")) {
+      boolean qualifies = tokens.get(at + 2).equals(".");
+      if (qualifies || !ENDS_WITH_TRANSACTION.contains(next)) {
+        int part = !qualifies && next.equals("session") ? at + 2 : at + 1;
+        StringBuilder name = new StringBuilder(tokens.get(part));
+        for (; tokens.get(part + 1).equals("."); part += 2) {
+          name.append('.').append(tokens.get(part + 2));
+        }
+        sets(name.toString());
+      }
+    }
+  }
+
+  private void setConfig(SqlTokens tokens, int at) {
+    int end = tokens.closing(at + 1);
+    if (List.of(tokens.get(end - 2), tokens.get(end - 1)).equals(List.of(",", "true"))) {
+      return;
+    }
+    String name = tokens.get(at + 2);
+    boolean cast = tokens.get(at + 3).equals(":") && tokens.get(at + 5).equals("text");
+    if (name.startsWith("'") && tokens.get(cast ? at + 6 : at + 3).equals(",")) {
+      sets(name.substring(1));
+    } else {
+      doubt("has computed the name of a setting");
+    }
+  }
+
+  private void sets(String name) {
+    changesSession = true;
+    if (name.equalsIgnoreCase("seed")) {
+      doubt("sets a seed");
+    } else if (name.contains(".")) {
+      settings.add(name);
+    }
+  }
+}
