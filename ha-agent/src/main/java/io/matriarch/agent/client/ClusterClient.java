@@ -239,7 +239,8 @@ public final class ClusterClient implements AutoCloseable {
   /**
    * Cancels the scheduled switchover.
    *
-   * @return refused if none is scheduled
+   * @return done if it will not take place. Refused if none is scheduled or its time has come;
+   *     unknown in the last 2 s before that time, or if the leader has already gone
    */
   public Outcome cancelSwitchover() {
     return command(() -> new Switchovers(route()).cancel());

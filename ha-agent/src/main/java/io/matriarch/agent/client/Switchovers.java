@@ -8,6 +8,7 @@ import io.matriarch.core.store.StoreDocument;
 import io.matriarch.core.wire.FailoverCodec;
 import io.matriarch.core.wire.Timestamps;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +22,9 @@ record Switchovers(Route route) {
   static final String NO_STORE = "this client does not write to a store; build it with store()";
   private static final String CHANGED = "the request changed meanwhile; look at it and try again";
   private static final int NOT_IMPLEMENTED = 501;
+
+  /** How far the leader's clock may be ahead of this one, with the time to see a deletion. */
+  private static final Duration CLOCK_SKEW = Duration.ofSeconds(2);
 
   /** Seconds that a member needs beyond its wait for the new leader. */
   private static final long MARGIN = 20;
@@ -117,15 +121,41 @@ record Switchovers(Route route) {
                 .orElse("No candidates found"));
   }
 
+  /** Patroni and older agents delete a request that is being carried out, and call that done. */
   Outcome cancel() throws ClusterException {
-    RestCalls.Request delete = route.rest().request("DELETE", "switchover");
-    if (route.via().isPresent()) {
-      return route.rest().send(route.via().get(), delete);
+    ClusterState cluster;
+    try {
+      cluster = route.read();
+    } catch (ClusterException unread) {
+      // The member that the caller chose may know better.
+      return route.rest().send(route.via().orElseThrow(() -> unread), deletion());
     }
-    ClusterState cluster = route.read();
+    Optional<FailoverRequest> request = cluster.scheduledSwitchover();
+    Instant at =
+        request
+            .filter(any -> !cluster.config().paused())
+            .flatMap(FailoverRequest::scheduledAt)
+            .flatMap(Timestamps::parse)
+            .flatMap(Timestamps.Parsed::offset)
+            .map(time -> time.toInstant())
+            .orElse(Instant.MAX);
+    if (at.isBefore(Instant.now()) && request.get().leader().equals(cluster.leaderName())) {
+      return Outcome.refused("the switchover has begun");
+    }
+    Outcome outcome = delete(cluster);
+    return outcome.isDone() && at.isBefore(Instant.now().plus(CLOCK_SKEW))
+        ? Outcome.unknown("the request is deleted, but the switchover may have begun")
+        : outcome;
+  }
+
+  private RestCalls.Request deletion() {
+    return route.rest().request("DELETE", "switchover");
+  }
+
+  private Outcome delete(ClusterState cluster) {
     Optional<StoreSource> store = route.store();
     if (store.isEmpty()) {
-      return route.send(cluster, delete);
+      return route.send(cluster, deletion());
     }
     if (cluster.scheduledSwitchover().isEmpty()) {
       return Outcome.refused("no switchover is scheduled");

@@ -289,6 +289,18 @@ class ClusterClientTest {
   }
 
   @Test
+  void aSwitchoverThatMayHaveBegunIsNotCalledCancelled() throws Exception {
+    cluster.store.write(
+        StoreKeys.FAILOVER, "{\"leader\":\"a\",\"scheduled_at\":\"2020-01-01T00:00:00+00:00\"}");
+    assertThat(client.cancelSwitchover().kind()).isEqualTo(REFUSED);
+    assertThat(client.read().scheduledSwitchover()).isPresent();
+
+    cluster.lead("b");
+    assertThat(client.cancelSwitchover().kind()).isEqualTo(UNKNOWN);
+    assertThat(client.read().scheduledSwitchover()).isEmpty();
+  }
+
+  @Test
   void anUnusableValueIsNeitherStoredNorSent() throws Exception {
     cluster.serveCluster("a");
     ConfigChange change = ConfigChange.of(client.read().config()).patch(Map.of("ttl", "soon"));

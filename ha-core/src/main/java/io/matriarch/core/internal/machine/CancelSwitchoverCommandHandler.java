@@ -2,8 +2,11 @@ package io.matriarch.core.internal.machine;
 
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.CommandResult.Outcome;
+import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.state.Pending;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.FailoverRequest;
+import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.store.Expected;
 import io.matriarch.core.store.StoreDocument;
@@ -41,6 +44,13 @@ final class CancelSwitchoverCommandHandler {
                         .isPresent());
     if (scheduled.isEmpty()) {
       draft.reply(replyId, new CommandResult(Outcome.NOT_FOUND, "no switchover is scheduled"));
+      return;
+    }
+    Situation s = draft.situation();
+    boolean fromLeader =
+        s.move().flatMap(FailoverRequest::leader).equals(s.leader().map(LeaderRecord::holder));
+    if (fromLeader && !draft.config.paused() && s.moveAt().filter(s::reached).isPresent()) {
+      draft.reply(replyId, new CommandResult(Outcome.CONFLICT, "the switchover has begun"));
       return;
     }
     draft.write(
