@@ -10,6 +10,14 @@ public sealed interface Permit {
   MonoTime validUntil();
 
   /**
+   * {@return the term of the lease} A new cluster has no lease yet, so its permit has the term 0.
+   * Any thread; never blocks.
+   */
+  default Term term() {
+    return new Term(0);
+  }
+
+  /**
    * {@return whether the node may be writable at this instant}
    *
    * @param now an instant of the node's clock

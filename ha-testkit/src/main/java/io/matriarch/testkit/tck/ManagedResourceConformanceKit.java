@@ -167,7 +167,9 @@ public abstract class ManagedResourceConformanceKit<
 
     a.resource().stop(StopMode.GRACEFUL, task);
 
-    TaskStage last = task.stage(TaskStage.Kind.SHUTDOWN_CHECKPOINT_WRITTEN).orElseThrow();
+    TaskStage last =
+        task.stage(TaskStage.Kind.SHUTDOWN_CHECKPOINT_WRITTEN)
+            .orElseThrow(() -> new AssertionError("stop reports no TaskStage.shutdownCheckpoint"));
     assertThat(last.position()).isEqualTo(look(a).position());
   }
 
@@ -377,6 +379,17 @@ public abstract class ManagedResourceConformanceKit<
   }
 
   @Test
+  @DisplayName("Y06 A running replica reports whom it follows.")
+  void aReplicaReportsItsSource() throws Exception {
+    primary();
+    copy();
+
+    await(
+        "ResourceReportBuilder.following names " + a.source().address(),
+        () -> look(b).sourceAddress().equals(Optional.of(a.source().address())));
+  }
+
+  @Test
   @DisplayName(
       "C01 It reports which replicas a write waits for, and by name how much each of them has.")
   void confirmationsAreReported() throws Exception {
@@ -471,7 +484,10 @@ public abstract class ManagedResourceConformanceKit<
   }
 
   private Confirmations confirmations(ResourceNode<R> node) {
-    return look(node).confirmations().orElseThrow();
+    return look(node)
+        .confirmations()
+        .orElseThrow(
+            () -> new AssertionError("observe does not call ResourceReportBuilder.confirmations"));
   }
 
   /** Begins to write. */

@@ -166,7 +166,7 @@ final class NoteResource implements SynchronousResource, BootstrappableResource 
     if (fences != fencesBefore) {
       throw new ResourceException("fenced while it became writable");
     }
-    long term = permit instanceof Permit.LeasePermit lease ? lease.term().value() : 1;
+    long term = Math.max(permit.term().value(), 1);
     if (term != epoch()) {
       notes.add(Math.max(term, epoch() + 1));
     }

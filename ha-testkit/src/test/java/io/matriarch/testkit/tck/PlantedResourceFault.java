@@ -178,6 +178,23 @@ enum PlantedResourceFault {
     }
   },
 
+  Y06("A replica names its source otherwise than by its address.") {
+    @Override
+    ForwardingResource in(NoteResource good) {
+      return new ForwardingResource(good) {
+        @Override
+        public void start(StartRequest request, TaskContext task)
+            throws ResourceException, TaskCancelled {
+          Optional<ReplicationSource> renamed =
+              request
+                  .source()
+                  .map(from -> new ReplicationSource(from.name(), "other", from.port()));
+          super.start(new StartRequest(request.permit(), renamed, request.clusterConfig()), task);
+        }
+      };
+    }
+  },
+
   C02("One that confirms is enough, however many have to.") {
     @Override
     ForwardingResource in(NoteResource good) {

@@ -225,7 +225,7 @@ final class LogResource implements SynchronousResource, BootstrappableResource {
    */
   private long epoch(Permit permit) {
     long last = file.history().epoch();
-    long term = permit instanceof Permit.LeasePermit lease ? lease.term().value() : FIRST_EPOCH;
+    long term = Math.max(permit.term().value(), FIRST_EPOCH);
     return term == last ? term : Math.max(term, last + 1);
   }
 

@@ -98,7 +98,13 @@ final class PlanExecutor {
             .filter(failures -> failures.of(spec.getClass()))
             .filter(failures -> !draft.reached(TaskFacts.retryAt(failures)))
             .isPresent();
-    if (draft.tasks.running().isPresent() || tooSoon) {
+    boolean inVain =
+        draft
+            .tasks
+            .repeats()
+            .filter(last -> last.of(spec) && last.areMany() && !draft.reached(last.nextAt()))
+            .isPresent();
+    if (draft.tasks.running().isPresent() || tooSoon || inVain) {
       return;
     }
     long id = draft.newId();
@@ -118,7 +124,8 @@ final class PlanExecutor {
                     Optional.empty(),
                     Optional.empty(),
                     false)),
-            draft.tasks.failures());
+            draft.tasks.failures(),
+            draft.tasks.repeats());
     begun(draft, spec);
     draft.wakeAt(deadline);
     draft.emit(new TaskEffect.Start(id, spec, deadline));

@@ -31,7 +31,8 @@ final class TaskFold {
                   draft.tasks =
                       new TaskSlot(
                           Optional.of(at(draft, task, progressed.stage())),
-                          draft.tasks.failures()));
+                          draft.tasks.failures(),
+                          draft.tasks.repeats()));
     } else if (event instanceof TaskEvent.Finished finished) {
       running
           .filter(task -> task.id() == finished.id())
@@ -64,8 +65,13 @@ final class TaskFold {
   }
 
   private static void finish(Draft draft, TaskSlot.Running task, Outcome outcome) {
-    draft.tasks = new TaskSlot(Optional.empty(), failures(draft, task, outcome));
     boolean done = outcome instanceof Outcome.Done;
+    // Each fetch has a target of its own.
+    Optional<TaskSlot.Repeats> repeats =
+        done && !(task.spec() instanceof TaskSpec.Fetch)
+            ? Optional.of(TaskSlot.Repeats.after(draft.tasks.repeats(), task, draft.now))
+            : Optional.empty();
+    draft.tasks = new TaskSlot(Optional.empty(), failures(draft, task, outcome), repeats);
     if (done && task.spec() instanceof TaskSpec.Stop) {
       draft.resource = draft.resource.stopped();
       // What was to go on does not run any more: neither clients nor the watchdog go by it now.

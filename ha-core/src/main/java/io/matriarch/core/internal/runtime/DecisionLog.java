@@ -39,6 +39,7 @@ final class DecisionLog implements StepLog {
   private static final String WRITE_FAILED = "write to the DCS failed";
 
   private final Logger log = LoggerFactory.getLogger("io.matriarch.node");
+  private final DutyLog duties = new DutyLog(log::warn);
   private Duration keptTtl = Duration.ZERO;
   private String last = "";
   private final Map<String, String> failing = new HashMap<>();
@@ -60,6 +61,7 @@ final class DecisionLog implements StepLog {
     ttl(after);
     refusal(before, after);
     strictMode(after);
+    duties.stepped(before, event, after);
     for (Effect effect : step.effects()) {
       if (effect instanceof TaskEffect.Start start) {
         log.info("task begun: {}", start.spec().label());
@@ -78,7 +80,7 @@ final class DecisionLog implements StepLog {
         log.debug("effect {}", effect);
       }
     }
-    after.decision().ifPresent(decision -> decided(decision, after.decidedAt()));
+    after.decision().ifPresent(decision -> decided(decision, after));
   }
 
   private static Optional<String> members(NodeState state) {
@@ -95,12 +97,14 @@ final class DecisionLog implements StepLog {
     return order.standbys().map(SyncStandbys::toString).orElse("whom the server's setting names");
   }
 
-  private void decided(Decision decision, MonoTime at) {
+  private void decided(Decision decision, NodeState state) {
+    MonoTime at = state.decidedAt();
     if (decision.plan().intent() instanceof Intent.AskFailsafe) {
       log.debug("{}", decision.plan().reason());
       return;
     }
-    String line = decision.plan().reason() + " [" + decision.rule().id() + "]";
+    String line =
+        DutyLog.worded(decision.plan().reason(), state) + " [" + decision.rule().id() + "]";
     boolean due = !lastAt.isFinite() || at.hasReached(lastAt.plus(HEARTBEAT));
     if (!line.equals(last) || due) {
       log.info("{}", line);

@@ -11,8 +11,14 @@ import java.util.Optional;
  *
  * @param running the task under way
  * @param failures how often in a row the same kind of task has failed
+ * @param repeats how often in a row the same task has succeeded
  */
-public record TaskSlot(Optional<Running> running, Optional<Failures> failures) {
+public record TaskSlot(
+    Optional<Running> running, Optional<Failures> failures, Optional<Repeats> repeats) {
+  public TaskSlot(Optional<Running> running, Optional<Failures> failures) {
+    this(running, failures, Optional.empty());
+  }
+
   public static final TaskSlot IDLE = new TaskSlot(Optional.empty(), Optional.empty());
 
   /**
@@ -72,12 +78,12 @@ public record TaskSlot(Optional<Running> running, Optional<Failures> failures) {
 
   /** The running task was told to end. */
   public TaskSlot cancelled(MonoTime now) {
-    return new TaskSlot(running.map(task -> task.cancelled(now)), failures);
+    return new TaskSlot(running.map(task -> task.cancelled(now)), failures, repeats);
   }
 
   /** A new leadership is not burdened with how often an earlier one failed. */
   public TaskSlot forgetting(Class<? extends TaskSpec> kind) {
-    return new TaskSlot(running, failures.filter(f -> !f.of(kind)));
+    return new TaskSlot(running, failures.filter(f -> !f.of(kind)), repeats);
   }
 
   /**
@@ -92,6 +98,48 @@ public record TaskSlot(Optional<Running> running, Optional<Failures> failures) {
 
     public boolean of(Class<? extends TaskSpec> task) {
       return kind == task;
+    }
+  }
+
+  /**
+   * A task that is wanted again as soon as it has succeeded has changed nothing.
+   *
+   * @param task its label and source
+   * @param count successes in a row
+   * @param at when the last one came
+   */
+  public record Repeats(String task, int count, MonoTime at) {
+    private static final int WITHOUT_PAUSE = 4;
+    private static final Duration AT_ONCE = Duration.ofSeconds(1);
+    private static final Duration FIRST_PAUSE = Duration.ofMillis(300);
+    private static final int MOST_DOUBLINGS = 5;
+
+    public static Repeats after(Optional<Repeats> before, Running done, MonoTime now) {
+      int count =
+          before
+              .filter(last -> last.of(done.spec()))
+              .filter(last -> done.startedAt().isBefore(last.nextAt().plus(AT_ONCE)))
+              .map(Repeats::count)
+              .orElse(0);
+      return new Repeats(name(done.spec()), count + 1, now);
+    }
+
+    private static String name(TaskSpec spec) {
+      return spec.label() + spec.source().map(source -> " " + source.address()).orElse("");
+    }
+
+    public boolean of(TaskSpec spec) {
+      return task.equals(name(spec));
+    }
+
+    public boolean areMany() {
+      return count >= WITHOUT_PAUSE;
+    }
+
+    /** When it may be begun again. */
+    public MonoTime nextAt() {
+      int doublings = Math.min(count - WITHOUT_PAUSE, MOST_DOUBLINGS);
+      return areMany() ? at.plus(FIRST_PAUSE.multipliedBy(1L << doublings)) : at;
     }
   }
 }

@@ -1,0 +1,86 @@
+package io.matriarch.core.internal.runtime;
+
+import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.internal.event.Event;
+import io.matriarch.core.internal.event.TaskEvent;
+import io.matriarch.core.internal.plan.TaskSpec;
+import io.matriarch.core.internal.state.NodeState;
+import io.matriarch.core.internal.state.TaskSlot;
+import io.matriarch.core.resource.ResourceReport;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+
+/** Tells the author of a resource once of each duty that it neglects. For the node's own thread. */
+final class DutyLog {
+  /** The word, but not a part of a member's name. */
+  private static final Pattern POSTGRES = Pattern.compile("(?<![^ ])postgres(?![^ ])");
+
+  private final Consumer<String> log;
+  private final Set<String> told = new HashSet<>();
+
+  DutyLog(Consumer<String> log) {
+    this.log = log;
+  }
+
+  /** The rules have Patroni's sentences, which name its server. */
+  static String worded(String reason, NodeState state) {
+    return isOwnResource(state) ? POSTGRES.matcher(reason).replaceAll("the resource") : reason;
+  }
+
+  private static boolean isOwnResource(NodeState state) {
+    return !state.settings().connUrl().startsWith("postgres") && !state.stateless();
+  }
+
+  void stepped(NodeState before, Event event, NodeState after) {
+    if (event instanceof TaskEvent.Finished finished
+        && finished.outcome() instanceof TaskEvent.Outcome.Done) {
+      before.tasks().running().ifPresent(task -> done(task, after));
+    }
+    if (!isOwnResource(after)) {
+      return;
+    }
+    Optional<ResourceReport> running =
+        after.resource().report().filter(r -> r.running() == ResourceReport.RunPhase.RUNNING);
+    if (after.config().synchronous().mode() != Mode.OFF && running.isPresent()) {
+      if (running.get().confirmations().isEmpty()) {
+        tell(
+            "synchronous_mode is on, but no commit waits: the resource reports no confirmations;"
+                + " call ResourceReportBuilder.confirmations in observe (rule C01)");
+      }
+    } else if (after.config().unbuiltModes().contains("synchronous_mode")) {
+      tell(
+          "synchronous_mode is on, but no commit waits: it needs a SynchronousResource and a"
+              + " SynchronousStore");
+    }
+  }
+
+  private void done(TaskSlot.Running task, NodeState after) {
+    if (after.tasks().repeats().filter(TaskSlot.Repeats::areMany).isPresent()) {
+      boolean unreported = task.spec() instanceof TaskSpec.Follow && isOwnResource(after);
+      tell(
+          "the task '%s' succeeds and changes nothing, so it is repeated with growing pauses%s"
+              .formatted(
+                  task.spec().label(),
+                  unreported
+                      ? "; call ResourceReportBuilder.following in observe (rule Y06)"
+                      : ""));
+    }
+    if (isOwnResource(after)
+        && task.spec() instanceof TaskSpec.Stop stop
+        && stop.handingOver()
+        && task.finalPosition().isEmpty()) {
+      tell(
+          "the stop has not told its last position, so the switchover cannot see that a replica"
+              + " has everything; report TaskStage.shutdownCheckpoint in stop (rule S03)");
+    }
+  }
+
+  private void tell(String line) {
+    if (told.add(line)) {
+      log.accept(line);
+    }
+  }
+}
