@@ -46,6 +46,7 @@
     <module>examples/embedded-election</module>
     <module>examples/launcher</module>
     <module>examples/replicated-log</module>
+    <module>ha-bom/libraries</module>
   </modules>
 
   <properties>

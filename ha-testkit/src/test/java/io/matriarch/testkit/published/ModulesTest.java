@@ -69,6 +69,19 @@ class ModulesTest {
   }
 
   @Test
+  void theSecondBillOfMaterialsLacksOnlyNetty() {
+    Pom second = Pom.read(Path.of("../ha-bom/libraries/pom.xml"));
+
+    assertThat(second.texts("parent")).isEmpty();
+    for (String what : List.of("version", "licenses", "developers", "build", "profiles")) {
+      assertThat(second.text(what)).as(what).isNotEmpty().isEqualTo(bom().pom().text(what));
+    }
+    assertThat(second.texts("dependencyManagement/dependencies/dependency"))
+        .isEqualTo(
+            bom().pom().texts("dependencyManagement/dependencies/dependency[groupId!='io.netty']"));
+  }
+
+  @Test
   void everyLibraryHasAModuleNameOfItsOwn() {
     assertThat(Module.libraries())
         .extracting(Module::name)
