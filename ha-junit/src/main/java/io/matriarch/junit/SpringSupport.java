@@ -87,6 +87,8 @@ final class SpringSupport implements ContextCustomizerFactory {
     if (prefix.equals(STARTER)) {
       properties.put(STARTER + "database", Nodes.DATABASE);
     }
+    // A slice such as @JdbcTest would look for an embedded database.
+    properties.put("spring.test.database.replace", "none");
     properties.put(prefix + "username", Nodes.USER);
     properties.put(prefix + "password", nodes.password);
     // Spring Boot applies these last, and the application would reach its real database.

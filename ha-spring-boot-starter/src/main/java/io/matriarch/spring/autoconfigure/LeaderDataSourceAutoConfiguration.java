@@ -15,6 +15,8 @@ import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
@@ -31,9 +33,18 @@ import org.springframework.util.ClassUtils;
       "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration"
     })
 @Conditional(LeaderDataSourceAutoConfiguration.Wanted.class)
+@EnableConfigurationProperties(MatriarchProperties.class)
 public class LeaderDataSourceAutoConfiguration {
   /** How long a reader waits for a replica before it turns to the primary. */
   private static final long REPLICA_WAIT_MILLIS = 3000;
+
+  /** A test slice such as {@code @JdbcTest} has this configuration without the elections'. */
+  @Bean
+  @ConditionalOnMissingBean
+  @ConditionalOnProperty("matriarch.store.type")
+  StoreConnection matriarchDataSourceStore(MatriarchProperties properties) {
+    return properties.store().connect();
+  }
 
   @Bean("dataSource")
   @ConditionalOnMissingBean(DataSource.class)

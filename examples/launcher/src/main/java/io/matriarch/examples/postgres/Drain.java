@@ -6,7 +6,6 @@ import io.matriarch.agent.client.ClusterState;
 import io.matriarch.agent.client.Member;
 import io.matriarch.agent.client.Outcome;
 import java.io.PrintStream;
-import java.util.Comparator;
 import java.util.Optional;
 
 /** Takes the leadership off a member before its maintenance: {@code Drain API_URL MEMBER}. */
@@ -25,12 +24,8 @@ public final class Drain {
       if (!member.isLeader()) {
         return true;
       }
-      Optional<Member> closest =
-          cluster.members().stream()
-              .filter(each -> each.isStreaming() && !each.tags().nofailover())
-              .min(Comparator.comparingLong(each -> each.lagBytes().orElse(Long.MAX_VALUE)));
-      Outcome outcome =
-          client.switchover(member.name(), closest.map(Member::name), Optional.empty());
+      // The leader chooses, since only it knows who may take over: in synchronous mode, for one.
+      Outcome outcome = client.switchover(member.name(), Optional.empty(), Optional.empty());
       out.println(outcome);
       return outcome.isDone();
     }
