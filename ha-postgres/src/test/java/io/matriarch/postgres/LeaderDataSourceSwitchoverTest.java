@@ -411,6 +411,11 @@ class LeaderDataSourceSwitchoverTest {
       endSessionsInAChange();
       assertThat(ask(borrowed, "SHOW app.init")).isEqualTo("1");
     }
+    try (Connection borrowed = pool.getConnection()) {
+      borrowed.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE); // The pool resets it.
+      run(borrowed, "TABLE odd.indirect");
+      endSessionsInAChange();
+    }
 
     assertThat(ask(plain, "SELECT 1")).isEqualTo("1");
     held.forEach(

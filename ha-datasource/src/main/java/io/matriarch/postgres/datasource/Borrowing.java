@@ -24,7 +24,6 @@ final class Borrowing {
   private boolean marked;
   private SqlTraits sent = new SqlTraits();
   private SqlTraits last;
-  private long lastNanos = System.nanoTime();
 
   /** Whether HikariCP makes this call for itself. The calls of its set-up are kept. */
   boolean isPoolsOwn(JdbcCall call) {
@@ -62,7 +61,6 @@ final class Borrowing {
     if (!driver.getStandardConformingStrings()) {
       sent.doubt("runs without standard_conforming_strings");
     }
-    lastNanos = System.nanoTime();
   }
 
   /** At {@code beginRequest}. The set-up of such a pool is unknown, so there must be none. */
@@ -96,11 +94,6 @@ final class Borrowing {
 
   SqlTraits sentWithSetUp() {
     return new SqlTraits().add(setUpSql).add(sent);
-  }
-
-  /** The {@code nanoTime} before the last statement. */
-  long lastNanos() {
-    return lastNanos;
   }
 
   /** The custom settings that the session is known to have used, beside those of this SQL. */

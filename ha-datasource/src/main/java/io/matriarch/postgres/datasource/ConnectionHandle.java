@@ -40,13 +40,20 @@ final class ConnectionHandle extends Handle {
   }
 
   @Override
+  void before(String method, CallKind kind) throws SQLException {
+    if (kind == CallKind.SESSION && method.startsWith("set") && PoolCall.RETURN.isRunning()) {
+      connection.givenBack(false);
+    }
+  }
+
+  @Override
   Object callFreely(JdbcCall call) throws SQLException {
     String name = call.method().getName();
     if (name.equals("close") || name.equals("abort")) {
       connection.close(call);
       return null;
     } else if (name.equals("clearWarnings") && PoolCall.RETURN.isRunning()) {
-      connection.givenBack();
+      connection.givenBack(true);
     }
     return super.callFreely(call);
   }
@@ -62,7 +69,7 @@ final class ConnectionHandle extends Handle {
       }
       case "endRequest" -> {
         if (connection.borrowing.isMarked()) {
-          connection.givenBack();
+          connection.givenBack(true);
         }
         yield null;
       }

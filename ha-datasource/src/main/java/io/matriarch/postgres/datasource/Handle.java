@@ -72,6 +72,7 @@ class Handle implements InvocationHandler {
     if (kind == CallKind.FREE) {
       return callFreely(call);
     }
+    before(name, kind);
     int cancelsBefore = cancels();
     BooleanSupplier cancelled = () -> cancels() != cancelsBefore;
     try {
@@ -91,6 +92,9 @@ class Handle implements InvocationHandler {
   CallKind kind(Method method) {
     return CallKind.of(method);
   }
+
+  /** Before a call that is not free takes the lock. */
+  void before(String method, CallKind kind) throws SQLException {}
 
   private int cancels() {
     Handle root = connection.root;

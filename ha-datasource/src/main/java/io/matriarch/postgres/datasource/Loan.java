@@ -46,6 +46,7 @@ final class Loan {
         clean == null || !settings.isEmpty() ? CallKind.SESSION : CallKind.LOCAL,
         () -> {
           Borrowing borrowing = connection.borrowing;
+          connection.pin(null);
           if (clean == null) {
             SessionState found =
                 connection.save(borrowing.sentWithSetUp(), MovingConnection.ANSWER_WITHIN);

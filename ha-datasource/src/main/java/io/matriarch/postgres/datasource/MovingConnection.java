@@ -60,6 +60,7 @@ final class MovingConnection {
   // Guarded by the lock. The state is null unless the connection is parked.
   private SessionState parked;
   private boolean staysOnPrimary;
+  private long lastCallNanos = System.nanoTime();
 
   private MovingConnection(Link first, Gate gate, Opener opener, boolean sendsReadOnly) {
     this.link = first;
@@ -154,7 +155,7 @@ final class MovingConnection {
       return ask(
           within,
           () -> {
-            SqlTraits all = gate.follow(sql, link.driver(), borrowing.lastNanos());
+            SqlTraits all = gate.follow(sql, link.driver(), lastCallNanos);
             return SessionState.of(link.driver(), borrowing.settingsBeside(all), all.doubt);
           });
     } catch (SQLException e) {
@@ -227,6 +228,7 @@ final class MovingConnection {
 
   void leave() {
     worker = Thread.currentThread();
+    lastCallNanos = System.nanoTime();
     inTransaction = link.isInTransaction();
     unlock();
   }
@@ -236,8 +238,12 @@ final class MovingConnection {
     gate.callEnded();
   }
 
-  /** The connection is back in its pool. */
-  void givenBack() throws SQLException {
+  /**
+   * The connection is back in its pool.
+   *
+   * @param last false while the pool resets it, whose failure the former borrower would get
+   */
+  void givenBack(boolean last) throws SQLException {
     enter(CallKind.LOCAL, () -> false);
     try {
       loan.end();
@@ -247,7 +253,9 @@ final class MovingConnection {
       if (!isAtWork()) {
         pinned = null;
         borrowing.ends();
-        commits.nextBorrower();
+        if (last) {
+          commits.nextBorrower();
+        }
       }
     } finally {
       leave();

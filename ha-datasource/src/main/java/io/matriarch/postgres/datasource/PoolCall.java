@@ -7,14 +7,11 @@ package io.matriarch.postgres.datasource;
  */
 enum PoolCall {
   /** The pool prepares a new connection. */
-  SET_UP("hikari.pool.PoolBase", "setupConnection"),
+  SET_UP("hikari.pool.PoolBase", "setupConnection", 64),
   /** The pool prepares, tests or resets a connection. */
-  ANY("hikari.pool.PoolBase", null),
+  ANY("hikari.pool.PoolBase", null, 16),
   /** A borrower gives the connection back. */
-  RETURN("hikari.pool.ProxyConnection", "close");
-
-  /** Leaves room for a few wrappers between the pool and the data source. */
-  private static final int MOST_FRAMES = 16;
+  RETURN("hikari.pool.ProxyConnection", "close", 16);
 
   private static final StackWalker STACK =
       StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
@@ -22,14 +19,18 @@ enum PoolCall {
   private final String type;
   private final String method;
 
-  PoolCall(String type, String method) {
+  /** Leaves room for wrappers. Wherever a return is recognised, the set-up must be too. */
+  private final int mostFrames;
+
+  PoolCall(String type, String method, int mostFrames) {
+    this.mostFrames = mostFrames;
     this.type = type;
     this.method = method;
   }
 
   /** Whether this thread is in such a call. */
   boolean isRunning() {
-    return STACK.walk(frames -> frames.limit(MOST_FRAMES).anyMatch(this::matches));
+    return STACK.walk(frames -> frames.limit(mostFrames).anyMatch(this::matches));
   }
 
   private boolean matches(StackWalker.StackFrame frame) {

@@ -320,7 +320,10 @@ class FrameworksTest {
             });
   }
 
-  /** With two nodes the readers' only replica is promoted, and they have none for a while. */
+  /**
+   * With two nodes the readers' only replica is promoted, and they have none for a while. With
+   * {@code -Dswitchovers=N} each way goes through more than one.
+   */
   @Test
   void switchoversCauseNoError() {
     for (ApplicationContextRunner way :
@@ -372,25 +375,27 @@ class FrameworksTest {
       await()
           .atMost(SOON)
           .until(() -> !(pool instanceof RoutingDataSource) || isOnReplica(manager, pool, true));
-      PostgresNode former = nodes.getLast();
-      CommandResult result = former.switchover().toCompletableFuture().get(2, TimeUnit.MINUTES);
-      assertThat(result.outcome()).as(result.text()).isEqualTo(CommandResult.Outcome.DONE);
-      nodes.push(nodes.removeLast());
-      int before = ledger.size();
-      await()
-          .atMost(SOON)
-          .until(
-              () ->
-                  ledger.size() > before + 20
-                      || threads.stream().anyMatch(CompletableFuture::isDone));
-      await()
-          .atMost(SOON)
-          .until(
-              () ->
-                  jdbc.queryForObject(
-                      "SELECT count(*) > 0 FROM pg_stat_replication WHERE state = 'streaming'",
-                      Boolean.class));
-      former.awaitRole(Role.REPLICA, SOON);
+      for (int i = Integer.getInteger("switchovers", 1); i > 0; i--) {
+        PostgresNode former = nodes.getLast();
+        CommandResult result = former.switchover().toCompletableFuture().get(2, TimeUnit.MINUTES);
+        assertThat(result.outcome()).as(result.text()).isEqualTo(CommandResult.Outcome.DONE);
+        nodes.push(nodes.removeLast());
+        int before = ledger.size();
+        await()
+            .atMost(SOON)
+            .until(
+                () ->
+                    ledger.size() > before + 20
+                        || threads.stream().anyMatch(CompletableFuture::isDone));
+        await()
+            .atMost(SOON)
+            .until(
+                () ->
+                    jdbc.queryForObject(
+                        "SELECT count(*) > 0 FROM pg_stat_replication WHERE state = 'streaming'",
+                        Boolean.class));
+        former.awaitRole(Role.REPLICA, SOON);
+      }
     } finally {
       stop.set(true);
     }
