@@ -156,6 +156,25 @@ class ArchiveTest {
   }
 
   @Test
+  void aFileThatOnlyOneOfTwoArchivesHasIsNotPassedOver() throws Exception {
+    Files.createFile(down);
+    String name = segment(a);
+    Files.copy(a.dataDir.resolve("pg_wal").resolve(name), archive.resolve(name));
+    Files.setPosixFilePermissions(
+        archive.resolve(name), PosixFilePermissions.fromString("rw-r--r--"));
+    Path ready = a.dataDir.resolve("pg_wal/archive_status/" + name + ".ready");
+    until(
+        () ->
+            a.look() != null
+                && "t".equals(a.ask("SELECT failed_count >= 3 FROM pg_stat_archiver")));
+    assertThat(ready).exists();
+
+    Files.delete(down);
+    segment(a);
+    until(() -> a.look() != null && Files.notExists(ready));
+  }
+
+  @Test
   void aPromotionWaitsForWalThatOnlyASlowArchiveHas() throws Exception {
     TestNode b = replicaOf(a, "b");
     Files.createFile(slow);
@@ -187,6 +206,7 @@ class ArchiveTest {
     assertThat(b.ask(ROWS)).isEqualTo("1");
     b.stop(StopMode.IMMEDIATE);
     Files.createFile(silent);
+    b.adopt();
     startAlone(b);
     until(
         () ->

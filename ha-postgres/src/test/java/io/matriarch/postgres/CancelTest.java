@@ -91,8 +91,10 @@ class CancelTest {
   @Test
   void aFenceEndsAServerThatIsStillStarting() throws Exception {
     TestNode a = harness.node("a").primary();
-    TestNode b = harness.node("b").cloneFrom(a);
-    b.stop(StopMode.FAST);
+    TestNode b = harness.node("b");
+    // A backup that has never run asks the archive first.
+    a.retainFor("b");
+    b.rebuildFrom(a);
     b.with(c -> c.recoveryConf(java.util.Map.of("restore_command", "sleep 1000")));
     CompletableFuture<Throwable> ended = new CompletableFuture<>();
     Thread task =

@@ -39,7 +39,7 @@ class HaRoutesTest {
     assertThat(first).containsEntry("name", "fencing");
     assertThat(Json.asObject(Json.asArray(first.get("rows")).orElseThrow().get(0)).orElseThrow())
         .containsOnlyKeys("id", "title", "needs", "unless")
-        .containsEntry("id", "100.05");
+        .containsEntry("id", "100.01");
   }
 
   @Test

@@ -147,7 +147,7 @@ class HealthRulesTest {
 
   @Test
   void aLeaderWhoseServerIsStillInRecoveryIsNoPrimary() {
-    Statuses leader = Statuses.primary().with(s -> s.role = Role.REPLICA);
+    Statuses leader = Statuses.primary().with(s -> s.reportedRole = Role.REPLICA);
 
     assertThat(code("/primary", leader)).isEqualTo(503);
     assertThat(code("/leader", leader)).isEqualTo(200);

@@ -14,7 +14,8 @@ import java.util.TreeSet;
  *
  * @param followers the members that stream from this node, or would after a failover
  * @param leaderSlots the {@link ResourceReport#slots} that the leader has published, or has sent in
- *     failsafe mode; empty on a node that is tagged not to fail over or not to stream
+ *     failsafe mode; only the {@link ResourceReport#ARCHIVE_SLOTS} on a node that is tagged not to
+ *     fail over or not to stream
  * @param upstream the members from this node's source to the leader; empty on the leader, and if no
  *     stream connects this node with a leader
  * @param released the members that need nothing from this node: it has the tag {@code nofailover},

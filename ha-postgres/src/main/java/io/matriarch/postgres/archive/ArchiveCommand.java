@@ -58,6 +58,11 @@ public record ArchiveCommand(Instance instance, String text) {
     return new ArchiveCommand(instance, command.equals("(disabled)") ? "" : command);
   }
 
+  /** Whether the command has one known destination. Another may write to several archives. */
+  boolean onlyCopies() {
+    return UNLESS_THERE.matcher(text).matches();
+  }
+
   /** A command that reads the archive back, if one is known. */
   Optional<String> reader() {
     Matcher copy = UNLESS_THERE.matcher(text);

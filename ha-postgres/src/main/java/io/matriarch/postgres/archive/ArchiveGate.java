@@ -216,7 +216,8 @@ public final class ArchiveGate implements AutoCloseable {
   private void giveUpIfSilent(MonoTime now) {
     Duration patience = instance.settings().archive().patience();
     // Outside of standby mode, "not found" would end a recovery that nobody has asked to end.
-    if (!now.hasReached(movedAt.plus(patience)) || !instance.data().hasStandbySignal()) {
+    if (!now.hasReached(movedAt.plus(patience))
+        || !(promoting || instance.data().hasStandbySignal())) {
       return;
     }
     if (promoting) {

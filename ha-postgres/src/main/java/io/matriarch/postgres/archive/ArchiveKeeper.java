@@ -63,7 +63,7 @@ public final class ArchiveKeeper implements AutoCloseable {
     this.repair = new Repair(instance, stateFile, ofGap);
   }
 
-  /** A member that never takes over, or has only the archive, keeps nothing. */
+  /** Another member hears nothing from a leader that does not publish how far it has archived. */
   public void mayLead(boolean tagsAllow) {
     mayLead = tagsAllow;
   }
@@ -162,9 +162,9 @@ public final class ArchiveKeeper implements AutoCloseable {
       return Optional.of(new Lsn(stateFile.read().archived())).filter(lsn -> lsn.bytes() > 0);
     }
     Segments segments = replica.get().segments();
-    boolean keeps = mayLead && replica.get().status().archiver().mode().equals("on");
+    boolean keeps = replica.get().status().archiver().mode().equals("on");
     try {
-      if (!published.isEmpty() || !keeps) {
+      if (!published.isEmpty() || !keeps || !mayLead) {
         leaderLsn = published.values().stream().reduce(0L, Math::max);
         stateFile.change(
             any -> keeps ? ArchiveState.of(published) : ArchiveState.of(published).withArchived(0));

@@ -29,11 +29,12 @@ public final class ArchivedTimelines implements AutoCloseable {
   private static final Duration UNTIL_TAKEN_FOR_AWAY = Duration.ofSeconds(5);
   private static final Duration BETWEEN = Duration.ofMinutes(1);
 
+  private static final String FILE = "pgsql_tmp.matriarch.archived_timeline";
+
   private final Instance instance;
   private final ArchiveKeeper keeper;
   private final Background background = new Background("postgres-timelines");
 
-  private volatile long highest;
   private volatile MonoTime due = MonoTime.MIN;
   private volatile MonoTime askingSince = MonoTime.MAX;
 
@@ -79,12 +80,16 @@ public final class ArchivedTimelines implements AutoCloseable {
             instance.settings().archive().patience()));
   }
 
-  /** The highest number that the archive is known to have; 0 if none above the local ones. */
-  public long highest() {
-    return highest;
+  /** The highest number that the archive is known to have, also from before a restart; or 0. */
+  public long highest() throws IOException {
+    return instance.data().lines(FILE).stream()
+        .filter(line -> line.matches("\\d{1,10}"))
+        .mapToLong(Long::parseLong)
+        .findFirst()
+        .orElse(0);
   }
 
-  /** The archive's newest timeline, if it is not in {@code pg_wal}. For tasks; blocks. */
+  /** The archive's newest timeline, if {@code pg_wal} has no WAL of it. For tasks; blocks. */
   public Optional<Lineage> ask(Duration patience, Poll.Condition meanwhile)
       throws IOException, ResourceException, TaskCancelled, InterruptedException {
     return ask("history", patience, meanwhile, false);
@@ -95,7 +100,11 @@ public final class ArchivedTimelines implements AutoCloseable {
       throws IOException, ResourceException, TaskCancelled, InterruptedException {
     Optional<String> command = command();
     Optional<Lineage> newest = Optional.empty();
-    long number = new LocalHistory(instance.data().path()).highest();
+    LocalHistory history = new LocalHistory(instance.data().path());
+    long number = history.highest();
+    while (number > 1 && !history.hasWal(number)) {
+      number--;
+    }
     Answer answer = Answer.FOUND;
     while (command.isPresent() && answer == Answer.FOUND) {
       MonoTime begin = instance.ticker().now();
@@ -113,10 +122,16 @@ public final class ArchivedTimelines implements AutoCloseable {
       }
     }
     // An archive that is down also answers "not found".
-    if (number >= highest || answer == Answer.ABSENT && works(use, patience, meanwhile)) {
-      highest = newest.isPresent() ? number : 0;
+    long known = highest();
+    if (newest.isPresent() && number > known
+        || number < known && answer == Answer.ABSENT && works(use, patience, meanwhile)) {
+      remember(number);
     }
     return newest;
+  }
+
+  private synchronized void remember(long number) throws IOException {
+    instance.data().writeSynced(instance.data().path().resolve(FILE), number + "\n");
   }
 
   private boolean works(String use, Duration patience, Poll.Condition meanwhile)

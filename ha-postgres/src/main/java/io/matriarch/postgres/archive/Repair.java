@@ -83,21 +83,23 @@ final class Repair {
   private boolean unblock(Server primary, ArchiveCommand command)
       throws IOException, ResourceException, InterruptedException {
     List<Path> ready = ArchiveCommand.ready(instance);
+    boolean tookHistory = !ready.contains(primary.wal(Segments.history(primary.timeline())));
     boolean works = false;
     int done = 0;
     for (Path file : ready) {
-      if (!Files.exists(file)) {
-        break;
-      }
-      if (!command.has(file, primary.segments())) {
-        if (!isInherited(file, primary)) {
+      boolean inherited = isInherited(file, primary);
+      boolean there = Files.exists(file) && command.has(file, primary.segments());
+      // The command may also write to an archive that is down, and that restore_command does not
+      // read.
+      if (!there || !(command.onlyCopies() || inherited && tookHistory)) {
+        if (!there && !(inherited && Files.exists(file) && (works || hasBlockedForLong(file)))) {
           break;
         }
-        works = works || hasBlockedForLong(file) && takesNewest(ready, primary, command);
+        works = works || takesNewest(ready.subList(done + 1, ready.size()), primary, command);
         if (!works) {
           break;
         }
-        if (!push(command, file)) {
+        if (!push(command, file) && !there) {
           putAside(file, primary);
         }
       }

@@ -12,6 +12,7 @@ import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.peer.FailsafeVote;
 import io.matriarch.core.resource.Follower;
+import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
 import io.matriarch.core.resource.Retention;
 import java.util.ArrayList;
@@ -125,10 +126,12 @@ public final class FollowerPlanner {
 
   /** The leader's slots, which this node needs only if it may take over with them. */
   private Map<String, Long> leaderSlots() {
-    if (tags().nofailover() || tags().nostream()) {
-      return Map.of();
-    }
     Map<String, Long> slots = new TreeMap<>(view.status().slots());
+    if (tags().nofailover() || tags().nostream()) {
+      // An operator can still make it the leader, and the archive is to stay whole then.
+      slots.keySet().removeIf(name -> !name.startsWith(ResourceReport.ARCHIVE_SLOTS));
+      return slots;
+    }
     if (pinged(s)) {
       s.state().promises().pingedSlots().forEach((name, lsn) -> slots.merge(name, lsn, Math::max));
     }

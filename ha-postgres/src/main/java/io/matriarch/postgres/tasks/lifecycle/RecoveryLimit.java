@@ -39,7 +39,7 @@ final class RecoveryLimit {
     MonoTime now = instance.ticker().now();
     if (now.hasReached(nextLook)) {
       nextLook = now.plus(BETWEEN_LOOKS);
-      look(now);
+      look();
     }
     return now.hasReached(advancedAt.plus(instance.settings().pgCtlTimeout()))
         || now.hasReached(task.deadline());
@@ -50,7 +50,7 @@ final class RecoveryLimit {
     return "no progress for " + ProgressMonitor.text(instance.ticker().now().since(advancedAt));
   }
 
-  private void look(MonoTime now) {
+  private void look() {
     Optional<RecoveryActivity> before = last;
     last =
         instance.postmaster().pid().stream()
