@@ -48,7 +48,7 @@ tests_with_servers() {
 }
 
 # name_the_formatter LOG: the command that Spotless suggests does not find it from ha-bom.
-name_the_formatter() { ! grep -q 'spotless:apply' "$1" || say "  to mend the formatting, run: mvn spotless:apply -pl '!ha-bom'"; }
+name_the_formatter() { ! grep -q 'spotless:apply' "$1" || say "  to mend the formatting, run: mvn spotless:apply -pl '!ha-bom,!ha-bom/libraries'"; }
 
 quick_build() {
   remove_old_reports

@@ -4,7 +4,7 @@
 most_unsteady=5
 of_simulator='^ha-testkit/.*/sim/'
 
-modules() { sed -n 's|.*<module>\(.*\)</module>.*|\1|p' pom.xml | grep -vx ha-bom; }
+modules() { sed -n 's|.*<module>\(.*\)</module>.*|\1|p' pom.xml | grep -v '^ha-bom'; }
 
 test_classes() { find $(modules) -path '*/src/test/java/*' \( -name '*Test.java' -o -name '*EndToEnd.java' \); }
 

@@ -35,7 +35,7 @@ final class Borrowing {
     maySetUp = maySetUp && PoolCall.SET_UP.isRunning();
     if (maySetUp) {
       setUp.add(call);
-      setUpSql.add(setter ? SqlTraits.NONE : SqlTraits.of(call.text()));
+      setUpSql.add(setter ? new SqlTraits() : SqlTraits.of(call.text()));
       return true;
     }
     boolean own = (setter || last == null) && PoolCall.ANY.isRunning();

@@ -6,8 +6,6 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.postgresql.PGStatement;
 import org.postgresql.copy.CopyOperation;
@@ -25,13 +23,6 @@ enum CallKind {
   /** It sends the caller's SQL or data. */
   SENDS;
 
-  private static final Map<Method, CallKind> KNOWN = new ConcurrentHashMap<>();
-
-  static CallKind of(Method method) {
-    CallKind known = KNOWN.get(method);
-    return known != null ? known : KNOWN.computeIfAbsent(method, CallKind::find);
-  }
-
   /** Whether the call waits in a hold, and needs a live session. */
   boolean isWork() {
     return this != FREE && this != LOCAL;
@@ -43,7 +34,7 @@ enum CallKind {
         && (method.getName().startsWith("set") || method.getName().startsWith("register"));
   }
 
-  private static CallKind find(Method method) {
+  static CallKind of(Method method) {
     String name = method.getName();
     Class<?> owner = method.getDeclaringClass();
     return switch (name) {

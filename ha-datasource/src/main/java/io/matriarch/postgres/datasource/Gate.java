@@ -19,6 +19,8 @@ import org.postgresql.core.BaseConnection;
  * as it is idle. Thread safe; only {@link #await} and {@link #follow} block.
  */
 final class Gate {
+  final SqlTraits.Cache traits = new SqlTraits.Cache();
+
   private final Ticker ticker;
   private final Duration longestHold;
 

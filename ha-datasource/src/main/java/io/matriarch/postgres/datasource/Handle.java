@@ -38,7 +38,7 @@ class Handle implements InvocationHandler {
   private final AtomicInteger cancels = new AtomicInteger();
   private volatile Object target;
   private volatile Link madeOn;
-  private SqlTraits prepared = SqlTraits.NONE;
+  private SqlTraits prepared;
   private SqlTraits batch;
   private boolean hasStream;
   private volatile boolean unfinished;
@@ -46,6 +46,7 @@ class Handle implements InvocationHandler {
   Handle(MovingConnection connection, JdbcCall origin, Object target) {
     this.connection = connection;
     this.origin = origin;
+    this.prepared = connection.gate.traits.none;
     this.target = target;
     this.madeOn = connection.link();
   }
@@ -135,7 +136,7 @@ class Handle implements InvocationHandler {
     }
     boolean byPool = connection.borrowing.isPoolsOwn(call);
     boolean commitsForPool = byPool && !connection.hasHoldersWork();
-    SqlTraits sql = kind == CallKind.SENDS ? traits(call) : SqlTraits.NONE;
+    SqlTraits sql = kind == CallKind.SENDS ? traits(call) : connection.gate.traits.none;
     if (kind == CallKind.SENDS && !byPool) {
       connection.borrowing.sends(sql, connection.link().driver());
     }
@@ -162,7 +163,7 @@ class Handle implements InvocationHandler {
   private SqlTraits traits(JdbcCall call) {
     String name = call.method().getName();
     if (call.text() != null && (name.startsWith("exec") || name.equals("startCopy"))) {
-      return SqlTraits.of(call.text());
+      return connection.gate.traits.of(call.text());
     } else if (target instanceof QueryExecutor && name.equals("execute")) {
       SqlTraits unread = new SqlTraits().doubt("has used the driver's QueryExecutor");
       unread.mayCommit = true;
@@ -193,7 +194,7 @@ class Handle implements InvocationHandler {
     } else if (name.equals("addBatch") && call.text() == null) {
       batch = prepared;
     } else if (name.equals("addBatch")) {
-      batch = (batch == null ? new SqlTraits() : batch).add(SqlTraits.of(call.text()));
+      batch = (batch == null ? new SqlTraits() : batch).add(connection.gate.traits.of(call.text()));
     } else if (name.equals("clearParameters")) {
       settings.keySet().removeIf(Integer.class::isInstance);
     } else if (name.equals("addDataType") || name.startsWith("addBinary")) {
@@ -228,7 +229,10 @@ class Handle implements InvocationHandler {
       return connection.root.proxy;
     } else if (Statement.class.isAssignableFrom(type)) {
       Handle statement = new Handle(connection, call, result);
-      statement.prepared = call.text() == null ? SqlTraits.NONE : SqlTraits.of(call.text());
+      statement.prepared =
+          call.text() == null
+              ? connection.gate.traits.none
+              : connection.gate.traits.of(call.text());
       return statement.proxy(type, PGStatement.class);
     } else if (type == DatabaseMetaData.class || type == QueryExecutor.class) {
       return new Handle(connection, call, result).proxy(type);

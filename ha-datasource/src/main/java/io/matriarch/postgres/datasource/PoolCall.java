@@ -13,9 +13,6 @@ enum PoolCall {
   /** A borrower gives the connection back. */
   RETURN("hikari.pool.ProxyConnection", "close", 16);
 
-  private static final StackWalker STACK =
-      StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
-
   private final String type;
   private final String method;
 
@@ -30,7 +27,8 @@ enum PoolCall {
 
   /** Whether this thread is in such a call. */
   boolean isRunning() {
-    return STACK.walk(frames -> frames.limit(mostFrames).anyMatch(this::matches));
+    return StackWalker.getInstance()
+        .walk(frames -> frames.limit(mostFrames).anyMatch(this::matches));
   }
 
   private boolean matches(StackWalker.StackFrame frame) {

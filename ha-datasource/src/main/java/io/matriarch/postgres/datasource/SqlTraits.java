@@ -12,13 +12,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * doubt. For one thread at a time; the results of {@link #of} are shared and never changed.
  */
 final class SqlTraits {
-  static final SqlTraits NONE = new SqlTraits();
 
   private static final int MOST_WORDS = 100_000;
-  private static final int MOST_CACHED = 1000;
-  private static final int LONGEST_CACHED = 4000;
-  private static final Map<String, SqlTraits> CACHE = new ConcurrentHashMap<>();
-
   private static final Set<String> ENDS = words("commit end prepare rollback abort");
   private static final Set<String> RUNS_NO_CODE =
       words("set reset show begin start commit end rollback abort savepoint release");
@@ -54,17 +49,32 @@ final class SqlTraits {
 
   /** Of a client's statements. */
   static SqlTraits of(String sql) {
-    SqlTraits known = CACHE.get(sql);
-    if (known == null) {
-      known = new SqlTraits().read(sql, false);
-      if (CACHE.size() > MOST_CACHED) {
-        CACHE.clear();
+    return new SqlTraits().read(sql, false);
+  }
+
+  /** Remembers the traits of the statements that come again and again. Thread safe. */
+  static final class Cache {
+    private static final int MOST = 1000;
+    private static final int LONGEST = 4000;
+
+    /** Of a call without SQL. */
+    final SqlTraits none = new SqlTraits();
+
+    private final Map<String, SqlTraits> known = new ConcurrentHashMap<>();
+
+    SqlTraits of(String sql) {
+      SqlTraits traits = known.get(sql);
+      if (traits == null) {
+        traits = SqlTraits.of(sql);
+        if (known.size() > MOST) {
+          known.clear();
+        }
+        if (sql.length() <= LONGEST) {
+          known.put(sql, traits);
+        }
       }
-      if (sql.length() <= LONGEST_CACHED) {
-        CACHE.put(sql, known);
-      }
+      return traits;
     }
-    return known;
   }
 
   /** Of a function in SQL or PL/pgSQL. */
