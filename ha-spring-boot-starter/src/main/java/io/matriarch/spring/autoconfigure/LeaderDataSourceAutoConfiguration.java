@@ -14,6 +14,7 @@ import javax.sql.DataSource;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
@@ -21,6 +22,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.ClassUtils;
@@ -38,8 +40,12 @@ public class LeaderDataSourceAutoConfiguration {
   /** How long a reader waits for a replica before it turns to the primary. */
   private static final long REPLICA_WAIT_MILLIS = 3000;
 
-  /** A test slice such as {@code @JdbcTest} has this configuration without the elections'. */
+  /**
+   * A test slice such as {@code @JdbcTest} has this configuration without the elections'. One with
+   * an embedded database needs no store.
+   */
   @Bean
+  @Lazy
   @ConditionalOnMissingBean
   @ConditionalOnProperty("matriarch.store.type")
   StoreConnection matriarchDataSourceStore(MatriarchProperties properties) {
@@ -190,7 +196,9 @@ public class LeaderDataSourceAutoConfiguration {
   static final class Wanted implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-      if (MatriarchProperties.of(context.getEnvironment()).datasource() == null) {
+      Environment environment = context.getEnvironment();
+      MatriarchProperties.Datasource settings = MatriarchProperties.of(environment).datasource();
+      if (settings == null) {
         return false;
       }
       require(
@@ -198,7 +206,10 @@ public class LeaderDataSourceAutoConfiguration {
           "io.matriarch.postgres.datasource.LeaderDataSource",
           "io.matriarch:ha-datasource");
       require(context, "com.zaxxer.hikari.HikariDataSource", "spring-boot-starter-jdbc");
-      return true;
+      // A test slice may bring its own database.
+      return environment.getProperty(
+              EnableAutoConfiguration.ENABLED_OVERRIDE_PROPERTY, Boolean.class, true)
+          || !new PoolSettings(settings, environment).nameAnotherSource(context.getBeanFactory());
     }
 
     private static void require(ConditionContext context, String type, String artifact) {

@@ -2,6 +2,7 @@ package io.matriarch.spring.autoconfigure;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -60,14 +61,25 @@ final class PoolSettings {
         refuse(tool + "driver-class-name", any -> false, "remove it");
       }
     }
-    ClassLoader loader = ClassUtils.getDefaultClassLoader();
-    for (String type : CONNECTION_DETAILS) {
-      if (ClassUtils.isPresent(type, loader)) {
-        for (String bean : beans.getBeanNamesForType(ClassUtils.resolveClassName(type, loader))) {
-          throw refusal("the JdbcConnectionDetails bean " + bean, "remove one of the two");
-        }
-      }
+    for (String bean : connectionDetails(beans)) {
+      throw refusal("the JdbcConnectionDetails bean " + bean, "remove one of the two");
     }
+  }
+
+  boolean nameAnotherSource(ListableBeanFactory beans) {
+    return OTHER_SOURCES.stream().anyMatch(key -> text(BOOT + key).isPresent())
+        || !connectionDetails(beans).isEmpty();
+  }
+
+  private static List<String> connectionDetails(ListableBeanFactory beans) {
+    ClassLoader loader = ClassUtils.getDefaultClassLoader();
+    return CONNECTION_DETAILS.stream()
+        .filter(type -> ClassUtils.isPresent(type, loader))
+        .map(
+            type ->
+                beans.getBeanNamesForType(ClassUtils.resolveClassName(type, loader), true, false))
+        .flatMap(Arrays::stream)
+        .toList();
   }
 
   private void refuse(String key, Predicate<String> allowed, String remedy) {

@@ -7,6 +7,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.concurrent.atomic.AtomicReference;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -57,6 +58,24 @@ class PoolSettingsTest {
                     .rootCause()
                     .hasMessageContaining(name + ": ")
                     .hasMessageNotContaining("s3cret"));
+  }
+
+  @Test
+  void aTestSliceWithItsOwnDatabaseNeedsNeitherClusterNorStore() {
+    ApplicationContextRunner slice =
+        new ApplicationContextRunner()
+            .withConfiguration(AutoConfigurations.of(LeaderDataSourceAutoConfiguration.class))
+            .withPropertyValues(
+                "spring.boot.enableautoconfiguration=false",
+                "matriarch.store.type=absent",
+                "matriarch.datasource.cluster=orders");
+
+    slice
+        .withPropertyValues("spring.datasource.url=jdbc:h2:mem:orders")
+        .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(DataSource.class));
+    slice
+        .withBean(DataSource.class, () -> new HikariDataSource())
+        .run(context -> assertThat(context).hasNotFailed());
   }
 
   @Test
