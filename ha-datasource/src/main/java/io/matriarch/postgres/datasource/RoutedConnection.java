@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
+import org.postgresql.core.BaseConnection;
 
 /**
  * A connection of a {@link RoutingDataSource}. It chooses its pool in {@code setReadOnly}, which
@@ -176,7 +177,8 @@ final class RoutedConnection implements InvocationHandler {
     try {
       borrowed = borrow();
       onReplica = wantsReplica;
-      loan = borrowed.unwrap(Loan.class);
+      // Some pools unwrap only to what their connection implements.
+      loan = borrowed.unwrap(BaseConnection.class).unwrap(Loan.class);
       loan.begin(settings);
       for (JdbcCall setter : setters.values()) {
         send(setter);

@@ -70,7 +70,7 @@ class RoutedConnectionTest {
     InvocationHandler connection =
         (proxy, method, arguments) -> {
           if (method.getName().equals("unwrap")) {
-            return loan();
+            return ((Class<?>) arguments[0]).cast(session()); // As Tomcat's pool and c3p0 do.
           } else if (method.getName().equals("isClosed")) {
             return false;
           }
@@ -88,8 +88,8 @@ class RoutedConnectionTest {
         });
   }
 
-  /** Of a session that nothing was done to, on a driver that answers with no rows. */
-  private static Loan loan() throws SQLException {
+  /** Nothing was done to it, and its driver answers with no rows. */
+  private static Connection session() {
     InvocationHandler driver =
         new InvocationHandler() {
           @Override
@@ -107,8 +107,7 @@ class RoutedConnectionTest {
     LeaderSockets tenure = new LeaderSockets(null, MonoTime.MAX, ticker, () -> {});
     Connector.Link link =
         new Connector.Link(fake(BaseConnection.class, driver), tenure, false, () -> false);
-    return MovingConnection.of(link, new Gate(ticker, Duration.ZERO), 1, null, false)
-        .unwrap(Loan.class);
+    return MovingConnection.of(link, new Gate(ticker, Duration.ZERO), 1, null, false);
   }
 
   private static <T> T fake(Class<T> type, InvocationHandler handler) {
