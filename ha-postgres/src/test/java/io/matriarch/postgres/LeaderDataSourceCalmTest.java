@@ -18,6 +18,7 @@ import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
@@ -25,6 +26,8 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
@@ -310,6 +313,56 @@ class LeaderDataSourceCalmTest {
   }
 
   @Test
+  @DisplayName("keeps on both sides what a function has set for the pool")
+  void thePoolsSetUpIsNotReset() throws Exception {
+    cluster.sql(
+        "node1",
+        "CREATE FUNCTION set_up() RETURNS text LANGUAGE sql"
+            + " AS $$ SELECT set_config('app.region', 'north', false) $$");
+    await().atMost(ThreeNodes.SOON).until(cluster::allHaveAll);
+    UnaryOperator<DataSource> pools =
+        source -> {
+          HikariDataSource pool = pool(source);
+          pool.setConnectionInitSql("SELECT set_up()");
+          return pool;
+        };
+    try (RoutingDataSource routed = routing(pools);
+        Connection connection = routed.getConnection()) {
+      for (boolean readOnly : List.of(true, false)) {
+        connection.setReadOnly(readOnly);
+        assertThat(ask(connection, "SHOW app.region")).isEqualTo("north");
+      }
+    }
+  }
+
+  @Test
+  @DisplayName("gives no borrower the tenant that a wrapper around the pool has set for another")
+  void aWrappersTenantIsNotRestored() throws Exception {
+    AtomicReference<String> tenant = new AtomicReference<>("pg_catalog");
+    UnaryOperator<DataSource> pools =
+        source -> {
+          HikariDataSource pool = pool(source);
+          pool.setSchema("public");
+          return Wrapper.around(
+              pool,
+              connection -> {
+                if (tenant.get() != null) {
+                  connection.setSchema(tenant.get());
+                }
+              });
+        };
+    try (RoutingDataSource routed = routing(pools)) {
+      for (String next : Arrays.asList("pg_catalog", null, null)) {
+        tenant.set(next);
+        try (Connection connection = routed.getConnection()) {
+          assertThat(connection.getSchema()).isEqualTo(next == null ? "public" : next);
+          connection.createStatement().execute("SET work_mem = '7MB'");
+        }
+      }
+    }
+  }
+
+  @Test
   @DisplayName("reads a thread's own writes from the primary until a replica has them")
   void aThreadReadsItsOwnWrites() throws Exception {
     try (RoutingDataSource routed = routing()) {
@@ -333,12 +386,12 @@ class LeaderDataSourceCalmTest {
   }
 
   private RoutingDataSource routing() {
+    return routing(LeaderDataSourceCalmTest::pool);
+  }
+
+  private RoutingDataSource routing(UnaryOperator<DataSource> pools) {
     RoutingDataSource routed =
-        cluster
-            .dataSource()
-            .loginTimeout(ThreeNodes.SOON)
-            .build()
-            .routing(1L << 30, LeaderDataSourceCalmTest::pool);
+        cluster.dataSource().loginTimeout(ThreeNodes.SOON).build().routing(1L << 30, pools);
     await().atMost(ThreeNodes.SOON).until(() -> !reader(routed).equals("node1"));
     return routed;
   }
@@ -370,7 +423,7 @@ class LeaderDataSourceCalmTest {
     }
   }
 
-  private static DataSource pool(DataSource source) {
+  private static HikariDataSource pool(DataSource source) {
     HikariDataSource pool = new HikariDataSource();
     pool.setDataSource(source);
     pool.setMaximumPoolSize(1);

@@ -89,6 +89,12 @@ class LeaderDataSourceSwitchoverTest {
       CREATE FUNCTION fire() RETURNS trigger LANGUAGE plpgsql
         AS $$ BEGIN EXECUTE concat('SE', 'T app.d = 1'); RETURN NULL; END $$;
       CREATE TRIGGER fire AFTER INSERT ON audited EXECUTE FUNCTION fire();
+      CREATE TABLE parent (x int PRIMARY KEY);
+      CREATE TABLE child (x int REFERENCES parent ON DELETE CASCADE);
+      CREATE TRIGGER fire AFTER DELETE ON child FOR EACH ROW EXECUTE FUNCTION fire();
+      CREATE TABLE whole (x int) PARTITION BY LIST (x);
+      CREATE TABLE half PARTITION OF whole DEFAULT PARTITION BY LIST (x);
+      CREATE UNLOGGED TABLE quarter PARTITION OF half DEFAULT;
       RESET ROLE;
       """;
 
@@ -383,6 +389,8 @@ class LeaderDataSourceSwitchoverTest {
             "function dynamic, which runs dynamic", "TABLE odd.indirect",
             "view or rule setting", "SELECT odd.through()",
             "table staging, which is unlogged", "COPY odd.staging FROM STDIN",
+            "table quarter, which is unlogged", "INSERT INTO odd.whole VALUES (1)",
+            "fire, which runs dynamic", "DELETE FROM odd.parent",
             "function fire", "INSERT INTO odd.audited VALUES (1)");
     Map<String, Connection> held = new HashMap<>();
     HikariDataSource pool = kept(pool(source));
@@ -405,7 +413,9 @@ class LeaderDataSourceSwitchoverTest {
       }
     }
     Connection plain = kept(source.getConnection());
-    run(plain, "SELECT count(*), 'odd.put' FROM orders");
+    run(plain, "SELECT count(*), 'odd.put' FROM orders; INSERT INTO orders VALUES (-1)");
+    Connection reader = kept(source.getConnection());
+    run(reader, "TABLE odd.audited");
 
     try (Connection borrowed = pool.getConnection()) {
       endSessionsInAChange();
@@ -418,12 +428,51 @@ class LeaderDataSourceSwitchoverTest {
     }
 
     assertThat(ask(plain, "SELECT 1")).isEqualTo("1");
+    assertThat(ask(reader, "SELECT 1")).isEqualTo("1");
     held.forEach(
         (reason, connection) -> {
           assertThatThrownBy(() -> run(connection, "SELECT 1"))
               .hasMessageContaining(reason)
               .matches(Failovers::isRetryable);
         });
+  }
+
+  @Test
+  @DisplayName("keeps what a wrapper below its pool has set up, or is told why it cannot")
+  void aWrappersSetUpIsRepeated() throws Exception {
+    LeaderDataSource source = kept(dataSource().build());
+    Wrapper region =
+        connection -> {
+          connection.setClientInfo("ApplicationName", "till");
+          try (PreparedStatement set = connection.prepareStatement("SELECT set_config(?, ?, ?)")) {
+            set.setString(1, "app.region");
+            set.setString(2, "north");
+            set.setBoolean(3, false);
+            set.executeQuery();
+          }
+        };
+    Wrapper transaction =
+        connection -> {
+          connection.setAutoCommit(false);
+          region.prepare(connection);
+          connection.commit();
+        };
+    HikariDataSource repeats = kept(pool(Wrapper.around(source, region)));
+    HikariDataSource cannot = kept(pool(Wrapper.around(source, transaction)));
+    for (HikariDataSource pool : List.of(repeats, cannot)) {
+      pool.setMaximumPoolSize(1);
+      pool.getConnection().close();
+    }
+    Connection moves = kept(repeats.getConnection());
+    Connection fails = kept(cannot.getConnection());
+
+    endSessionsInAChange();
+
+    assertThat(ask(moves, "SELECT current_setting('app.region') || current_setting('app.pool')"))
+        .isEqualTo("north7");
+    assertThatThrownBy(() -> run(fails, "SELECT 1"))
+        .hasMessageContaining("computed")
+        .matches(Failovers::isRetryable);
   }
 
   @Test

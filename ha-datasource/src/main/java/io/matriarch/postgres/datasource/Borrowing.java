@@ -15,48 +15,78 @@ import org.postgresql.core.BaseConnection;
  */
 final class Borrowing {
   private static final int MOST_SETTINGS = 1000;
+  private static final int MOST_UNMERGED = 64;
 
-  private final List<JdbcCall> setUp = new ArrayList<>();
+  private final List<Step> setUp = new ArrayList<>();
   private final SqlTraits setUpSql = new SqlTraits();
-  private final Set<String> earlierSettings = new HashSet<>();
+  private final Set<String> knownSettings = new HashSet<>();
+
+  /** Part of what was sent. Most borrowings end before anybody asks for their words. */
+  private final Set<SqlTraits> unmerged = new HashSet<>();
+
   private boolean maySetUp = true;
+  private boolean endless;
   private boolean begun;
   private boolean marked;
   private SqlTraits sent = new SqlTraits();
-  private SqlTraits last;
+  private boolean hasSent;
 
-  /** Whether HikariCP makes this call for itself. The calls of its set-up are kept. */
-  boolean isPoolsOwn(JdbcCall call) {
+  /**
+   * @param origin makes the statement that gets the calls; null if the connection gets them
+   */
+  record Step(JdbcCall origin, List<JdbcCall> calls) {}
+
+  /**
+   * Whether this call belongs to HikariCP, or to a wrapper that prepares a new connection for it.
+   *
+   * @param repeatable the call would do the same in a new session, in auto-commit mode
+   */
+  boolean isPoolsOwn(JdbcCall call, CallKind kind, boolean repeatable) {
     String name = call.method().getName();
-    boolean setter = ConnectionHandle.ON_SERVER.contains(name);
-    if (!setter && !(name.equals("execute") && call.text() != null)) {
+    boolean setter = kind == CallKind.SESSION && ConnectionHandle.ON_SERVER.contains(name);
+    if (!setter && kind != CallKind.SENDS) {
       return false;
     }
-    maySetUp = maySetUp && PoolCall.SET_UP.isRunning();
+    maySetUp = maySetUp && PoolCall.CONNECT.isRunning();
+    boolean own;
     if (maySetUp) {
-      setUp.add(call);
-      setUpSql.add(setter ? new SqlTraits() : SqlTraits.of(call.text()));
-      return true;
+      own = repeatable || PoolCall.SET_UP.isRunning();
+      endless |= !own; // Each borrower expects its effect, so the connection counts as held.
+    } else {
+      boolean mayBeTest = (!hasSent || endless) && name.equals("execute") && call.text() != null;
+      own = (setter || mayBeTest) && PoolCall.ANY.isRunning();
     }
-    boolean own = (setter || last == null) && PoolCall.ANY.isRunning();
     sent.changesSession |= setter && !own;
     return own;
   }
 
+  /** Whether the pool's last own call was part of its set-up. */
+  boolean isBeingSetUp() {
+    return maySetUp;
+  }
+
+  void addToSetUp(Step step, SqlTraits sql) {
+    setUp.add(step);
+    setUpSql.add(sql);
+    knownSettings.addAll(sql.settings);
+  }
+
   /** Does to a new session what the pool would do. It is in auto-commit mode. */
   void setUp(Connection next) throws SQLException {
-    try (Statement statement = next.createStatement()) {
-      for (JdbcCall call : setUp) {
-        call.on(call.method().getDeclaringClass() == Statement.class ? statement : next);
+    for (Step step : setUp) {
+      try (Statement statement = step.origin == null ? null : (Statement) step.origin.on(next)) {
+        for (JdbcCall call : step.calls) {
+          call.on(statement == null ? next : statement);
+        }
       }
     }
   }
 
-  @SuppressWarnings("ReferenceEquality")
   void sends(SqlTraits sql, BaseConnection driver) {
-    if (sql != last) {
-      sent.add(sql);
-      last = sql;
+    hasSent = true;
+    know(sql);
+    if (unmerged.add(sql) && unmerged.size() > MOST_UNMERGED) {
+      sent();
     }
     if (!driver.getStandardConformingStrings()) {
       sent.doubt("runs without standard_conforming_strings");
@@ -65,7 +95,7 @@ final class Borrowing {
 
   /** At {@code beginRequest}. The set-up of such a pool is unknown, so there must be none. */
   void begins() {
-    marked |= !begun && !hasSent() && !sent.changesSession;
+    marked |= !begun && !isUsed();
     begun = true;
   }
 
@@ -75,32 +105,43 @@ final class Borrowing {
   }
 
   void ends() {
-    if (hasSent() || sent.changesSession) {
-      if (earlierSettings.size() < MOST_SETTINGS) {
-        earlierSettings.addAll(sent.settings);
-      }
+    if (!endless && isUsed()) {
+      know(sent);
       sent = new SqlTraits();
-      last = null;
+      unmerged.clear();
+      hasSent = false;
     }
   }
 
+  /** The session may have the custom settings of this SQL from now on. */
+  void know(SqlTraits sql) {
+    if (knownSettings.size() < MOST_SETTINGS) {
+      knownSettings.addAll(sql.settings);
+    }
+  }
+
+  boolean isUsed() {
+    return hasSent() || sent.changesSession;
+  }
+
   boolean hasSent() {
-    return last != null;
+    return hasSent;
   }
 
   SqlTraits sent() {
+    unmerged.forEach(sent::add);
+    unmerged.clear();
     return sent;
   }
 
   SqlTraits sentWithSetUp() {
-    return new SqlTraits().add(setUpSql).add(sent);
+    return new SqlTraits().add(setUpSql).add(sent());
   }
 
   /** The custom settings that the session is known to have used, beside those of this SQL. */
   Set<String> settingsBeside(SqlTraits sql) {
     Set<String> all = new HashSet<>(sql.settings);
-    all.addAll(setUpSql.settings);
-    all.addAll(earlierSettings);
+    all.addAll(knownSettings);
     return all;
   }
 }

@@ -6,7 +6,6 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
-import java.util.stream.Stream;
 import org.postgresql.PGStatement;
 import org.postgresql.copy.CopyOperation;
 
@@ -56,7 +55,8 @@ enum CallKind {
             && List.of(method.getExceptionTypes()).contains(SQLException.class)) {
           yield CopyOperation.class.isAssignableFrom(owner) ? SENDS : SESSION;
         }
-        yield Stream.of("set", "add", "clear", "close").anyMatch(name::startsWith) ? LOCAL : FREE;
+        boolean changes = name.startsWith("set") || name.startsWith("add");
+        yield changes || name.startsWith("clear") || name.startsWith("close") ? LOCAL : FREE;
       }
     };
   }

@@ -9,8 +9,10 @@ import java.sql.DatabaseMetaData;
 import java.sql.SQLClientInfoException;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
@@ -134,7 +136,7 @@ class Handle implements InvocationHandler {
       connection.commits.loseTrack();
       return own;
     }
-    boolean byPool = connection.borrowing.isPoolsOwn(call);
+    boolean byPool = connection.borrowing.isPoolsOwn(call, kind, isRepeatable(kind));
     boolean commitsForPool = byPool && !connection.hasHoldersWork();
     SqlTraits sql = kind == CallKind.SENDS ? traits(call) : connection.gate.traits.none;
     if (kind == CallKind.SENDS && !byPool) {
@@ -150,6 +152,11 @@ class Handle implements InvocationHandler {
       if (byPool && kind == CallKind.SENDS) {
         connection.commits.nextBorrower();
       }
+      if (byPool && connection.borrowing.isBeingSetUp()) {
+        List<JdbcCall> calls = new ArrayList<>(origin == null ? List.of() : settings.values());
+        calls.add(call);
+        connection.borrowing.addToSetUp(new Borrowing.Step(origin, calls), sql);
+      }
       remember(call);
       return wrap(result, call);
     } finally {
@@ -158,6 +165,15 @@ class Handle implements InvocationHandler {
       setUnfinished(
           batch != null || hasStream || (target instanceof CopyOperation copy && copy.isActive()));
     }
+  }
+
+  private boolean isRepeatable(CallKind kind) throws SQLException {
+    BaseConnection driver = connection.link().driver();
+    return connection.borrowing.isBeingSetUp()
+        && !unfinished
+        && (kind != CallKind.SENDS || target instanceof Statement)
+        && !driver.isClosed()
+        && driver.getAutoCommit();
   }
 
   private SqlTraits traits(JdbcCall call) {

@@ -47,8 +47,11 @@ import javax.sql.DataSource;
  * pool's set-up and the settings that can be read; temporary objects and locks of earlier borrowers
  * end, as when the pool replaces a connection. The data source recognises the borrowings of
  * HikariCP, and of a pool that calls {@code beginRequest} and {@code endRequest} and runs no SQL
- * before. Any other pool has to validate a connection before it lends it. A transaction that only
- * HikariCP or a setter has begun is committed, so that idle connections delay no change.
+ * before. Any other pool has to validate a connection before it lends it, and its connections count
+ * as held by all their borrowers. What a wrapper below HikariCP sends on a new connection is part
+ * of the set-up; with a transaction, a batch or a COPY in it, the connection counts as held too. A
+ * transaction that only HikariCP or a setter has begun is committed, so that idle connections delay
+ * no change.
  *
  * <p>A connection that somebody holds keeps its statements, what JDBC has set, and the settings and
  * role from {@code SET} and {@code set_config}. It fails as {@linkplain Failovers.Outcome#LOST
@@ -61,8 +64,9 @@ import javax.sql.DataSource;
  *   <li>a custom setting whose name no text shows, since no catalog lists these. So its statements
  *       must reach no dynamic SQL, no {@code set_config} with a computed name or in a view, no
  *       function in a language other than SQL and PL/pgSQL, and no volatile one in C except those
- *       for UUIDs and pgcrypto's. Any statement can reach a policy or an operator, and any write a
- *       trigger;
+ *       for UUIDs and pgcrypto's. Any statement can reach a policy or an operator. A write can
+ *       reach the triggers of the tables named, of their partitions, and of the tables that refer
+ *       to them;
  *   <li>the driver's own connection, from {@code unwrap} to a class instead of an interface.
  * </ul>
  *

@@ -26,8 +26,11 @@ final class Loan {
 
   private final MovingConnection connection;
 
-  /** The state in which the pool first lent the session. */
+  /** The state in which the pool has lent the session. */
   private SessionState clean;
+
+  /** A wrapper around the pool has added to that state, and may do otherwise the next time. */
+  private boolean cleanForOneLoan;
 
   private volatile boolean lent;
   private volatile long neededLsn;
@@ -42,18 +45,24 @@ final class Loan {
 
   /** Begins the loan, with the settings that the borrower has made on the other side. */
   void begin(Map<String, String> settings) throws SQLException {
+    Borrowing borrowing = connection.borrowing;
+    boolean asks = clean == null || cleanForOneLoan || borrowing.isUsed() || !settings.isEmpty();
     locked(
-        clean == null || !settings.isEmpty() ? CallKind.SESSION : CallKind.LOCAL,
+        asks ? CallKind.SESSION : CallKind.LOCAL,
         () -> {
-          Borrowing borrowing = connection.borrowing;
           connection.pin(null);
-          if (clean == null) {
+          long since = System.nanoTime() - (clean == null ? 0 : CODE_AGE_NANOS);
+          boolean changed =
+              borrowing.isUsed()
+                  && connection.ask(MovingConnection.ANSWER_WITHIN, this::follow).changesSession;
+          if (clean == null || cleanForOneLoan || changed) {
             SessionState found =
-                connection.save(borrowing.sentWithSetUp(), MovingConnection.ANSWER_WITHIN);
+                connection.save(borrowing.sentWithSetUp(), since, MovingConnection.ANSWER_WITHIN);
             if (found.settings() == null) {
               throw new SQLException("a session cannot be lent: " + found.obstacle(), "08006");
             }
             clean = found;
+            cleanForOneLoan = changed;
           }
           if (clean.obstacle() == null) {
             borrowing.ends();
@@ -75,8 +84,7 @@ final class Loan {
    * @throws SQLException with state 55000 if the session has more than those
    */
   Map<String, String> settings() throws SQLException {
-    Borrowing borrowing = connection.borrowing;
-    boolean used = borrowing.hasSent() || borrowing.sent().changesSession || connection.isPinned();
+    boolean used = connection.borrowing.isUsed() || connection.isPinned();
     return locked(
         used ? CallKind.SESSION : CallKind.LOCAL,
         () -> {
@@ -85,7 +93,7 @@ final class Loan {
           } else if (!used) {
             return Map.of();
           }
-          SessionState now = connection.save(borrowing.sent(), MovingConnection.ANSWER_WITHIN);
+          SessionState now = connection.save(MovingConnection.ANSWER_WITHIN);
           if (connection.loss(now) != null) {
             throw immovable(connection.loss(now));
           }
@@ -117,6 +125,8 @@ final class Loan {
           }
           if (!usable) {
             driver().close();
+          } else if (clean.obstacle() == null) {
+            connection.borrowing.ends();
           }
           return usable;
         });
@@ -127,8 +137,7 @@ final class Loan {
       driver().execSQLUpdate("ROLLBACK");
       connection.commits.setPending(false);
     }
-    SqlTraits sent = connection.borrowing.sent();
-    SqlTraits all = connection.gate.follow(sent, driver(), System.nanoTime() - CODE_AGE_NANOS);
+    SqlTraits all = follow();
     if (!all.changesSession && !connection.isPinned()) {
       return true;
     } else if (connection.isParked() || clean.obstacle() != null) {
@@ -138,6 +147,11 @@ final class Loan {
     driver().execSQLQuery(more + RESET).getStatement().close();
     SessionState.set(driver(), clean.settings());
     return true;
+  }
+
+  private SqlTraits follow() throws SQLException {
+    SqlTraits sent = connection.borrowing.sent();
+    return connection.gate.follow(sent, driver(), System.nanoTime() - CODE_AGE_NANOS);
   }
 
   /** An LSN after the writes that were committed since the last question; 0 without any. */

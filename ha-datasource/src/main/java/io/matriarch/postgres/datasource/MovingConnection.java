@@ -120,7 +120,7 @@ final class MovingConnection {
         return false;
       }
       link.tenure().park();
-      parked = save(borrowing.sent(), hold.left());
+      parked = save(hold.left());
       return true;
     } catch (SQLException broken) {
       return true;
@@ -146,8 +146,15 @@ final class MovingConnection {
     return link.isInTransaction() || unfinished.get() > 0;
   }
 
-  /** Reads the state that the session has after this SQL. */
-  SessionState save(SqlTraits sql, Duration within) {
+  /** Reads the state that the session has after the holder's SQL. */
+  SessionState save(Duration within) {
+    return save(borrowing.sent(), lastCallNanos, within);
+  }
+
+  /**
+   * @param sinceNanos as in {@link Gate#follow}
+   */
+  SessionState save(SqlTraits sql, long sinceNanos, Duration within) {
     if (isPinned()) {
       return SessionState.unknown(pinned);
     }
@@ -155,7 +162,8 @@ final class MovingConnection {
       return ask(
           within,
           () -> {
-            SqlTraits all = gate.follow(sql, link.driver(), lastCallNanos);
+            SqlTraits all = gate.follow(sql, link.driver(), sinceNanos);
+            borrowing.know(all);
             return SessionState.of(link.driver(), borrowing.settingsBeside(all), all.doubt);
           });
     } catch (SQLException e) {
@@ -294,7 +302,7 @@ final class MovingConnection {
       return;
     }
     int networkTimeoutMillis = link.driver().getNetworkTimeout();
-    state = state == null ? save(borrowing.sent(), ANSWER_WITHIN) : state;
+    state = state == null ? save(ANSWER_WITHIN) : state;
     String loss = loss(state);
     if (!promoted && (!leaves || loss != null) && answers(within)) {
       staysOnPrimary |= leaves;

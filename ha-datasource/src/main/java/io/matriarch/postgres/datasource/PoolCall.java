@@ -6,7 +6,9 @@ package io.matriarch.postgres.datasource;
  * counts as a borrower's, which can only keep a connection from moving.
  */
 enum PoolCall {
-  /** The pool prepares a new connection. */
+  /** The pool gets a new connection, perhaps through a wrapper, and prepares it. */
+  CONNECT("hikari.pool.PoolBase", "newConnection", 64),
+  /** The pool itself prepares a new connection. */
   SET_UP("hikari.pool.PoolBase", "setupConnection", 64),
   /** The pool prepares, tests or resets a connection. */
   ANY("hikari.pool.PoolBase", null, 16),

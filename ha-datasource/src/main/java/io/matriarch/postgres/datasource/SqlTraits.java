@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * What SQL can do to its session. No catalog lists a custom setting such as {@code app.tenant}, so
@@ -55,21 +56,24 @@ final class SqlTraits {
   /** Remembers the traits of the statements that come again and again. Thread safe. */
   static final class Cache {
     private static final int MOST = 1000;
-    private static final int LONGEST = 4000;
+    private static final int MOST_CHARACTERS = 2_000_000;
+    private static final int LONGEST = 100_000;
 
     /** Of a call without SQL. */
     final SqlTraits none = new SqlTraits();
 
     private final Map<String, SqlTraits> known = new ConcurrentHashMap<>();
+    private final AtomicInteger characters = new AtomicInteger();
 
     SqlTraits of(String sql) {
       SqlTraits traits = known.get(sql);
       if (traits == null) {
         traits = SqlTraits.of(sql);
-        if (known.size() > MOST) {
-          known.clear();
-        }
         if (sql.length() <= LONGEST) {
+          if (characters.addAndGet(sql.length()) > MOST_CHARACTERS || known.size() > MOST) {
+            known.clear();
+            characters.set(sql.length());
+          }
           known.put(sql, traits);
         }
       }

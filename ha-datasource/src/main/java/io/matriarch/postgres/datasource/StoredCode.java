@@ -14,18 +14,17 @@ import org.postgresql.core.BaseConnection;
 
 /**
  * What a statement can reach in a database: functions, views and unlogged tables by their names,
- * and triggers, policies and the like without one. Thread safe.
+ * triggers by a write and their table's name, and policies and the like without one. Thread safe.
  */
 final class StoredCode {
   private static final String ANY_STATEMENT = " any";
   private static final String ANY_WRITE = " write";
+  private static final String WRITE_TO = " write to";
   private static final Set<String> WRITES =
       SqlTraits.words("insert update delete merge copy truncate create alter drop");
 
-  // Columns: what it is, its name, its text or else the doubt, and what reaches it without the
-  // name.
-  // 16384 is the first OID that initdb does not give out. pg_depend omits PostgreSQL's own
-  // functions.
+  // Columns: what it is, its name, its text or else the doubt, and how else it is reached.
+  // initdb gives out the OIDs below 16384. pg_depend omits PostgreSQL's own functions.
   private static final String READ =
       """
       WITH opaque AS (
@@ -35,11 +34,11 @@ final class StoredCode {
            , CASE WHEN lanname NOT IN ('sql', 'plpgsql') THEN NULL
                   WHEN prosrc = '' THEN pg_catalog.pg_get_functiondef(p.oid) ELSE prosrc END
            , 'is written in ' || lanname
-           , (SELECT min(CASE WHEN c.relname IN ('pg_trigger', 'pg_attrdef', 'pg_event_trigger')
+           , (SELECT min(CASE WHEN c.relname IN ('pg_attrdef', 'pg_event_trigger')
                               THEN ' write' ELSE ' any' END)
                 FROM pg_catalog.pg_depend d JOIN pg_catalog.pg_class c ON c.oid = d.classid
                WHERE refclassid = p.tableoid AND refobjid = p.oid
-                 AND lanname <> 'c' AND c.relname <> 'pg_rewrite'
+                 AND lanname <> 'c' AND c.relname NOT IN ('pg_rewrite', 'pg_trigger')
                  AND NOT EXISTS (SELECT FROM pg_catalog.pg_depend e WHERE e.deptype = 'e'
                                     AND e.classid = d.classid AND e.objid = d.objid))
         FROM pg_catalog.pg_proc p JOIN pg_catalog.pg_language l ON l.oid = prolang
@@ -76,15 +75,45 @@ final class StoredCode {
         JOIN pg_catalog.pg_class t ON refclassid = t.tableoid AND refobjid = t.oid
        WHERE relkind = 'v'
       UNION ALL
-      SELECT 'the table', relname::text, NULL, 'is unlogged, and so empty on the next primary'
-           , (SELECT min(' any'::text) FROM pg_catalog.pg_inherits WHERE inhrelid = c.oid)
-        FROM pg_catalog.pg_class c WHERE relpersistence = 'u' AND relkind = 'r'
+      SELECT 'the table', relname::text, NULL, 'is unlogged, and so empty on the next primary', NULL
+        FROM pg_catalog.pg_class WHERE relpersistence = 'u' AND relkind = 'r'
+      UNION ALL
+      SELECT DISTINCT 'the table', t.relname::text, 'TABLE ' || pg_catalog.quote_ident(next), NULL, reach
+        FROM (SELECT inhparent, relname, NULL FROM pg_catalog.pg_inherits
+                JOIN pg_catalog.pg_class c ON c.oid = inhrelid AND relkind IN ('r', 'p', 'f')
+              UNION ALL SELECT confrelid, relname, ' write to' FROM pg_catalog.pg_constraint
+                JOIN pg_catalog.pg_class c ON c.oid = conrelid AND contype = 'f'
+              UNION ALL SELECT tgrelid, proname, ' write to' FROM pg_catalog.pg_trigger g
+                JOIN pg_catalog.pg_depend ON classid = g.tableoid AND objid = g.oid
+                JOIN pg_catalog.pg_proc p ON refclassid = p.tableoid AND refobjid = p.oid
+               WHERE probin IS NULL) e (first, next, reach)
+        JOIN pg_catalog.pg_class t ON t.oid = first
       """
           .formatted(String.join(",", SqlTraits.OPAQUE));
 
-  private record Code(String title, String text, String doubt) {}
+  private static final class Code {
+    private final String title;
+    private final String text;
+    private final String doubt;
+    private SqlTraits traits;
+
+    Code(String title, String text, String doubt) {
+      this.title = title;
+      this.text = text;
+      this.doubt = doubt;
+    }
+
+    /** Most code is never reached, and some at the end of every loan. */
+    synchronized SqlTraits traits() {
+      if (traits == null) {
+        traits = text == null ? new SqlTraits().doubt(doubt) : SqlTraits.ofBody(text);
+      }
+      return traits;
+    }
+  }
 
   private final Map<String, List<Code>> byName = new HashMap<>();
+  private final Map<String, List<Code>> byWriteTo = new HashMap<>();
   private final long readAtNanos = System.nanoTime();
 
   /** Blocks as the connection does. Begins no transaction. */
@@ -93,9 +122,12 @@ final class StoredCode {
       for (ResultSet row = asked.getResultSet(); row.next(); ) {
         String name = row.getString(2);
         Code code = new Code(row.getString(1) + " " + name, row.getString(3), row.getString(4));
-        byName.computeIfAbsent(SqlTokens.fold(name), any -> new ArrayList<>()).add(code);
-        if (row.getString(5) != null) {
-          byName.computeIfAbsent(row.getString(5), any -> new ArrayList<>()).add(code);
+        String reach = row.getString(5);
+        (WRITE_TO.equals(reach) ? byWriteTo : byName)
+            .computeIfAbsent(SqlTokens.fold(name), any -> new ArrayList<>())
+            .add(code);
+        if (reach != null && !reach.equals(WRITE_TO)) {
+          byName.computeIfAbsent(reach, any -> new ArrayList<>()).add(code);
         }
       }
     }
@@ -110,18 +142,22 @@ final class StoredCode {
     SqlTraits all = new SqlTraits().add(sent);
     Deque<String> names = new ArrayDeque<>(sent.words);
     names.add(ANY_STATEMENT);
+    boolean writes = false;
     for (String name; (name = names.poll()) != null; ) {
-      if (WRITES.contains(name) && all.words.add(ANY_WRITE)) {
+      if (!writes && WRITES.contains(name)) {
+        writes = true;
         names.add(ANY_WRITE);
+        names.addAll(all.words); // The earlier ones may be what it writes to.
       }
-      for (Code code : byName.getOrDefault(name, List.of())) {
-        SqlTraits own =
-            code.text == null ? new SqlTraits().doubt(code.doubt) : SqlTraits.ofBody(code.text);
-        if (own.doubt != null) {
-          all.doubt("may have used " + code.title + ", which " + own.doubt);
+      for (Map<String, List<Code>> index : writes ? List.of(byName, byWriteTo) : List.of(byName)) {
+        for (Code code : index.getOrDefault(name, List.of())) {
+          SqlTraits own = code.traits();
+          if (own.doubt != null) {
+            all.doubt("may have used " + code.title + ", which " + own.doubt);
+          }
+          own.words.stream().filter(all.words::add).forEach(names::add);
+          all.add(own);
         }
-        own.words.stream().filter(all.words::add).forEach(names::add);
-        all.add(own);
       }
     }
     return all;
