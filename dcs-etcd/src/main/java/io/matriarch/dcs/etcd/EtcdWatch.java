@@ -1,6 +1,7 @@
 package io.matriarch.dcs.etcd;
 
 import io.etcd.jetcd.Client;
+import io.etcd.jetcd.KeyValue;
 import io.etcd.jetcd.Watch;
 import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.watch.WatchResponse;
@@ -31,6 +32,7 @@ final class EtcdWatch {
   private static final Duration LASTED = Duration.ofSeconds(10);
 
   private final String prefix;
+  private final String members;
   private final Set<String> telling;
   private final Servers servers;
   private final Backoff backoff;
@@ -52,6 +54,7 @@ final class EtcdWatch {
     this.backoff = backoff;
     this.record = record;
     this.prefix = keys.base() + "/";
+    this.members = keys.members() + "/";
     this.telling =
         Set.of(
             keys.leader(),
@@ -138,6 +141,12 @@ final class EtcdWatch {
     return current == stream;
   }
 
+  /** A key's first version below the members is one that has joined. */
+  private boolean tells(KeyValue changed) {
+    String key = Bytes.text(changed.getKey());
+    return telling.contains(key) || key.startsWith(members) && changed.getVersion() == 1;
+  }
+
   private void hint() {
     listeners.forEach(ChangeListener::changed);
   }
@@ -194,9 +203,7 @@ final class EtcdWatch {
       response
           .getEvents()
           .forEach(event -> record.changed(Bytes.text(event.getKeyValue().getKey())));
-      boolean tells =
-          response.getEvents().stream()
-              .anyMatch(event -> telling.contains(Bytes.text(event.getKeyValue().getKey())));
+      boolean tells = response.getEvents().stream().anyMatch(event -> tells(event.getKeyValue()));
       if ((begins || tells) && isCurrent(this)) {
         hint();
       }

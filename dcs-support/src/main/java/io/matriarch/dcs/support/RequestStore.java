@@ -3,6 +3,7 @@ package io.matriarch.dcs.support;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.store.ChangeListener;
 import io.matriarch.core.store.ClusterAdmin;
@@ -51,6 +52,7 @@ public abstract class RequestStore implements SynchronousStore, ClusterAdmin {
   private volatile boolean closed;
   private Optional<ServerWatch<?>.Subscription> watch = Optional.empty();
   private List<?> heard = List.of();
+  private Set<NodeName> members = Set.of();
   private MonoTime silentFrom = MonoTime.MAX;
 
   /**
@@ -241,9 +243,16 @@ public abstract class RequestStore implements SynchronousStore, ClusterAdmin {
   }
 
   private void told(Optional<ClusterView> view) {
-    if (isNews(view.map(RequestStore::watched).orElse(List.of())) && view.isPresent()) {
+    boolean joined = view.filter(this::hasNewMember).isPresent();
+    if (isNews(view.map(RequestStore::watched).orElse(List.of())) && view.isPresent() || joined) {
       listeners.forEach(ChangeListener::changed);
     }
+  }
+
+  private synchronized boolean hasNewMember(ClusterView view) {
+    Set<NodeName> before = members;
+    members = view.members().keySet();
+    return !before.containsAll(members);
   }
 
   private synchronized boolean isNews(List<?> now) {

@@ -3,7 +3,9 @@ package io.matriarch.dcs.zookeeper;
 import io.matriarch.core.net.HostNames;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.NoRouteToHostException;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.Optional;
 import javax.net.ssl.SSLParameters;
@@ -63,6 +65,16 @@ final class Dialer {
     }
     secure.startHandshake();
     return secure;
+  }
+
+  /** Whether its machine neither accepts nor refuses a connection in this time. Blocks. */
+  boolean isSilent(InetSocketAddress server, Duration patience) {
+    try (Socket socket = new Socket()) {
+      socket.connect(resolve(server), (int) patience.toMillis());
+      return false;
+    } catch (IOException failed) {
+      return failed instanceof SocketTimeoutException || failed instanceof NoRouteToHostException;
+    }
   }
 
   /** Keeps the reason and its remedy for messages, until a session is connected. */

@@ -263,6 +263,8 @@ final class KnownKeys {
     }
     if (path.equals(keys.base())) {
       names(where, path).thenAccept(list -> listed(where, list));
+    } else if (path.equals(keys.members())) {
+      hint();
     } else if (telling.contains(path)) {
       if (type != EventType.NodeDeleted) {
         // Where this fails the connection is lost, and the next one begins anew.

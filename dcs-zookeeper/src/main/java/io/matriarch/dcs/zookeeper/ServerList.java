@@ -27,6 +27,10 @@ final class ServerList {
   private static final int MOST_DOUBLINGS = 3;
   private static final Duration ATTEMPT = Duration.ofSeconds(3);
   private static final Duration SLOW_ATTEMPT = Duration.ofSeconds(10);
+
+  /** The time in which a machine that is there accepts or refuses a connection. */
+  private static final Duration KNOCK = Duration.ofMillis(200);
+
   private static final Pattern IP_ADDRESS = Pattern.compile("[0-9.]+|.*:.*");
 
   private final List<InetSocketAddress> servers;
@@ -93,6 +97,7 @@ final class ServerList {
     private OptionalLong attemptBegunNanos = OptionalLong.empty();
     private boolean connected;
     private boolean everConnected;
+    private long lostNanos;
 
     Rounds(Duration timeout, UnaryOperator<InetSocketAddress> route, Runnable accepted) {
       this.accepted = accepted;
@@ -115,11 +120,14 @@ final class ServerList {
     public InetSocketAddress next(long ignoredPause) {
       if (attemptBegunNanos.isPresent()) {
         dialer.failed(servers.get(last()));
-        if (!connected) {
+        if (connected) {
+          lostNanos = System.nanoTime();
+        } else {
           attemptFailed();
         }
       }
       connected = false;
+      passOverSilent();
       InetSocketAddress server = servers.get(next);
       next = (next + 1) % servers.size();
       // Until it has answered, sessions opened meanwhile do better to begin elsewhere.
@@ -127,6 +135,21 @@ final class ServerList {
       InetSocketAddress address = route.apply(server);
       attemptBegunNanos = OptionalLong.of(System.nanoTime());
       return address;
+    }
+
+    /**
+     * While the ensemble elects, the living servers refuse at once, and each round would spend a
+     * whole attempt on the dead one. A distant server only looks silent, so it has its turn again
+     * well before the session ends.
+     */
+    private void passOverSilent() {
+      if (everConnected
+          && servers.size() > 1
+          && System.nanoTime() - lostNanos < timeout.toNanos() / 3) {
+        for (int i = 0; i < servers.size() && dialer.isSilent(servers.get(next), KNOCK); i++) {
+          next = (next + 1) % servers.size();
+        }
+      }
     }
 
     private void attemptFailed() {

@@ -2,12 +2,19 @@ package io.matriarch.dcs.zookeeper;
 
 import static java.util.function.UnaryOperator.identity;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.zookeeper.client.HostProvider;
 import org.junit.jupiter.api.Test;
 
@@ -54,6 +61,38 @@ class ServerListTest {
     session.onConnected();
 
     assertThat(ports(session, 2)).doesNotContain(lost);
+  }
+
+  @Test
+  void a_session_that_has_lost_its_server_passes_over_a_silent_machine() throws IOException {
+    List<Socket> queued = new ArrayList<>();
+    try (ServerSocket full = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        ServerSocket open = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      // A full listen queue drops what comes, as a machine that is gone does.
+      assertThatThrownBy(
+              () -> {
+                while (queued.size() < 100) {
+                  queued.add(new Socket());
+                  queued.get(queued.size() - 1).connect(full.getLocalSocketAddress(), 200);
+                }
+              })
+          .isInstanceOf(SocketTimeoutException.class);
+      HostProvider session =
+          new ServerList(
+                  Stream.of(full, open)
+                      .map(one -> (InetSocketAddress) one.getLocalSocketAddress())
+                      .toList(),
+                  Given.plainDialer())
+              .forSession(TTL, identity(), () -> {});
+      session.next(0);
+      session.onConnected();
+
+      assertThat(ports(session, 3)).containsOnly(open.getLocalPort());
+    } finally {
+      for (Socket socket : queued) {
+        socket.close();
+      }
+    }
   }
 
   @Test

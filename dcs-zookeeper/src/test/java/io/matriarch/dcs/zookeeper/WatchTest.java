@@ -10,6 +10,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -59,6 +60,16 @@ class WatchTest {
       hints.set(0);
       server.outside().delete(base + "/" + key, -1);
       awaitHints(1);
+      hints.set(0);
+    }
+  }
+
+  @Test
+  void a_member_that_joins_gives_a_hint() throws Exception {
+    for (String name : List.of("b", "c")) {
+      server.write(base + "/members/" + name, "{}");
+      awaitHints(1);
+      observer.read(call());
       hints.set(0);
     }
   }

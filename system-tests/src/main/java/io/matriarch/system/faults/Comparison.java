@@ -83,8 +83,8 @@ final class Comparison {
       throws IOException {
     Timing timing = options.timing();
     return List.of(
-        "Seconds without writes, the median of %d (90th percentile, worst), beside Patroni %s on %s."
-            .formatted(options.repetitions(), patroni.version(), store),
+        "Seconds without writes, the median of %d (90th percentile, worst), beside Patroni %s on %s, whose servers are %s."
+            .formatted(options.repetitions(), patroni.version(), store, options.layout()),
         "Replication: %s; ttl %d, loop_wait %d, retry_timeout %d; fast_failover: %s."
             .formatted(
                 options.replication().word(),

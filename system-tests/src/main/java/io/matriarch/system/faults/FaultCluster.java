@@ -1,5 +1,6 @@
 package io.matriarch.system.faults;
 
+import io.matriarch.core.config.Json;
 import io.matriarch.system.cluster.AgentProgram;
 import io.matriarch.system.cluster.DataOwner;
 import io.matriarch.system.cluster.Database;
@@ -23,7 +24,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
@@ -97,9 +100,9 @@ final class FaultCluster {
           Optional.of(kind.startAt(directory.resolve("store"), place.address(), place.prefix()));
     }
     for (int i = 1; i <= SIZE && kind.hasEnsemble(); i++) {
-      Place place = network.add("store" + i);
+      Place place = network.add((options.storeOnNodes() ? "node" : "store") + i);
       storePlaces.add(place);
-      Path home = directory.resolve(place.name());
+      Path home = directory.resolve("store" + i);
       store.add(StoreServer.of(options.store(), i, place, home, options.tick(), network));
     }
     Passwords passwords = Passwords.random();
@@ -146,6 +149,9 @@ final class FaultCluster {
     FaultCluster cluster = new FaultCluster(network, directory, programs, options, program, edit);
     try {
       for (StoreServer server : cluster.store) {
+        if (options.storeOnNodes()) {
+          server.electQuickly();
+        }
         server.join(cluster.store);
         server.start();
       }
@@ -257,6 +263,45 @@ final class FaultCluster {
     return leader.get();
   }
 
+  /**
+   * Where the store is on the nodes, switches over until the primary's machine has the store's
+   * leader, or else one of its followers. Blocks until the cluster is in order.
+   */
+  void placePrimary(boolean withStoreLeader) throws InterruptedException {
+    if (!options.storeOnNodes()) {
+      return;
+    }
+    Wait.until(
+        "a primary beside the right server of the store",
+        START,
+        () -> {
+          Place leads = storeLeader().place();
+          List<Member> right =
+              members.stream()
+                  .filter(member -> storePlaces.contains(member.place()))
+                  .filter(member -> member.place().equals(leads) == withStoreLeader)
+                  .toList();
+          Member primary = primary().orElseThrow();
+          if (!right.contains(primary)) {
+            Map<String, Object> order = new HashMap<>(Map.of("leader", primary.name()));
+            for (Member member : right) {
+              if (mayFollow(member)) {
+                order.put("candidate", member.name());
+              }
+            }
+            primary.node().rest().send("POST", "/switchover", Json.compact(order));
+            awaitHealthy(START);
+          }
+          return right.contains(primary) && isHealthy();
+        });
+  }
+
+  /** Whether it is a replica that the mode lets take over. */
+  boolean mayFollow(Member member) throws InterruptedException {
+    String listed = replication() == Replication.QUORUM ? "/quorum" : "/sync";
+    return member.node().rest().isOk(replication().keepsAll() ? listed : "/replica");
+  }
+
   /** The member whose REST interface says that it is the primary. */
   Optional<Member> primary() throws InterruptedException {
     for (Member member : members) {
@@ -361,7 +406,9 @@ final class FaultCluster {
     if (onlyServer.isPresent()) {
       onlyServer.get().admit(name);
     }
-    Place place = network.add(placeName);
+    Optional<Place> shared =
+        storePlaces.stream().filter(one -> one.name().equals(placeName)).findAny();
+    Place place = shared.isPresent() ? shared.get() : network.add(placeName);
     Path home = Files.createDirectories(directory.resolve(place.name()));
     network.disk(home);
     DataOwner owner = DataOwner.ofThisProcess();

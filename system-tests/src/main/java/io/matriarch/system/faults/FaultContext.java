@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.function.Supplier;
 
@@ -194,10 +195,26 @@ final class FaultContext {
     }
   }
 
+  /** Waits until another node takes writes, and returns it. */
+  FaultCluster.Member awaitSuccessor() throws InterruptedException {
+    Wait.until("a new primary", ttl.plus(SOON), this::somebodyElseWrote);
+    String name = successor().orElseThrow();
+    return cluster.members().stream()
+        .filter(one -> one.name().equals(name))
+        .findAny()
+        .orElseThrow();
+  }
+
   private boolean somebodyElseWrote() {
+    return successor().isPresent();
+  }
+
+  private Optional<String> successor() {
     return writers.stream()
-        .filter(writer -> !writer.node().name().equals(primary.name()))
-        .anyMatch(writer -> writer.size() > 0);
+        .filter(writer -> writer.size() > 0)
+        .map(writer -> writer.node().name())
+        .filter(name -> !name.equals(primary.name()))
+        .findAny();
   }
 
   /** Everything that was promised so far. */

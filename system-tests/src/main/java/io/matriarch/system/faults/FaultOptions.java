@@ -34,6 +34,8 @@ import java.util.Set;
  * @param scale its {@code fast_failover_scale}
  * @param pool the file that each trial's figures are added to
  * @param busy how long the machine is kept busy, in place of faults
+ * @param storeOnNodes whether the first three nodes each have a server of the store on their
+ *     machine
  * @param namespaces whether this process is in namespaces made for it
  */
 record FaultOptions(
@@ -53,6 +55,7 @@ record FaultOptions(
     int scale,
     Optional<Path> pool,
     Optional<Duration> busy,
+    boolean storeOnNodes,
     boolean namespaces,
     boolean keepLogs) {
 
@@ -92,6 +95,7 @@ record FaultOptions(
     int scale = 1;
     Optional<Path> pool = Optional.empty();
     Optional<Duration> busy = Optional.empty();
+    Optional<Boolean> onNodes = Optional.empty();
     boolean namespaces = false;
     boolean keepLogs = false;
     Iterator<String> words = arguments.iterator();
@@ -115,6 +119,7 @@ record FaultOptions(
         case "--pool" -> pool = Optional.of(Path.of(value(word, words)));
         case "--busy" ->
             busy = Optional.of(Duration.ofSeconds(number(word, words, 1, Integer.MAX_VALUE)));
+        case "--store" -> onNodes = Optional.of(isOnNodes(value(word, words)));
         case "--namespaces" -> namespaces = true;
         case "--keep-logs" -> keepLogs = true;
         default -> throw new TrialException("unknown option '" + word + "'");
@@ -129,6 +134,12 @@ record FaultOptions(
     }
     if (fastFailover && leash.equals("off")) {
       throw new TrialException("--fast-failover needs the leash: leave --leash off out");
+    }
+    boolean silent = only.isEmpty() ? besidePatroni : only.stream().allMatch(SilentFaults::has);
+    boolean possible = silent && store.hasEnsemble() && nodes >= USUAL_NODES;
+    if (onNodes.orElse(false) && !possible) {
+      throw new TrialException(
+          "--store nodes needs etcd or ZooKeeper, three nodes or more, and only silent faults");
     }
     return new FaultOptions(
         repetitions,
@@ -147,6 +158,7 @@ record FaultOptions(
         scale,
         pool,
         busy,
+        namespaces && onNodes.orElse(possible),
         namespaces,
         keepLogs);
   }
@@ -170,6 +182,7 @@ record FaultOptions(
         1,
         pool,
         busy,
+        storeOnNodes,
         namespaces,
         keepLogs);
   }
@@ -221,7 +234,7 @@ record FaultOptions(
 
   private boolean isUsual(Fault fault) {
     if (besidePatroni) {
-      return SilentFaults.all().stream().anyMatch(silent -> silent.name().equals(fault.name()));
+      return SilentFaults.has(fault.name());
     }
     if (fastFailover) {
       return FastFailoverFaults.USUAL.contains(fault.name());
@@ -278,6 +291,18 @@ record FaultOptions(
     }
     throw new TrialException(
         "--agent '" + word + "' is no program: name bin/matriarch of a distribution");
+  }
+
+  private static boolean isOnNodes(String word) {
+    if (!List.of("nodes", "apart").contains(word)) {
+      throw new TrialException("--store '" + word + "' is not usable: write nodes or apart");
+    }
+    return word.equals("nodes");
+  }
+
+  /** Where the servers of the store are, for a report. */
+  String layout() {
+    return storeOnNodes ? "on the nodes" : "apart";
   }
 
   private static String leash(String word) {

@@ -72,6 +72,13 @@ final class FaultRun {
     if (!options.store().hasEnsemble() && ofStore) {
       return Optional.of("on " + options.store().title() + " the run has only one server");
     }
+    if (fault.name().equals(SilentFaults.WITH_STORE_LEADER) && !options.storeOnNodes()) {
+      return Optional.of("it needs --store nodes");
+    }
+    if (fault.name().equals(SilentFaults.TWICE)
+        && (options.storeOnNodes() || options.nodes() < 3)) {
+      return Optional.of("it needs --store apart, and three nodes or more");
+    }
     return switch (fault.kind()) {
       case PROCESS -> Optional.empty();
       case PLACE ->

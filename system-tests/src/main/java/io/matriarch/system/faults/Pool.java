@@ -35,7 +35,9 @@ final class Pool {
             "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s"
                 .formatted(
                     tally.fault().name(),
-                    agent + (options.fastFailover() ? " with fast failover" : ""),
+                    agent
+                        + (options.fastFailover() ? " with fast failover" : "")
+                        + (options.storeOnNodes() ? ", store on the nodes" : ""),
                     options.store().option(),
                     options.replication().word(),
                     options.nodes(),

@@ -20,6 +20,10 @@ import java.util.Map;
  * while the fault lasts.
  */
 final class SilentFaults {
+  static final String WITH_STORE_LEADER = "store-leader-vanishes-too";
+  static final String TWICE = "primary-vanishes-twice";
+
+  private static final Duration BETWEEN_TWO = Duration.ofSeconds(5);
   private static final Duration SOON = Duration.ofMinutes(1);
 
   /** A wrong answer to a blip may come after the blip has ended. */
@@ -39,6 +43,10 @@ final class SilentFaults {
     return ALL;
   }
 
+  static boolean has(String name) {
+    return ALL.stream().anyMatch(fault -> fault.name().equals(name));
+  }
+
   private static List<Fault> list() {
     Blow isolate = (cluster, member) -> cluster.network().isolate(member.place());
     Blow freeze = (cluster, member) -> cluster.signals().freeze(member::server);
@@ -51,6 +59,18 @@ final class SilentFaults {
                 "the primary's packets are dropped, and then all processes of its node are killed",
                 ONE_WRITER,
                 context -> losePrimary(context, FaultCluster::vanish))
+            .needs(Fault.Kind.PLACE),
+        Fault.of(
+                WITH_STORE_LEADER,
+                "the primary vanishes, and its machine had the leader of the store's servers",
+                ONE_WRITER,
+                context -> losePrimary(context, FaultCluster::vanish))
+            .needs(Fault.Kind.PLACE),
+        Fault.of(
+                TWICE,
+                "the primary vanishes, and its successor 5 s later or once it has written",
+                ONE_WRITER,
+                SilentFaults::loseTwo)
             .needs(Fault.Kind.PLACE),
         Fault.of(
                 "primary-isolated",
@@ -121,6 +141,29 @@ final class SilentFaults {
           blow.to(cluster, member);
           context.notePeerLease();
         });
+  }
+
+  private static void loseTwo(FaultContext context) throws InterruptedException {
+    awaitReplicas(context);
+    strikeAfterRenewal(context, "leader");
+    context.cluster().vanish(context.primary());
+    Member successor = context.awaitSuccessor();
+    context.lasts(BETWEEN_TWO);
+    // Without a listed standby nobody may follow, in any tool.
+    List<Member> rest = context.replicas().stream().filter(one -> !one.equals(successor)).toList();
+    Wait.until(
+        "a standby of the successor",
+        SOON,
+        () -> {
+          for (Member one : rest) {
+            if (context.cluster().mayFollow(one)) {
+              return true;
+            }
+          }
+          return false;
+        });
+    context.cluster().vanish(successor);
+    context.requireWrites();
   }
 
   private static void strikeStandby(FaultContext context, Blow blow) throws InterruptedException {

@@ -79,6 +79,9 @@ abstract class StoreServer {
    */
   void awaitRenewal(String key) throws InterruptedException {}
 
+  /** Takes the settings that the manual gives for a store on the nodes. Before {@link #join}. */
+  void electQuickly() {}
+
   /** Makes its directory and its files; once, before the first start. */
   final void join(List<StoreServer> ensemble) throws IOException {
     Files.createDirectories(directory);

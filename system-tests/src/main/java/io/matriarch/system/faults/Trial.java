@@ -37,6 +37,7 @@ final class Trial {
   /** Blocks until the cluster is in order again, or that has taken too long. */
   Outcome of(Fault fault, long seed) throws IOException, InterruptedException, SQLException {
     cluster.awaitHealthy(RECOVERY);
+    cluster.placePrimary(fault.name().equals(SilentFaults.WITH_STORE_LEADER));
     emptyTable();
     // Before the writers begin, so that they do not load the machine during the wait.
     awaitVoters();

@@ -15,8 +15,10 @@ final class ZooKeeperPeer extends StoreServer {
   /** How long a server may take to join the others. */
   private static final Duration STARTING = Duration.ofSeconds(20);
 
-  /** How long servers wait for each other. */
+  /** How long servers wait for each other, unless the manual's setting for fast failover holds. */
   private static final Duration SILENCE = Duration.ofSeconds(6);
+
+  private static final int QUICK_TICKS = 3;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
@@ -24,6 +26,7 @@ final class ZooKeeperPeer extends StoreServer {
   private final int tick;
   private final int peerPort;
   private final int electionPort;
+  private boolean quick;
 
   /**
    * @param tick of its ensemble, in milliseconds
@@ -34,6 +37,11 @@ final class ZooKeeperPeer extends StoreServer {
     this.tick = tick;
     this.peerPort = network.port(place);
     this.electionPort = network.port(place);
+  }
+
+  @Override
+  void electQuickly() {
+    quick = true;
   }
 
   @Override
@@ -52,7 +60,7 @@ final class ZooKeeperPeer extends StoreServer {
                 "clientPort=" + clientPort(),
                 "tickTime=" + tick,
                 "initLimit=" + ticks(STARTING),
-                "syncLimit=" + ticks(SILENCE),
+                "syncLimit=" + (quick ? Math.min(QUICK_TICKS, ticks(SILENCE)) : ticks(SILENCE)),
                 "maxSessionTimeout=120000",
                 "maxClientCnxns=100",
                 "admin.enableServer=false"));

@@ -25,6 +25,9 @@ public final class PeerLeases {
   private final Holder holder;
   private Optional<TakeOverAttempt> attempt = Optional.empty();
 
+  /** The end of the grant whose silence has caused a read of the store. */
+  private MonoTime readFor = MonoTime.MAX;
+
   /** The outcome of a step. */
   public record Step(List<PeerLeaseEffect> effects, Suspension suspension, MonoTime wakeAt) {}
 
@@ -55,6 +58,16 @@ public final class PeerLeases {
       holder.step(s);
     }
     attempt = attempt.filter(TakeOverAttempt::isCurrent);
+    // The silent machine may hold our server of the store: an early read finds another in time.
+    if (complete
+        && !readFor.equals(voter.grantedUntil())
+        && voter
+            .times()
+            .filter(times -> s.reached(voter.grantedUntil().minus(times.length())))
+            .isPresent()) {
+      readFor = voter.grantedUntil();
+      effects.add(new PeerLeaseEffect.Refresh(false));
+    }
     // The probe is to end when the grant does.
     voter
         .times()
