@@ -13,6 +13,9 @@ import javax.net.ssl.SSLSocket;
 
 /** Reaches a server under its present address, with the present credentials. Thread safe. */
 final class Dialer {
+  /** The time in which a machine that is there accepts or refuses a connection. */
+  private static final int KNOCK_MILLIS = 200;
+
   private final HostNames names = new HostNames();
   private volatile Credentials credentials;
   private volatile Optional<String> refusal = Optional.empty();
@@ -67,10 +70,10 @@ final class Dialer {
     return secure;
   }
 
-  /** Whether its machine neither accepts nor refuses a connection in this time. Blocks. */
-  boolean isSilent(InetSocketAddress server, Duration patience) {
+  /** Whether its machine neither accepts nor refuses a connection soon. Blocks. */
+  boolean isSilent(InetSocketAddress server) {
     try (Socket socket = new Socket()) {
-      socket.connect(resolve(server), (int) patience.toMillis());
+      socket.connect(resolve(server), KNOCK_MILLIS);
       return false;
     } catch (IOException failed) {
       return failed instanceof SocketTimeoutException || failed instanceof NoRouteToHostException;

@@ -28,9 +28,6 @@ final class ServerList {
   private static final Duration ATTEMPT = Duration.ofSeconds(3);
   private static final Duration SLOW_ATTEMPT = Duration.ofSeconds(10);
 
-  /** The time in which a machine that is there accepts or refuses a connection. */
-  private static final Duration KNOCK = Duration.ofMillis(200);
-
   private static final Pattern IP_ADDRESS = Pattern.compile("[0-9.]+|.*:.*");
 
   private final List<InetSocketAddress> servers;
@@ -146,7 +143,7 @@ final class ServerList {
       if (everConnected
           && servers.size() > 1
           && System.nanoTime() - lostNanos < timeout.toNanos() / 3) {
-        for (int i = 0; i < servers.size() && dialer.isSilent(servers.get(next), KNOCK); i++) {
+        for (int i = 0; i < servers.size() && dialer.isSilent(servers.get(next)); i++) {
           next = (next + 1) % servers.size();
         }
       }

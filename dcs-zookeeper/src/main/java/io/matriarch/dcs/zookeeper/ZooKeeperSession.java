@@ -65,6 +65,8 @@ final class ZooKeeperSession implements Watcher {
   private volatile boolean worthLeaving;
   private volatile Client handle;
   private volatile Dialer dialer;
+  private volatile InetSocketAddress dialled;
+  private volatile MonoTime knockedFor = MonoTime.MIN;
   private volatile MonoTime attemptBegunAt = MonoTime.MIN;
   private volatile MonoTime connectionBegunAt = MonoTime.MIN;
   private volatile MonoTime hurriedUntil = MonoTime.MIN;
@@ -104,6 +106,7 @@ final class ZooKeeperSession implements Watcher {
             timeout,
             server -> {
               attemptBegunAt = ticker.now();
+              dialled = server;
               return route.apply(server);
             },
             () -> connectionBegunAt = attemptBegunAt);
@@ -300,10 +303,10 @@ final class ZooKeeperSession implements Watcher {
     try {
       while (!answer.isDone() && !ticker.now().hasReached(call.deadline())) {
         MonoTime hung = hungAt();
-        if (ticker.now().hasReached(hung)) {
+        if (ticker.now().hasReached(hung) || machineIsSilent()) {
           leaveServer();
         } else {
-          pause(answer, MonoTime.earlier(hung, call.deadline()));
+          pause(answer, MonoTime.earlier(MonoTime.earlier(hung, knockAt()), call.deadline()));
         }
       }
     } catch (InterruptedException stopped) {
@@ -314,8 +317,8 @@ final class ZooKeeperSession implements Watcher {
 
   /**
    * Runs requests that a fast failover may wait for. A silent server is left early, and they are
-   * repeated at the next one. That happens once in a session timeout at most, so slow servers still
-   * get their time.
+   * repeated at the next one. Unless its machine is silent too, that happens once in a session
+   * timeout at most, so slow servers still get their time.
    */
   <T> T hurried(Call call, Backoff.Operation<T> requests) throws StoreException {
     hurriedUntil = MonoTime.later(hurriedUntil, call.deadline());
@@ -378,6 +381,26 @@ final class ZooKeeperSession implements Watcher {
     }
     Duration patience = timeout().dividedBy(4);
     return oldest.plus(patience.compareTo(LEAST_PATIENCE) < 0 ? LEAST_PATIENCE : patience);
+  }
+
+  private MonoTime knockAt() {
+    MonoTime oldest = unanswered.peek();
+    return oldest != null
+            && worthLeaving
+            && !oldest.equals(knockedFor)
+            && ticker.now().isBefore(hurriedUntil)
+        ? oldest.plus(HURRIED_PATIENCE)
+        : MonoTime.MAX;
+  }
+
+  /** Tries it once for each hurried request that is overdue. */
+  private boolean machineIsSilent() {
+    MonoTime oldest = unanswered.peek();
+    if (oldest == null || !ticker.now().hasReached(knockAt())) {
+      return false;
+    }
+    knockedFor = oldest;
+    return dialer.isSilent(dialled) && worthLeaving && oldest.equals(unanswered.peek());
   }
 
   private void leaveServer() {

@@ -143,6 +143,19 @@ class FastFailoverSimTest {
   }
 
   @Test
+  void aLateLeashEndsThePeerLeaseAndNotThePrimary() {
+    RunResult run =
+        run(
+            1,
+            Calm.fast(3, Replication.SYNC, false, 0, List.of(ofLeader(Fault.LATE_LEASH, 0, 20))));
+
+    assertThat(sinceTheFaults(run).map(TraceLine::text))
+        .anyMatch(line -> line.contains("the leash has woken too late"))
+        .noneMatch(
+            line -> line.startsWith("PROMOTED") || line.matches("SERVER (STOP|DYING).* primary.*"));
+  }
+
+  @Test
   void aSecondFaultSoonAfterTheFirstCostsNoMore() {
     List<PlannedFault> faults =
         List.of(ofLeader(Fault.NODE_CRASH, 0, 30), ofLeader(Fault.NODE_CRASH, 8, 20));

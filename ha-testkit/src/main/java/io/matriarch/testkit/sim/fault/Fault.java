@@ -328,7 +328,10 @@ public enum Fault {
       (field, node) -> field.network().misaddress(node.index(), false)),
   /** The store writes no documents. */
   STORE_FULL(
-      1, 60, (field, node) -> field.store().full(true), (field, node) -> field.store().full(false));
+      1, 60, (field, node) -> field.store().full(true), (field, node) -> field.store().full(false)),
+  /** The leash wakes as late as it may, and says so. */
+  LATE_LEASH(
+      1, 60, (field, node) -> node.starveLeash(true), (field, node) -> node.starveLeash(false));
 
   private final Duration least;
   private final Duration most;

@@ -46,11 +46,13 @@ final class PeerLeasePlanner {
           Fault.MACHINE_PAUSE);
 
   private final Dice dice;
+  private final Dice leashDice;
   private final int nodes;
   private final List<PlannedFault> plan = new ArrayList<>();
 
   private PeerLeasePlanner(long seed, int nodes) {
     this.dice = Dice.of(seed, "peer lease", "plan");
+    this.leashDice = Dice.of(seed, "peer lease", "leash");
     this.nodes = nodes;
   }
 
@@ -83,6 +85,12 @@ final class PeerLeasePlanner {
     Moment during = reasons > 0 && dice.chance(0.5) ? Moment.PEER_LEASE : Moment.ANY;
     Duration blow = during == Moment.ANY ? at.plus(dice.millis(0, 4000)) : at;
     add(blow, dice.pick(BLOWS), dice.chance(0.85), during);
+    if (leashDice.chance(0.1)) {
+      Duration from = blow.minus(leashDice.millis(0, 1500));
+      plan.add(
+          new PlannedFault(
+              from, leashDice.seconds(2, 20), Fault.LATE_LEASH, PlannedFault.afterLeader(0)));
+    }
     if (dice.chance(0.3)) {
       add(blow.plus(dice.millis(0, 2500)), dice.pick(BLOWS), dice.chance(0.5), Moment.ANY);
     }

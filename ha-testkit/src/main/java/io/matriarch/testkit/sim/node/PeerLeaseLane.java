@@ -202,12 +202,13 @@ final class PeerLeaseLane {
         dice.chance(latency.slowShare() / 10) ? dice.millis(5, 400) : dice.millis(0, 2),
         () -> {
           boolean deaf = node.leashIsDeaf();
-          if (!deaf) {
-            wiring.order(node.suspender().orElseThrow(), order.instant(), agent.state());
+          SimSuspender suspender = node.suspender().orElseThrow();
+          if (!deaf && suspender.takes(order.instant())) {
+            wiring.order(suspender, order.instant(), agent.state());
           }
           leases.ordered(
               order,
-              deaf ? Optional.of("the leash is deaf") : Optional.empty(),
+              deaf ? Optional.of("the leash is deaf") : suspender.complaint(order.instant()),
               node.clock().now());
           step();
         });

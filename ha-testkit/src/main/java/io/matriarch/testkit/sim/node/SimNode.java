@@ -121,6 +121,11 @@ public final class SimNode {
     return suspender;
   }
 
+  /** The leash gets too little processor time, or enough again. */
+  public void starveLeash(boolean on) {
+    suspender.ifPresent(it -> it.starve(on));
+  }
+
   /** How long the leash lets a primary write without another order; zero if it has none. */
   public Duration untilSuspended() {
     return suspender

@@ -6,6 +6,7 @@ import io.matriarch.testkit.sim.world.Dice;
 import io.matriarch.testkit.sim.world.SimClock;
 import io.matriarch.testkit.sim.world.World;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * The leash's part in fast failover. It survives the agent, suspends a primary some time after the
@@ -23,6 +24,8 @@ public final class SimSuspender {
   private final Dice dice;
   private MonoTime order = MonoTime.MAX;
   private MonoTime lookAt = MonoTime.MAX;
+  private boolean starved;
+  private boolean complained;
 
   SimSuspender(World world, SimClock clock, SimPostgres server) {
     this.world = world;
@@ -43,9 +46,34 @@ public final class SimSuspender {
       server.suspend(false);
     }
     if (!instant.equals(MonoTime.MAX)) {
-      Duration late = dice.chance(0.1) ? dice.between(Duration.ZERO, LATEST) : dice.millis(0, 30);
+      Duration late =
+          starved
+              ? LATEST
+              : dice.chance(0.1) ? dice.between(Duration.ZERO, LATEST) : dice.millis(0, 30);
       lookAt(MonoTime.later(instant, clock.now()).plus(late));
     }
+  }
+
+  /** While starved, it takes all the time that it has, and the agent learns of that. */
+  void starve(boolean on) {
+    starved = on;
+    complained = false;
+  }
+
+  /** Whether it takes the order: no peer lease begins on a leash that is known to be late. */
+  boolean takes(MonoTime instant) {
+    return !complained || !instant.isFinite() || !order.equals(MonoTime.MAX);
+  }
+
+  /** What the agent hears after this order. Within a peer lease it is told only once. */
+  Optional<String> complaint(MonoTime instant) {
+    boolean tells =
+        starved
+            && instant.isFinite()
+            && clock.now().isBefore(instant)
+            && (!complained || order.equals(MonoTime.MAX));
+    complained |= tells;
+    return Optional.of("the leash has woken too late").filter(any -> tells);
   }
 
   /** One timer serves many orders, since most are replaced before their instant. */
