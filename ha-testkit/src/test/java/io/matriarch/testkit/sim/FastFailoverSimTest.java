@@ -31,7 +31,8 @@ class FastFailoverSimTest {
 
   /**
    * The model's server takes up to 0.9 s to be promoted, which is not counted. It also delays one
-   * look in a hundred by up to two seconds, so the first run without such a look is judged.
+   * look or comparison in a hundred by up to two seconds, so the first run without such a look is
+   * judged.
    */
   @ParameterizedTest
   @CsvSource({
@@ -62,12 +63,17 @@ class FastFailoverSimTest {
 
   private static boolean hasNoSlowLook(RunResult run) {
     Map<Integer, Long> askedAt = new HashMap<>();
+    Map<Integer, Long> comparingSince = new HashMap<>();
     for (TraceLine line :
         sinceTheFaults(run).takeWhile(each -> !each.text().startsWith("FIRST COMMIT")).toList()) {
       Long asked = line.text().startsWith("Reported") ? askedAt.remove(line.column()) : null;
+      asked = line.text().startsWith("Compared") ? comparingSince.remove(line.column()) : asked;
       if (line.text().contains("stale=true")
           || (asked != null && line.worldNanos() - asked > 200_000_000)) {
         return false;
+      }
+      if (line.text().contains("[800.20]")) {
+        comparingSince.putIfAbsent(line.column(), line.worldNanos());
       }
       if (line.text().contains("Observe")) {
         askedAt.putIfAbsent(line.column(), line.worldNanos());
