@@ -121,15 +121,15 @@ class HangingCommandsTest {
             .node("a")
             .with(
                 c ->
-                    c.copyPatience(Duration.ofSeconds(2))
-                        .parameters(
-                            TestNode.parameters(
-                                Map.of(
-                                    "archive_mode",
-                                    "on",
-                                    "archive_command",
-                                    "test -e %s && sleep 0.6 && ! mkdir %s/%%f.1 && cp %%p %s/%%f"
-                                        .formatted(open, archive, archive)))));
+                    c.parameters(
+                        TestNode.parameters(
+                            Map.of(
+                                "archive_mode",
+                                "on",
+                                "archive_command",
+                                ("test -e %1$s && { test ! -e %1$s.%%f || sleep 20; }"
+                                        + " && ! mkdir %2$s/%%f.1 && cp %%p %2$s/%%f")
+                                    .formatted(open, archive)))));
     a.primary();
     TestNode b = harness.node("b").cloneFrom(a);
     b.stop(StopMode.FAST);
@@ -138,16 +138,21 @@ class HangingCommandsTest {
     a.sql("CREATE TABLE u AS SELECT 1");
     String next = a.ask("SELECT pg_walfile_name(pg_switch_wal())");
     a.sql("CREATE TABLE v AS SELECT 1");
+    String hangs = a.ask("SELECT pg_walfile_name(pg_switch_wal())");
+    a.sql("CREATE TABLE w AS SELECT 1");
     a.resource.fence();
     b.startFollowing(a);
     b.promote();
     await().atMost(Duration.ofSeconds(10)).until(() -> !b.look().checkpointPending());
     assertThat(archive.resolve(segment)).doesNotExist();
+    Files.createFile(Path.of(open + "." + hangs));
     Files.createFile(open);
+    String cluster = "{\"archive_patience\": 2, " + TestNode.CLUSTER.substring(1);
 
-    a.resource.realign(new FollowRequest(b.asSource(), TestNode.CLUSTER), new TestTask());
+    a.resource.realign(new FollowRequest(b.asSource(), cluster), new TestTask());
 
     assertThat(archive.resolve(segment)).exists();
     assertThat(archive.resolve(next)).exists();
+    assertThat(archive.resolve(hangs + ".1")).as("a silent archive is given up").doesNotExist();
   }
 }

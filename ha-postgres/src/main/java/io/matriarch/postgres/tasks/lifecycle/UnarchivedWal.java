@@ -1,5 +1,6 @@
 package io.matriarch.postgres.tasks.lifecycle;
 
+import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
@@ -76,7 +77,7 @@ public final class UnarchivedWal {
     } catch (IOException | ResourceException e) {
       LOG.warn(
           "{} WAL files could not be archived and may be gone after pg_rewind; make a new base backup"
-              + " if the archive is to recover to any point: {}",
+              + " unless the next primary archives them: {}",
           ready.size() - done,
           e.getMessage());
     }
@@ -85,14 +86,22 @@ public final class UnarchivedWal {
   /** The new primary may have archived the file, and the command may refuse it for that. */
   private void archive(Path file, ArchiveCommand command, TaskContext task)
       throws IOException, ResourceException, InterruptedException {
-    Duration patience = instance.settings().copying().patience();
-    for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
-      if (command.push(file, patience, task.deadline())
-          || attempt == 1 && command.has(file, instance.control().segments(task.deadline()))) {
-        ArchiveCommand.markDone(file);
-        return;
+    Duration patience = instance.settings().archive().patience();
+    for (int attempt = 1; ; attempt++) {
+      MonoTime silent = instance.in(patience);
+      // A command that retries by itself seems to work for ever.
+      MonoTime limit =
+          MonoTime.later(silent, instance.in(instance.settings().copying().patience()));
+      if (command.push(file, patience, MonoTime.earlier(limit, task.deadline()))) {
+        break;
+      }
+      if (attempt == ATTEMPTS || instance.ticker().now().hasReached(silent)) {
+        throw new ResourceException("archive_command failed for " + file.getFileName());
+      }
+      if (attempt == 1 && command.has(file, instance.control().segments(task.deadline()))) {
+        break;
       }
     }
-    throw new ResourceException("archive_command failed for " + file.getFileName());
+    ArchiveCommand.markDone(file);
   }
 }
