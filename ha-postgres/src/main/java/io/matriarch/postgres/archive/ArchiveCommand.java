@@ -31,9 +31,11 @@ public record ArchiveCommand(Instance instance, String text) {
   private static final Duration ASKING = Duration.ofSeconds(30);
   private static final String READY = ".ready";
 
-  /** The form in PostgreSQL's manual, which tells where the file goes. */
+  /** The forms in PostgreSQL's manual, which tell where the file goes. */
   private static final Pattern UNLESS_THERE =
-      Pattern.compile("\\s*(?:test|\\[) ! -[fe] (\\S*%f\\S*) (?:] )?&& cp %p \\1\\s*");
+      Pattern.compile(
+          "\\s*(?:test|\\[) ! -[fe] (\\S*%f\\S*) (?:] )?&& "
+              + "(?:cp \"?%p\"? |(gzip) (?:< ?|-c )\"?%p\"? > ?)\\1\\s*");
 
   /** As the server would use it, whether it runs or not. */
   public static ArchiveCommand of(Instance instance)
@@ -66,9 +68,12 @@ public record ArchiveCommand(Instance instance, String text) {
   /** A command that reads the archive back, if one is known. */
   Optional<String> reader() {
     Matcher copy = UNLESS_THERE.matcher(text);
-    return copy.matches()
-        ? Optional.of("cp " + copy.group(1) + " %p")
-        : instance.files().restoreCommand(instance.settings());
+    if (!copy.matches()) {
+      return instance.files().restoreCommand(instance.settings());
+    }
+    String there = copy.group(1);
+    return Optional.of(
+        copy.group(2) == null ? "cp " + there + " %p" : "gunzip < " + there + " > %p");
   }
 
   /** Whether the archive has taken this file of the data directory. */
