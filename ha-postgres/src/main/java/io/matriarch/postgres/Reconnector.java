@@ -1,5 +1,6 @@
 package io.matriarch.postgres;
 
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceException;
@@ -11,11 +12,13 @@ import io.matriarch.postgres.os.Signals.Signal;
 import io.matriarch.postgres.parameters.SlotNames;
 import io.matriarch.postgres.parameters.StandbyNames;
 import io.matriarch.postgres.slots.SlotHolder;
+import io.matriarch.postgres.sql.ReplayConflicts;
 import io.matriarch.postgres.sql.SqlFailure;
 import io.matriarch.postgres.timeline.ArchiveGuard;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
@@ -164,6 +167,9 @@ final class Reconnector implements AutoCloseable {
         return;
       }
       probes = 0;
+      if (endReaders()) {
+        attempts = 0;
+      }
       if (attempts > 0 && ended.getCount() > 0) {
         // The WAL receiver fails for good if the source lacks the file of a timeline that it
         // skipped.
@@ -177,6 +183,22 @@ final class Reconnector implements AutoCloseable {
         // The signal ends the pause between two attempts to connect.
         Signals.send(Signal.HUP, local.startup());
       }
+    }
+
+    /**
+     * Replay that waits for a query starts no WAL receiver, and strict commits may wait for one.
+     */
+    private boolean endReaders() {
+      SynchronousReplication synchronous = instance.settings().synchronous();
+      if (synchronous.mode() == SynchronousReplication.Mode.OFF || !synchronous.strict()) {
+        return false;
+      }
+      List<Long> sessions = ReplayConflicts.end(instance.admin(), instance.in(ASK_WITHIN));
+      if (!sessions.isEmpty()) {
+        LOG.warn(
+            "ended the sessions {}: their queries held up replay, and so the stream", sessions);
+      }
+      return !sessions.isEmpty();
     }
 
     private boolean answers(ReplicationSource source) {

@@ -80,11 +80,12 @@ class ArchiveTest {
     Files.delete(down);
     String third = segment(c);
 
-    until(() -> c.look() != null && Files.exists(archive.resolve(third)));
-    for (String name : List.of(first, second, "00000002.history", "00000003.history")) {
-      assertThat(archive.resolve(name)).exists();
+    // The agent may try the newest file first, to see that the archive works.
+    for (String name : List.of(first, second, third, "00000002.history", "00000003.history")) {
+      until(() -> c.look() != null && Files.exists(archive.resolve(name)));
     }
     assertThat(c.look().attributes()).doesNotContainKey(GAP);
+    configure(c, "\"ignore_slots\": [{\"type\": \"physical\"}]");
     c.retainFor();
     assertThat(c.ask("SELECT string_agg(slot_name, ',') FROM pg_replication_slots")).isEqualTo("b");
   }
@@ -123,6 +124,7 @@ class ArchiveTest {
   void aFormerPrimaryClosesTheGapOfItsSuccessor() throws Exception {
     Files.createFile(down);
     String left = segment(a);
+    segment(a);
     TestNode b = replicaOf(a, "b");
     configure(b, "\"archive_patience\": 1");
     hears(b, a);
@@ -130,6 +132,7 @@ class ArchiveTest {
     b.promote();
     assertThat(b.look().attributes()).containsKey(GAP);
     b.retainFor("a");
+    configure(a, "\"archive_keep_size\": \"1MB\"");
     a.startFollowing(b);
     Files.delete(down);
 
@@ -250,6 +253,24 @@ class ArchiveTest {
 
       assertThat(inTheWay.isValid(1)).isFalse();
       assertThat(beside.isValid(1)).isTrue();
+    }
+  }
+
+  @Test
+  void inStrictModeNoQueryKeepsAReplicaFromTheNextPrimary() throws Exception {
+    TestNode b = replicaOf(a, "b");
+    TestNode c = replicaOf(a, "c");
+    configure(c, "\"synchronous_mode\": true, \"synchronous_mode_strict\": true");
+    try (Connection inTheWay = c.connect();
+        Statement reader = inTheWay.createStatement()) {
+      reader.execute("BEGIN; " + ROWS);
+      a.sql("ALTER TABLE t ADD y int");
+      c.awaitWalOf(a);
+      failOver(a, b);
+      b.retainFor("c");
+      c.resource.follow(new FollowRequest(b.asSource(), c.cluster), new TestTask());
+
+      until(() -> c.look().streaming());
     }
   }
 

@@ -56,18 +56,28 @@ final class Repair {
     long to = Math.min(gap.gapTo(), replica.status().replayLsn().bytes());
     long least = to - instance.settings().archive().keepBytes();
     for (Segments.File file : replica.files(Math.max(least, gap.gapFrom()), to)) {
-      Path own = replica.wal(file.name());
-      Path spare = Files.exists(own) ? own : copied.file(file.name());
-      // A copy of its own, since a restartpoint may recycle the file under the command.
-      if (!Files.exists(ofGap.file(file.name())) && ofGap.keep(spare) && !Files.exists(spare)) {
-        Files.delete(ofGap.file(file.name()));
-      }
+      keep(file, replica, copied);
     }
     for (Segments.File file : replica.files(gap.gapFrom(), to)) {
       Path kept = ofGap.file(file.name());
-      if (Files.exists(kept) && !command.has(kept, replica.segments()) && !push(command, kept)) {
+      keep(file, replica, copied);
+      boolean refused =
+          Files.exists(kept) && !command.has(kept, replica.segments()) && !push(command, kept);
+      if (file.end() <= least) {
+        Files.deleteIfExists(kept);
+      }
+      if (refused) {
         return;
       }
+    }
+  }
+
+  /** Makes a copy, since a restartpoint may recycle the file under the command. */
+  private void keep(Segments.File file, Server replica, SpareWal copied) throws IOException {
+    Path own = replica.wal(file.name());
+    Path spare = Files.exists(own) ? own : copied.file(file.name());
+    if (!Files.exists(ofGap.file(file.name())) && ofGap.keep(spare) && !Files.exists(spare)) {
+      Files.delete(ofGap.file(file.name()));
     }
   }
 

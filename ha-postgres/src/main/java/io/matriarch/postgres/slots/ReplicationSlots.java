@@ -161,14 +161,15 @@ public final class ReplicationSlots {
       retention.released().forEach(member -> droppable.add(SlotNames.of(member)));
       permanent().stream().filter(members.all()::contains).forEach(droppable::add);
     }
-    if (members.all().contains(ArchiveKeeper.SLOT)) {
-      droppable.add(ArchiveKeeper.SLOT);
-    }
     droppable.removeAll(decoding);
     // In a standby cluster, a logical slot with a name that was once permanent may be a person's.
     logical.keep(
         decoding, settings.standby().isPresent() ? Set.of() : Set.copyOf(droppable), retention);
     droppable.removeIf(settings.slots()::ignores);
+    // Also if it is ignored, and in pause: nothing advances it on a primary.
+    if (members.all().contains(ArchiveKeeper.SLOT)) {
+      droppable.add(ArchiveKeeper.SLOT);
+    }
     return instance
         .admin()
         .call(
