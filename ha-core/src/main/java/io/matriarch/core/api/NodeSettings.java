@@ -35,7 +35,8 @@ public record NodeSettings(
    *
    * @param cluster cluster it belongs to
    * @param name its name there
-   * @param connUrl address for clients and replicas, e.g. {@code log://10.0.0.1:7001}
+   * @param connUrl address for clients and replicas, e.g. {@code log://10.0.0.1:7001}; replicas can
+   *     follow only one of the form {@code scheme://host:port}
    * @param apiUrl address for peers, e.g. {@code http://10.0.0.1:8008/patroni}
    * @param bootstrapConfig dynamic configuration (JSON) of a cluster that it creates
    */

@@ -6,6 +6,8 @@ import io.matriarch.core.internal.event.TaskEvent;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.TaskSlot;
+import io.matriarch.core.model.ReplicationSource;
+import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
 import java.util.HashSet;
 import java.util.Optional;
@@ -44,16 +46,33 @@ final class DutyLog {
     }
     Optional<ResourceReport> running =
         after.resource().report().filter(r -> r.running() == ResourceReport.RunPhase.RUNNING);
+    running.filter(r -> r.role() == Role.PRIMARY).ifPresent(r -> leads(r, after));
     if (after.config().synchronous().mode() != Mode.OFF && running.isPresent()) {
       if (running.get().confirmations().isEmpty()) {
         tell(
-            "synchronous_mode is on, but no commit waits: the resource reports no confirmations;"
-                + " call ResourceReportBuilder.confirmations in observe (rule C01)");
+            "synchronous_mode is on, but no commit waits and no replica takes over: the resource"
+                + " reports no confirmations; call ResourceReportBuilder.confirmations in observe (rule C01)");
       }
     } else if (after.config().unbuiltModes().contains("synchronous_mode")) {
       tell(
           "synchronous_mode is on, but no commit waits: it needs a SynchronousResource and a"
               + " SynchronousStore");
+    }
+  }
+
+  /** What the others need of a primary. A replica may lack a position for a while. */
+  private void leads(ResourceReport report, NodeState state) {
+    if (report.position().isEmpty()) {
+      tell(
+          "the resource reports no position, so switchovers and failovers can fail; call"
+              + " ResourceReportBuilder.position in observe (rule O03)");
+    }
+    String address = state.settings().connUrl();
+    if (!address.isEmpty()
+        && ReplicationSource.fromConnUrl(state.settings().name(), address).isEmpty()) {
+      tell(
+          "no replica can copy or follow this member: the connUrl of its NodeSettings, '%s', does not have the form scheme://host:port"
+              .formatted(address));
     }
   }
 
@@ -65,7 +84,7 @@ final class DutyLog {
               .formatted(
                   task.spec().label(),
                   unreported
-                      ? "; call ResourceReportBuilder.following in observe (rule Y06)"
+                      ? ", and a switchover to this member fails; call ResourceReportBuilder.following in observe (rule Y06)"
                       : ""));
     }
     if (isOwnResource(after)
@@ -74,7 +93,7 @@ final class DutyLog {
         && task.finalPosition().isEmpty()) {
       tell(
           "the stop has not told its last position, so the switchover cannot see that a replica"
-              + " has everything; report TaskStage.shutdownCheckpoint in stop (rule S03)");
+              + " has everything, and can fail; report TaskStage.shutdownCheckpoint in stop (rule S03)");
     }
   }
 

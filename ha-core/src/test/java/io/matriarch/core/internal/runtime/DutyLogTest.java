@@ -32,8 +32,21 @@ class DutyLogTest {
         .satisfiesExactly(
             line -> assertThat(line).contains("growing pauses"),
             line -> assertThat(line).contains("TaskStage.shutdownCheckpoint"),
+            line -> assertThat(line).contains("ResourceReportBuilder.position"),
             line -> assertThat(line).contains("ResourceReportBuilder.confirmations"));
     assertThat(lines("postgres://a:1")).hasSize(1);
+  }
+
+  @Test
+  void anAddressThatNobodyCanFollowIsNamedOnce() {
+    for (String address : List.of("ledger-0", "ledger:7001", "ledger://a")) {
+      assertThat(lines(address))
+          .filteredOn(line -> line.contains("scheme://host:port"))
+          .singleElement()
+          .asString()
+          .contains(address);
+    }
+    assertThat(lines("")).noneMatch(line -> line.contains("scheme://host:port"));
   }
 
   @Test
