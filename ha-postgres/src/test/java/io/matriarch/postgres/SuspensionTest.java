@@ -175,6 +175,21 @@ class SuspensionTest {
   }
 
   @Test
+  void suspendsItsPrimaryWhenTheLinkLeadsToAReplicasCopy() throws Exception {
+    Path link = Files.createSymbolicLink(harness.folder().resolve("link"), a.dataDir);
+    leash = new Leash(program, link, socket, clock);
+    leash.free(WITHIN);
+    leash.suspendAt(clock.now().plus(LONG), WITHIN);
+    Files.createFile(harness.folder().resolve("standby.signal"));
+    Files.delete(link);
+    Files.createSymbolicLink(link, harness.folder());
+
+    suspend();
+
+    assertThat(state(a.pid())).isEqualTo("T");
+  }
+
+  @Test
   void failsAnOrderThatALeashOfAnotherServerHasConfirmed() throws Exception {
     try (Leash other = new Leash(program, harness.folder(), socket, clock)) {
       other.free(WITHIN);

@@ -58,8 +58,8 @@ final class EtcdDocuments {
       return changePeerLease(checks, call, peerLease(text));
     } catch (StoreRejectedException full) {
       // A full etcd still deletes, and no take-over passes its comparison after that.
-      if (!(expected instanceof Expected.Version)
-          || PeerLeaseCodec.decode(text).filter(lease -> lease.voters().isEmpty()).isEmpty()) {
+      // A document that is gone already may be an earlier deletion whose answer was lost.
+      if (PeerLeaseCodec.decode(text).filter(lease -> lease.voters().isEmpty()).isEmpty()) {
         throw full;
       }
       return changePeerLease(

@@ -59,6 +59,9 @@ class NoSpaceTest {
           .as("it can give its peer lease up")
           .isEqualTo(WriteResult.APPLIED);
       assertThat(store.read(call()).peerLease()).isEmpty();
+      assertThat(store.putPeerLease(held.token(), "{\"leader\":\"a\"}", Expected.ABSENT, call()))
+          .as("and again, if the answer was lost")
+          .isEqualTo(WriteResult.APPLIED);
 
       for (int position = 1; position <= 3; position++) {
         LeaderBeacon news = LeaderBeacon.EMPTY.withPosition(position);

@@ -283,8 +283,16 @@ static int for_others(int (*act)(pid_t)) {
   return found;
 }
 
+/* A file of the postmaster that is held: a link may lead to another copy by now. */
+static const char *of_server(const char *name) {
+  static char path[96];
+  if (!postmaster_pid || works_in_data(postmaster)) return in_data(name);
+  snprintf(path, sizeof path, "/proc/%d/cwd/%s", postmaster_pid, name);
+  return path;
+}
+
 static int has_standby_signal(void) {
-  return !access(in_data("standby.signal"), F_OK) && access(in_data("promote"), F_OK);
+  return !access(of_server("standby.signal"), F_OK) && access(of_server("promote"), F_OK);
 }
 
 /* A primary stays one when standby.signal is written beside it: pg_control tells. */
@@ -292,9 +300,9 @@ static int is_replica(void) {
   enum { STATE_OFFSET = 16, IN_PRODUCTION = 6 };
   int32_t state;
   if (!has_standby_signal()) return 0;
-  memcpy(&state, head_of(AT_FDCWD, in_data("global/pg_control")) + STATE_OFFSET, sizeof state);
+  memcpy(&state, head_of(AT_FDCWD, of_server("global/pg_control")) + STATE_OFFSET, sizeof state);
   return state != IN_PRODUCTION || !postmaster_pid ||
-         strstr(head_of(AT_FDCWD, in_data("postmaster.pid")), "\nready") == NULL;
+         strstr(head_of(AT_FDCWD, of_server("postmaster.pid")), "\nready") == NULL;
 }
 
 /* Stops a primary, the postmaster first. Returns the milliseconds until the next look, which is

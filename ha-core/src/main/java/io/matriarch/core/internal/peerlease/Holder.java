@@ -68,6 +68,9 @@ final class Holder {
   private boolean ordering;
   private int failedOrders;
 
+  /** Writes in a row that found no document: a full store deletes it instead of writing. */
+  private int writesOverNothing;
+
   /** Why the last order with an instant failed; it stays the reason while the next is prepared. */
   private Optional<String> suspenderProblem = Optional.empty();
 
@@ -377,6 +380,7 @@ final class Holder {
       return;
     }
     writing = true;
+    writesOverNothing = present.isPresent() ? 0 : writesOverNothing + 1;
     effects.add(
         new PeerLeaseEffect.Put(
             s.lease().orElseThrow().token(),
@@ -390,7 +394,10 @@ final class Holder {
     writing = false;
     viewAfter = now;
     writeAt =
-        now.plus(applied ? Duration.ZERO : phase == Phase.FREE ? times.retry() : times.heartbeat());
+        now.plus(
+            applied && writesOverNothing < 2
+                ? Duration.ZERO
+                : phase == Phase.FREE ? times.retry() : times.heartbeat());
     effects.add(new PeerLeaseEffect.Refresh(false));
     if (applied && phase == Phase.GIVING_UP && givingUp.equals(Optional.of(heartbeats.id()))) {
       free();
