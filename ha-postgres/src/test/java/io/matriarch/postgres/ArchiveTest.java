@@ -3,6 +3,7 @@ package io.matriarch.postgres;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.Follower;
@@ -104,6 +105,7 @@ class ArchiveTest {
 
     TestNode c = replicaOf(b, "c");
     assertThat(b.look().attributes()).as("a clone is no backup").containsKey(GAP);
+    archived(b);
     hears(c, b);
     b.run(
         "pg_basebackup",
@@ -118,6 +120,38 @@ class ArchiveTest {
     assertThat(c.look().attributes()).as("it has not heard of the backup").containsKey(GAP);
     configure(c, "\"archive_gap_dismissed\": \"" + gap.get("to") + "\"");
     assertThat(c.look().attributes()).doesNotContainKey(GAP);
+  }
+
+  @Test
+  void aGapIsCutWhereTheNewTimelineBegins() throws Exception {
+    long size = 16 << 20;
+    Files.createFile(down);
+    segment(a);
+    TestNode b = replicaOf(a, "b");
+    a.sql("INSERT INTO t VALUES (1)");
+    long current = Lsn.parse(a.ask("SELECT pg_current_wal_lsn()")).bytes() / size * size;
+    hearsOfGap(b, size, current + 5 * size);
+    failOver(a, b);
+    assertThat(b.look().attributes())
+        .containsEntry(GAP, Map.of("from", "0/1000000", "to", new Lsn(current).toString()));
+  }
+
+  @Test
+  void aGapBeyondTheForkIsNone() throws Exception {
+    TestNode b = replicaOf(a, "b");
+    hearsOfGap(b, 1L << 30, 2L << 30);
+    failOver(a, b);
+    assertThat(b.look().attributes()).doesNotContainKey(GAP);
+  }
+
+  private void hearsOfGap(TestNode replica, long from, long to) throws Exception {
+    configure(replica, "\"archive_patience\": 1");
+    String prefix = ResourceReport.ARCHIVE_SLOTS;
+    Map<String, Long> published =
+        Map.of(prefix + "lsn", to, prefix + "gap_from", from, prefix + "gap_to", to);
+    replica.look();
+    replica.resource.retainFor(
+        new Retention(Set.of(), published, List.of(), Set.of()), TestNode.call());
   }
 
   @Test

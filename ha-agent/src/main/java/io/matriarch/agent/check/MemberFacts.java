@@ -120,9 +120,10 @@ public record MemberFacts(
     return Boolean.TRUE.equals(server().get("archiving_fails"));
   }
 
-  /** The LSN at which a gap in the archive ends. */
+  /** The LSNs of a gap in the archive, as "from START to END". */
   Optional<String> archiveGap() {
-    return Optional.ofNullable(object(status.get("archive_gap")).get("to")).map(String::valueOf);
+    Map<?, ?> gap = object(status.get("archive_gap"));
+    return Optional.ofNullable(gap.get("to")).map(to -> "from " + gap.get("from") + " to " + to);
   }
 
   Optional<String> agentVersion() {

@@ -244,10 +244,10 @@ final class Risks {
         "archive-gap",
         WARNING,
         m -> m.archiveGap().stream(),
-        (lsn, on) ->
-            "The archive lacks WAL before %s, so older backups do not restore beyond it."
-                .formatted(lsn),
-        "Take a new backup, or set archive_gap_dismissed to that LSN with edit-config.");
+        (span, on) ->
+            "The archive lacks WAL %s, so older backups restore only up to the gap's start."
+                .formatted(span),
+        "Take a new backup, or set archive_gap_dismissed to the gap's end with edit-config.");
     each(
         "slot-holds-wal",
         WARNING,

@@ -113,7 +113,7 @@ class CheckTest {
         row("WARNING archiving-fails [a]", c -> c.a.server.put("archiving_fails", true)),
         row(
             "WARNING archive-gap [a]",
-            c -> c.a.status.put("archive_gap", Map.of("to", "0/9000000"))),
+            c -> c.a.status.put("archive_gap", Map.of("from", "0/7000000", "to", "0/9000000"))),
         row("WARNING slot-holds-wal [a]", c -> c.a.slot("gone", 2048 * MB, "managed")),
         row("WARNING slot-holds-wal [b]", c -> c.b.slot("old", MB, "abandoned")),
         row("WARNING slot-lost [a]", c -> c.a.slot("feed", 0, "logical", "lost")),

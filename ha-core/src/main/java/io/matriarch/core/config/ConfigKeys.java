@@ -77,8 +77,7 @@ final class ConfigKeys {
               """
               ttl loop_wait retry_timeout maximum_lag_on_failover check_timeline pause citus
               primary_start_timeout primary_hang_timeout max_timelines_history failsafe_mode
-              fast_failover fast_failover_scale rolling_restart archive_keep_size
-              archive_gap_dismissed
+              fast_failover fast_failover_scale rolling_restart
               """,
               ANY,
               "synchronous_mode_strict synchronous_hide_unconfirmed drop_unmanaged_slots",
@@ -86,8 +85,10 @@ final class ConfigKeys {
               "master_start_timeout synchronous_node_count maximum_lag_on_syncnode",
               ConfigKeys::number,
               "primary_stop_timeout master_stop_timeout primary_race_backoff member_slots_ttl"
-                  + " primary_drain_timeout archive_patience",
+                  + " primary_drain_timeout",
               SECONDS,
+              "archive_patience archive_keep_size archive_gap_dismissed",
+              ConfigKeys::archive,
               "synchronous_mode",
               ConfigKeys::synchronousMode,
               "slots permanent_slots permanent_replication_slots",
@@ -205,6 +206,28 @@ final class ConfigKeys {
   private void time(String path, Object value, String unit) {
     if (Values.integer(value, unit).isEmpty()) {
       add(path, value, "is not a time", "write e.g. 30s or 30min");
+    }
+  }
+
+  private void archive(String path, Object value) {
+    switch (path) {
+      case "archive_patience" -> {
+        long seconds = Values.integer(value, "s").orElse(0);
+        if (seconds < 1 || seconds >= 86_400) {
+          add(path, value, "is not a usable time", "use 1 second to less than a day");
+        }
+      }
+      case "archive_keep_size" -> {
+        long megabytes = Values.integer(value, "MB").orElse(-1);
+        if (megabytes < 0 || megabytes > Integer.MAX_VALUE) {
+          add(path, value, "is not a size", "write for example 2GB");
+        }
+      }
+      default -> {
+        if (!value.toString().matches("\\p{XDigit}{1,8}/\\p{XDigit}{1,8}")) {
+          add(path, value, "is not an LSN", "write the gap's end that check names");
+        }
+      }
     }
   }
 

@@ -24,6 +24,9 @@ class ConfigKeysTest {
           {'synchronous_node_count':'two'}                  | synchronous_node_count: 'two'        | write a plain number
           {'synchronous_mode_strict':'ture'}                | synchronous_mode_strict: 'ture'      | write true or false
           {'member_slots_ttl':'30 minutes'}                 | member_slots_ttl:                    | write e.g. 30s or 30min
+          {'archive_gap_dismissed':'banana'}                | archive_gap_dismissed: 'banana'      | that check names
+          {'archive_keep_size':'much'}                      | archive_keep_size: 'much'            | write for example 2GB
+          {'archive_patience':0}                            | archive_patience: '0'                | less than a day
           {'work_mem':'8MB'}                                | work_mem: '8MB'                      | did you mean postgresql.parameters.work_mem?
           {'max_connections':200,'postgresql':{}}           | max_connections: '200'               | did you mean postgresql.parameters.max_connections?
           {'postgresql':{'wal_level':'logical'}}            | postgresql.wal_level: 'logical'      | did you mean postgresql.parameters.wal_level?
@@ -62,6 +65,8 @@ class ConfigKeysTest {
   @ValueSource(
       strings = {
         "{'tls':1,'url':1,'tags':{},'pgbouncer':{'ttl':'soon'},'log_level':'x','max_retries':3}",
+        "{'archive_gap_dismissed':'0/1C000000','archive_keep_size':'8GB','archive_patience':'2min'}",
+        "{'archive_keep_size':0,'archive_patience':1}",
         "{'max_connections':5,'parameters':{}}",
         "{'synchronous_mode':'Quorum','maximum_lag_on_syncnode':-1,'master_stop_timeout':'30'}",
         "{'slots':{'a':null,'b':{},'c':false,'d':{'database':'d','plugin':'p','owner':'x'}}}",

@@ -243,6 +243,16 @@ public final class ArchiveKeeper implements AutoCloseable {
       Lineage lineage = primary.lineage();
       long fork = lineage.spans().get(lineage.spans().size() - 1).begin().bytes();
       ArchiveState state = stateFile.read().withArchived(0);
+      if (state.gapTo() > fork) {
+        // No restore to this timeline needs what the predecessor wrote beyond the fork.
+        List<Segments.File> before = segments.between(lineage, state.gapFrom(), fork);
+        state = ArchiveState.NONE;
+        for (Segments.File file : before) {
+          if (Segments.timeline(file.name()) != primary.timeline()) {
+            state = state.withGap(file);
+          }
+        }
+      }
       for (Segments.File file : segments.between(lineage, from, fork)) {
         Path path = primary.wal(file.name());
         if (Segments.timeline(file.name()) == primary.timeline()

@@ -170,7 +170,10 @@ final class Repair {
               "the archive has a gap: {} is not found there, and {}; older backups do not restore"
                   + " beyond it, so take a new one",
               file.name(),
-              Files.exists(kept) ? "is refused; a copy is " + kept : "is gone here");
+              Files.exists(kept)
+                  ? "is refused (if the archive has half of this file, remove that); a copy is "
+                      + kept
+                  : "is gone here");
         }
         return;
       }

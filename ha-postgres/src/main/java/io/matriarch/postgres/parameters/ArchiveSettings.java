@@ -31,7 +31,8 @@ public record ArchiveSettings(Duration patience, long keepBytes, Lsn dismissed) 
     }
     Optional<String> dismissed = cluster.value("archive_gap_dismissed").map(String::valueOf);
     if (dismissed.filter(lsn -> !lsn.matches("\\p{XDigit}{1,8}/\\p{XDigit}{1,8}")).isPresent()) {
-      cluster.refuse("archive_gap_dismissed", "is not an LSN", "write the one that check names");
+      cluster.refuse(
+          "archive_gap_dismissed", "is not an LSN", "write the gap's end that check names");
       dismissed = Optional.empty();
     }
     return new ArchiveSettings(
