@@ -468,6 +468,9 @@ class SuspensionTest {
     a.resource.fence();
     assertThat(leash.probe(member, WITHIN)).isEqualTo(Probe.GONE);
     assertThat(leash.probe(at(""), WITHIN)).isEqualTo(Probe.GONE);
+    assertThat(leash.probe(at("postgres://[::1%nowhere]:1/postgres"), WITHIN))
+        .as("a failed lookup says nothing")
+        .isEqualTo(Probe.ACCEPTS);
   }
 
   @Test

@@ -55,6 +55,10 @@ final class PortProbe {
       // A slow name server says nothing about the machine. The next probe has its answer.
       return Probe.ANSWERS;
     }
+    if (addresses.get().isEmpty()) {
+      // Java reports a name server that is away like a name that is gone.
+      return Probe.ACCEPTS;
+    }
     for (InetAddress address : addresses.get()) {
       Probe found = at(new InetSocketAddress(address, port), agentPort, deadline);
       if (found != Probe.GONE || System.nanoTime() - deadline >= 0) {

@@ -122,7 +122,7 @@ final class Heartbeats {
     if (!answer.get().names().answer(question.names())) {
       peer.objection =
           Optional.of(
-              "publishes an address at which another agent answers; correct its restapi.connect_address");
+              "has published an address that led to another agent; correct its restapi.connect_address and restart its agent");
       return;
     }
     peer.objection = Optional.empty();

@@ -1,8 +1,11 @@
 package io.matriarch.core.internal.peerlease;
 
+import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.peerlease.PeerMessage.Kind;
 import io.matriarch.core.internal.peerlease.PeerMessage.Names;
+import io.matriarch.core.internal.policy.ResourceFacts;
 import io.matriarch.core.internal.state.NodeState;
+import io.matriarch.core.internal.state.WakeTime;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Role;
 import java.time.Duration;
@@ -54,10 +57,15 @@ final class Voter {
         session,
         Duration.ZERO,
         Names.of(node, question.names().from()),
-        unfit(node));
+        unfit(node, question.kind(), now));
   }
 
-  private static String unfit(NodeState node) {
+  private static String unfit(NodeState node, Kind asked, MonoTime now) {
+    // Without a stream it falls too far behind to lead. A dead leader sends nothing to anybody.
+    if (asked != Kind.TAKE_OVER
+        && ResourceFacts.stalled(new Situation(node, now, new WakeTime(now)))) {
+      return "receives no WAL";
+    }
     boolean replicates =
         node.resource()
             .report()
