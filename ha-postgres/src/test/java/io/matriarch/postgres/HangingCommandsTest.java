@@ -121,15 +121,16 @@ class HangingCommandsTest {
             .node("a")
             .with(
                 c ->
-                    c.parameters(
-                        TestNode.parameters(
-                            Map.of(
-                                "archive_mode",
-                                "on",
-                                "archive_command",
-                                ("test -e %1$s && { test ! -e %1$s.%%f || sleep 20; }"
-                                        + " && ! mkdir %2$s/%%f.1 && cp %%p %2$s/%%f")
-                                    .formatted(open, archive)))));
+                    c.copyPatience(Duration.ofSeconds(2))
+                        .parameters(
+                            TestNode.parameters(
+                                Map.of(
+                                    "archive_mode",
+                                    "on",
+                                    "archive_command",
+                                    ("test -e %1$s && sleep 0.6 && { test ! -e %1$s.%%f || sleep 20; }"
+                                            + " && ! mkdir %2$s/%%f.1 && cp %%p %2$s/%%f")
+                                        .formatted(open, archive)))));
     a.primary();
     TestNode b = harness.node("b").cloneFrom(a);
     b.stop(StopMode.FAST);
