@@ -27,7 +27,6 @@ final class ServerList {
   private static final int MOST_DOUBLINGS = 3;
   private static final Duration ATTEMPT = Duration.ofSeconds(3);
   private static final Duration SLOW_ATTEMPT = Duration.ofSeconds(10);
-
   private static final Pattern IP_ADDRESS = Pattern.compile("[0-9.]+|.*:.*");
 
   private final List<InetSocketAddress> servers;

@@ -63,7 +63,7 @@ public final class ArchiveKeeper implements AutoCloseable {
     this.repair = new Repair(instance, stateFile, ofGap);
   }
 
-  /** Another member hears nothing from a leader that does not publish how far it has archived. */
+  /** A member that is tagged not to lead gets only the archive's entries, so none is news too. */
   public void mayLead(boolean tagsAllow) {
     mayLead = tagsAllow;
   }

@@ -99,10 +99,12 @@ final class Repair {
     for (Path file : ready) {
       boolean inherited = isInherited(file, primary);
       boolean there = Files.exists(file) && command.has(file, primary.segments());
-      // The command may also write to an archive that is down, and that restore_command does not
-      // read.
-      if (!there || !(command.onlyCopies() || inherited && tookHistory)) {
-        if (!there && !(inherited && Files.exists(file) && (works || hasBlockedForLong(file)))) {
+      // Another command may also write to a second archive, which restore_command does not read.
+      boolean archived = there && (command.onlyCopies() || inherited && tookHistory);
+      if (!archived) {
+        boolean mayPassOver =
+            there || inherited && Files.exists(file) && (works || hasBlockedForLong(file));
+        if (!mayPassOver) {
           break;
         }
         works = works || takesNewest(ready.subList(done + 1, ready.size()), primary, command);
