@@ -18,7 +18,9 @@ public final class GlobalOptions implements Runnable {
   @Option(
       names = {"-c", "--config-file"},
       paramLabel = "FILE",
-      description = "Configuration file (environment: PATRONICTL_CONFIG_FILE).")
+      description =
+          "Configuration file (environment: PATRONICTL_CONFIG_FILE). Default:"
+              + " ~/.config/patroni/patronictl.yaml, else /etc/matriarch.yml unless a store is named.")
   private Path configFile; // picocli completes file names only for a plain Path
 
   @Option(

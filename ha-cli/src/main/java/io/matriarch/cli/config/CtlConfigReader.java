@@ -15,11 +15,15 @@ import java.util.function.Consumer;
 /** Reads the configuration. Blocks for as long as reading files takes; no state. */
 public final class CtlConfigReader {
   private static final String VARIABLES = "PATRONI_";
+  private static final Path NODE_FILE = Path.of("/etc/matriarch.yml");
   private static final String WITH_PORT = ".*:\\d+";
 
   private CtlConfigReader() {}
 
   /**
+   * Reads the node's own {@code /etc/matriarch.yml} if there is no other file and nothing names a
+   * store. Another store may hold another cluster, which must not get this node's passwords.
+   *
    * @param file named by the operator; it must exist
    * @param byDefault read if it exists and none is named
    * @param environment its {@code PATRONI_} variables count more than the file
@@ -34,6 +38,17 @@ public final class CtlConfigReader {
       Optional<String> dcsUrl,
       boolean insecure,
       Consumer<String> warn) {
+    return read(file, byDefault, NODE_FILE, environment, dcsUrl, insecure, warn);
+  }
+
+  static CtlConfig read(
+      Optional<Path> file,
+      Path byDefault,
+      Path nodeFile,
+      Map<String, String> environment,
+      Optional<String> dcsUrl,
+      boolean insecure,
+      Consumer<String> warn) {
     file.filter(named -> !Files.isReadable(named))
         .ifPresent(
             missing -> {
@@ -43,6 +58,17 @@ public final class CtlConfigReader {
             });
     Optional<DcsUrl> url = dcsUrl.map(DcsUrl::parse);
     Optional<Path> used = file.or(() -> Optional.of(byDefault).filter(Files::isReadable));
+    if (used.isEmpty()
+        && url.isEmpty()
+        && Files.exists(nodeFile)
+        && store(document(used, environment, line -> {})).isEmpty()) {
+      if (!Files.isReadable(nodeFile)) {
+        throw new CtlException(
+            nodeFile
+                + ": cannot be read; run as root or as its owner, or name another file with -c");
+      }
+      used = Optional.of(nodeFile);
+    }
     Map<String, Object> document = document(used, environment, warn);
     return new CtlConfig(
         used.map(Path::toString).orElse(""),

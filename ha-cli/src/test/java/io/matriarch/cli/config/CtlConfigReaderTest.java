@@ -93,6 +93,37 @@ class CtlConfigReaderTest {
   }
 
   @Test
+  void the_file_of_the_node_is_read_unless_there_is_another() throws IOException {
+    Files.writeString(folder.resolve("node.yml"), FILE);
+    assertThat(read(Optional.empty(), Map.of(), Optional.empty()).scope()).contains("batman");
+    assertThat(read(Optional.empty(), Map.of("PATRONI_NAME", "n1"), Optional.empty()).scope())
+        .contains("batman");
+    assertThat(read(Optional.of(file("scope: named")), Map.of(), Optional.empty()).scope())
+        .contains("named");
+
+    Files.writeString(folder.resolve("default.yml"), "scope: personal");
+    assertThat(read(Optional.empty(), Map.of(), Optional.empty()).scope()).contains("personal");
+  }
+
+  @Test
+  void a_store_that_is_named_elsewhere_gets_nothing_from_the_file_of_the_node() throws IOException {
+    Files.writeString(folder.resolve("node.yml"), FILE);
+
+    assertThat(
+            List.of(
+                read(Optional.empty(), Map.of(), Optional.of("zookeeper://other")),
+                read(
+                    Optional.empty(),
+                    Map.of("PATRONI_ZOOKEEPER_HOSTS", "other:2181"),
+                    Optional.empty())))
+        .allSatisfy(
+            config -> {
+              assertThat(config.scope()).isEmpty();
+              assertThat(config.access().username()).isEmpty();
+            });
+  }
+
+  @Test
   void a_file_that_is_named_must_be_there() {
     Path missing = folder.resolve("missing.yml");
 
@@ -115,7 +146,13 @@ class CtlConfigReaderTest {
   private CtlConfig read(
       Optional<Path> file, Map<String, String> environment, Optional<String> url) {
     return CtlConfigReader.read(
-        file, folder.resolve("none.yml"), environment, url, false, line -> {});
+        file,
+        folder.resolve("default.yml"),
+        folder.resolve("node.yml"),
+        environment,
+        url,
+        false,
+        line -> {});
   }
 
   private Path file(String text) throws IOException {
