@@ -45,7 +45,7 @@ try_packages() {
   local trial=$PWD/$logs/packages
   rm -rf "$trial" && mkdir -p "$trial/memory" &&
     cp -l "$1"/matriarch_*.deb "$1"/matriarch-*-linux-*.tar.gz "$trial" &&
-    cp system-tests/package/trial docs/install.md "$(etcd_program)" "$trial" &&
+    cp system-tests/package/trial system-tests/package/node.yml "$(etcd_program)" "$trial" &&
     in_debian "$bare_debian" bash /trial/trial
 }
 

@@ -1,23 +1,23 @@
-# One Matriarch node. Every node of a cluster has a file of its own; scope, namespace and the store are
-# the same in all of them, name and addresses differ. Instead of one file a directory of them may be
-# named. Variables such as PATRONI_NAME or PATRONI_SUPERUSER_PASSWORD count more than a file.
+# One Matriarch node, as docs/install.md sets it up. That guide makes the certificates, replaces the three
+# passwords and prepares pgBackRest. The files of a cluster's nodes differ in name, addresses and data_dir.
+# Variables such as PATRONI_NAME or PATRONI_SUPERUSER_PASSWORD override the file.
 #
-# `matriarch --validate-config FILE` names everything that is wrong with a file. SIGHUP, or a POST to
-# /reload, has it read again; what counts only from the next start on is named in the log then.
+# `matriarch --validate-config FILE` checks it. `systemctl reload matriarch` reads it again, and the log
+# then names the keys that need a restart of the agent.
 
 scope: demo                 # name of the cluster
 #namespace: service         # first part of the path of all keys in the store
 name: node1                 # name of this node, unique in the cluster
 
 restapi:
-  listen: 0.0.0.0:8008
+  listen: 10.0.0.1:8008
   connect_address: 10.0.0.1:8008      # where the other members reach it
-  #authentication:          # who changes something must know these
-  #  username: operator
-  #  password: change-me-first
-  #certfile: /etc/matriarch/node1.crt # with it the API speaks HTTPS; read again at every reload
-  #keyfile: /etc/matriarch/node1.key  # by default in certfile
-  #keyfile_password: change-me-too
+  authentication:           # for requests that change something; the same on all nodes
+    username: operator
+    password: change-me-1
+  certfile: /etc/matriarch/node.crt   # turns HTTPS on; read again at every reload
+  keyfile: /etc/matriarch/node.key
+  #keyfile_password: secret
   #cafile: /etc/matriarch/ca.crt      # who signs the certificates of clients
   #verify_client: optional  # none, optional (for requests that change something) or required
   #ciphers: ECDHE-RSA-AES256-GCM-SHA384
@@ -31,37 +31,39 @@ restapi:
   #server_tokens: Minimal   # Original, ProductOnly or Minimal
 
 # How this node, and tools for operators, ask the REST API of other members.
-#ctl:
-#  authentication:          # by default those of restapi
-#    username: operator
-#    password: change-me-first
-#  cacert: /etc/matriarch/ca.crt
-#  certfile: /etc/matriarch/node1.crt
-#  keyfile: /etc/matriarch/node1.key
-#  insecure: false          # true: certificates of members are not verified by tools
+ctl:
+  cacert: /etc/matriarch/ca.crt
+  certfile: /etc/matriarch/node.crt   # without it the agent does not verify the other members
+  keyfile: /etc/matriarch/node.key
+  #authentication:          # by default that of restapi
+  #  username: operator
+  #  password: secret
+  #insecure: false          # true: matriarchctl does not verify the members
 
-# For etcd (3.4 or newer) write etcd3 instead; its servers' usual port is 2379. With TLS it has
-# protocol: https, cacert, cert and key beside hosts; with users username and password.
-zookeeper:
-  hosts:
-    - 10.0.0.11:2181
-    - 10.0.0.12:2181
-    - 10.0.0.13:2181
-  # tick_time: 2000         # milliseconds, the servers' longest tickTime; a ttl below ten needs a shorter one
+# The store. Instead of etcd3, the section may be zookeeper, consul or kubernetes: see docs/stores.md.
+etcd3:
+  hosts: ['10.0.0.1:2379', '10.0.0.2:2379', '10.0.0.3:2379']
+  protocol: https
+  cacert: /etc/matriarch/ca.crt
+  cert: /etc/matriarch/node.crt
+  key: /etc/matriarch/node.key
 
 # Read only by the node that creates the cluster.
 bootstrap:
   dcs:                      # first dynamic configuration; lives in the store from then on
-    ttl: 30                 # seconds a leader may be silent before another takes over
-    loop_wait: 10
-    retry_timeout: 10
-    fast_failover: on       # replaces a primary whose machine is gone in about two seconds. Without
-                            # synchronous_mode, a network outage of that length can then lose commits
-    maximum_lag_on_failover: 1048576    # bytes; who is further behind does not take over
+    synchronous_mode: true  # a commit waits for a replica, so a failover does not lose it
+    fast_failover: true     # replaces a primary whose machine is gone within a few seconds
+    #synchronous_mode_strict: true      # commits wait while there is no replica
+    #failsafe_mode: true    # the primary goes on without the store, while all members answer
+    #ttl: 30                # seconds for which the leader lock lasts without a renewal
     postgresql:
       use_pg_rewind: true
       parameters:
-        max_connections: 100
+        archive_mode: 'on'
+        archive_command: pgbackrest --stanza=demo archive-push "%p"
+        archive_timeout: 60
+      recovery_conf:
+        restore_command: pgbackrest --stanza=demo archive-get %f "%p"
   #method: restore          # by default initdb
   #restore:
   #  command: /usr/bin/pgbackrest --stanza=demo restore
@@ -74,9 +76,9 @@ bootstrap:
     - data-checksums
 
 postgresql:
-  listen: 0.0.0.0:5432
+  listen: 10.0.0.1:5432
   connect_address: 10.0.0.1:5432      # where clients and the other members reach it
-  data_dir: /var/lib/postgresql/demo
+  data_dir: /var/lib/postgresql/node1
   bin_dir: /usr/lib/postgresql/15/bin # without it the programs are looked for on the PATH
   #bin_name:                # where the programs have other names
   #  pg_rewind: pg_rewind
@@ -112,21 +114,25 @@ postgresql:
   authentication:
     superuser:
       username: postgres
-      password: change-me
-      #sslmode: verify-full
-      #sslrootcert: /etc/matriarch/ca.crt
+      password: change-me-2
+      sslmode: verify-full
+      sslrootcert: /etc/matriarch/ca.crt
     replication:
       username: replicator
-      password: change-me-too
+      password: change-me-3
+      sslmode: verify-full
+      sslrootcert: /etc/matriarch/ca.crt
     #rewind:                # by default the superuser
     #  username: rewinder
-    #  password: change-me-as-well
+    #  password: secret
   parameters:
-    shared_buffers: 128MB
+    ssl: 'on'
+    ssl_cert_file: /etc/matriarch/node.crt
+    ssl_key_file: /etc/matriarch/node.key
   pg_hba:
     - local all all peer
-    - host replication replicator 10.0.0.0/24 scram-sha-256
-    - host all all 10.0.0.0/24 scram-sha-256
+    - hostssl replication replicator samenet scram-sha-256
+    - hostssl all all samenet scram-sha-256
   #pg_ident:
   #  - local root postgres
   #parameters_replica:      # also _primary and _standby_leader; likewise pg_hba_ and pg_ident_

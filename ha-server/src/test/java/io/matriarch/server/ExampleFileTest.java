@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 @DisplayName("The commented configuration of the distribution")
 class ExampleFileTest {
   private static final Path FILE = Path.of("src/main/dist/etc/matriarch.yml");
-  private static final Set<String> STORES = Set.of("zookeeper");
+  private static final Set<String> STORES = Set.of("etcd3");
 
   @TempDir private Path folder;
 
@@ -22,6 +22,17 @@ class ExampleFileTest {
   @DisplayName("is right as it is")
   void isRight() throws Exception {
     assertThat(ServerConfig.read(ConfigSource.file(FILE).read(), STORES).warnings()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("has the values that the installation guide prints")
+  void agreesWithTheGuide() throws Exception {
+    String guide = Files.readString(Path.of("../docs/install.md"));
+    String block = guide.split("```yaml\n", 2)[1].split("```", 2)[0];
+    Path printed = Files.writeString(folder.resolve("printed.yml"), block);
+
+    assertThat(ConfigSource.file(FILE).read().values())
+        .isEqualTo(ConfigSource.file(printed).read().values());
   }
 
   @Test
