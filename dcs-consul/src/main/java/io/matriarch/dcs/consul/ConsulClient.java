@@ -132,6 +132,11 @@ final class ConsulClient {
             .build();
   }
 
+  /** {@code host:port} of the Consul agent. */
+  String address() {
+    return origin.substring(origin.indexOf("//") + 2) + ":" + port;
+  }
+
   private static ThreadFactory daemons(String name) {
     return task -> {
       Thread thread = new Thread(task, name);

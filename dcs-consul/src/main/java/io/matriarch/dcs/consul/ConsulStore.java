@@ -399,8 +399,12 @@ final class ConsulStore extends RequestStore implements PeerLeaseStore, SharedLe
   @Override
   public StoreServers servers(Call call) throws StoreException {
     checkOpen();
-    return StoreServers.of(
-        Json.array(client.get("/v1/status/peers", call).body()).map(List::size).orElse(0));
+    return new StoreServers(
+        Json.array(client.get("/v1/status/peers", call).body()).map(List::size).orElse(0),
+        List.of(),
+        List.of(),
+        false,
+        List.of(client.address()));
   }
 
   @Override

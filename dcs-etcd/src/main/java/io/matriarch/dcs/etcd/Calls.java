@@ -31,8 +31,14 @@ final class Calls {
   private final Ticker ticker;
   private final ScheduledExecutorService timer;
   private final VersionCheck versions;
+  private final Optional<Discovery> discovery;
 
-  Calls(Servers servers, Ticker ticker, ScheduledExecutorService timer) {
+  Calls(
+      Servers servers,
+      Optional<Discovery> discovery,
+      Ticker ticker,
+      ScheduledExecutorService timer) {
+    this.discovery = discovery;
     this.servers = servers;
     this.ticker = ticker;
     this.timer = timer;
@@ -121,6 +127,7 @@ final class Calls {
           order.subList(0, order.indexOf(winner)).forEach(servers::failed);
         }
         versions.begin(servers.known(), winner);
+        discovery.ifPresent(it -> it.answered(winner));
         return answer;
       } catch (Failure failure) {
         Attempt.Route last = attempt.route();

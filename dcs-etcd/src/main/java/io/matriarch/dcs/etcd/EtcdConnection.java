@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -33,6 +34,7 @@ final class EtcdConnection implements StoreConnection {
   private final Ticker ticker;
   private final ScheduledExecutorService timer = newTimer();
   private final Servers servers;
+  private final Optional<Discovery> discovery;
   private final Calls calls;
   private final Backoff backoff;
   private final V2Keys v2Keys;
@@ -45,7 +47,9 @@ final class EtcdConnection implements StoreConnection {
     this.ticker = ticker;
     backoff = new Backoff(EtcdStore.NAME, ticker);
     servers = new Servers(settings.addresses(), settings.access(), timer);
-    calls = new Calls(servers, ticker, timer);
+    discovery =
+        settings.proxied() ? Optional.empty() : Optional.of(new Discovery(servers, ticker, timer));
+    calls = new Calls(servers, discovery, ticker, timer);
     v2Keys = new V2Keys(section, servers);
     elections = new EtcdElections(calls);
   }
@@ -164,6 +168,7 @@ final class EtcdConnection implements StoreConnection {
   }
 
   private void shutDown() {
+    discovery.ifPresent(Discovery::close);
     servers.close();
     timer.shutdownNow();
   }

@@ -1,6 +1,7 @@
 package io.matriarch.dcs.etcd;
 
 import io.matriarch.core.config.UnknownSettings;
+import io.matriarch.core.config.Values;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -20,13 +21,16 @@ import org.slf4j.LoggerFactory;
  * @param section its name, for messages
  * @param addresses finds the servers' addresses, again whenever it is asked
  * @param access what they want to see
+ * @param proxied whether the addresses are proxies, which must not be bypassed
  */
 record EtcdSettings(
-    String section, Supplier<CompletableFuture<List<Address>>> addresses, Access access) {
+    String section,
+    Supplier<CompletableFuture<List<Address>>> addresses,
+    Access access,
+    boolean proxied) {
   static final int DEFAULT_PORT = 2379;
   private static final Logger LOG = LoggerFactory.getLogger(EtcdSettings.class);
 
-  /** {@code use_proxies} asks for what is always done: only the given addresses are used. */
   private static final List<String> KNOWN =
       List.of(
           "host",
@@ -86,8 +90,9 @@ record EtcdSettings(
     Optional<Matcher> url =
         given.text("proxy").or(() -> given.text("url")).map(text -> url(given, text));
     Access access = new Access(credentials(given, url), new EtcdTls(name, section));
+    boolean proxied = isProxied(given);
     if (url.isPresent()) {
-      return fixed(name, List.of(address(given, "url", url.get(), tls)), access);
+      return fixed(name, List.of(address(given, "url", url.get(), tls)), access, proxied);
     }
     Optional<String> domain =
         Stream.of("srv", "discovery_srv", "srv_domain")
@@ -96,7 +101,7 @@ record EtcdSettings(
     if (domain.isPresent()) {
       SrvRecords records =
           new SrvRecords(domain.get(), given.text("srv_suffix").orElse(""), access.tls());
-      return new EtcdSettings(name, records::find, access);
+      return new EtcdSettings(name, records::find, access, proxied);
     }
     List<Address> servers = new ArrayList<>();
     String key = section.containsKey("hosts") ? "hosts" : "host";
@@ -107,16 +112,32 @@ record EtcdSettings(
       throw given.wrong(
           "hosts", " is missing: give a list such as [etcd1:2379, etcd2:2379, etcd3:2379]");
     }
-    return fixed(name, List.copyOf(servers), access);
+    return fixed(name, List.copyOf(servers), access, proxied);
   }
 
   static List<String> unknown(String name, Map<String, Object> section) {
     return UnknownSettings.of(name, section.keySet(), KNOWN);
   }
 
-  private static EtcdSettings fixed(String name, List<Address> servers, Access access) {
+  private static EtcdSettings fixed(
+      String name, List<Address> servers, Access access, boolean proxied) {
     CompletableFuture<List<Address>> known = CompletableFuture.completedFuture(servers);
-    return new EtcdSettings(name, () -> known, access);
+    return new EtcdSettings(name, () -> known, access, proxied);
+  }
+
+  /** The address in a URL that etcd lists; empty for a Unix socket. */
+  static Optional<Address> advertised(String url) {
+    return Optional.of(SERVER.matcher(url))
+        .filter(parts -> parts.matches() && parts.group("scheme") != null)
+        .map(parts -> address(new Given("etcd", Map.of()), "clientURLs", parts, false));
+  }
+
+  /**
+   * Released versions took any {@code use_proxies}, so a value that is not false counts as true.
+   */
+  private static boolean isProxied(Given given) {
+    return given.text("proxy").isPresent()
+        || given.text("use_proxies").filter(text -> Values.bool(text).orElse(true)).isPresent();
   }
 
   private static boolean isHttps(Given given) {

@@ -63,6 +63,13 @@ final class Server {
     return address;
   }
 
+  /** A server at another address that is shown the same credentials. */
+  synchronized Server at(Address other) {
+    Server server = new Server(other, access, timer);
+    server.anonymous = anonymous;
+    return server;
+  }
+
   /** The address in a spelling that the JVM looks up again after a failure. */
   Address dialled() {
     return new Address(names.toDial(address.host()), address.port(), address.tls());

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -34,13 +35,13 @@ final class ServerStates {
       Client client = servers.get(0).client();
       within = call.remaining(connection.ticker().now());
       CompletableFuture<MemberListResponse> members =
-          limited(connection, within, () -> client.getClusterClient().listMember());
+          limited(connection.timer(), within, () -> client.getClusterClient().listMember());
       Map<Server, CompletableFuture<StatusResponse>> states = new LinkedHashMap<>();
       for (Server server : servers) {
         states.put(
             server,
             limited(
-                connection,
+                connection.timer(),
                 within,
                 () -> client.getMaintenanceClient().statusMember(server.target())));
       }
@@ -74,13 +75,18 @@ final class ServerStates {
     }
     Collections.sort(silent);
     Collections.sort(faulty);
-    return new StoreServers(voters, silent, faulty, full);
+    return new StoreServers(
+        voters,
+        silent,
+        faulty,
+        full,
+        states.keySet().stream().map(Server::toString).sorted().toList());
   }
 
-  private static <T> CompletableFuture<T> limited(
-      EtcdConnection connection, Duration within, Supplier<CompletableFuture<T>> request) {
+  static <T> CompletableFuture<T> limited(
+      ScheduledExecutorService timer, Duration within, Supplier<CompletableFuture<T>> request) {
     Context.CancellableContext limit =
-        Context.ROOT.withDeadlineAfter(within.toNanos(), TimeUnit.NANOSECONDS, connection.timer());
+        Context.ROOT.withDeadlineAfter(within.toNanos(), TimeUnit.NANOSECONDS, timer);
     Context before = limit.attach();
     try {
       return request

@@ -2,7 +2,9 @@ package io.matriarch.dcs.etcd;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
@@ -11,6 +13,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * All servers of one ensemble, and which of them is asked: everybody stays with one until it fails
@@ -22,6 +25,8 @@ final class Servers {
   private final List<Runnable> moved = new CopyOnWriteArrayList<>();
   private Access access;
   private CompletableFuture<List<Address>> found;
+  private List<Address> configured = List.of();
+  private List<Address> learned = List.of();
   private List<Server> all = List.of();
   private int current;
   private boolean lookingAnew;
@@ -72,6 +77,21 @@ final class Servers {
   /** All whose addresses are known. */
   synchronized List<Server> known() {
     return all;
+  }
+
+  /** The addresses that the configuration names, directly or by SRV records. */
+  synchronized List<Address> configured() {
+    return configured;
+  }
+
+  /** Uses these beside the configured ones; false if they are the same as before. */
+  synchronized boolean learn(List<Address> others) {
+    if (learned.equals(others)) {
+      return false;
+    }
+    learned = others;
+    arrange();
+    return true;
   }
 
   /** Everybody connects anew, with these credentials. */
@@ -155,18 +175,33 @@ final class Servers {
   }
 
   private synchronized List<Server> inOrder(List<Address> list) {
-    if (!all.stream().map(Server::address).toList().equals(list)) {
-      all.forEach(Server::close);
-      all = list.stream().map(address -> new Server(address, access, timer)).toList();
-      // Not all nodes shall ask the same one.
-      current = ThreadLocalRandom.current().nextInt(all.size());
-      if (closed) {
-        all.forEach(Server::close);
-      }
+    if (!configured.equals(list)) {
+      // Other SRV records may name another etcd, whose servers must not be mixed with these.
+      learned = List.of();
+      configured = list;
+      arrange();
     }
     List<Server> order = new ArrayList<>(all.subList(current, all.size()));
     order.addAll(all.subList(0, current));
     return order;
+  }
+
+  /** A server that stays keeps its connection, and is still the one that is asked. */
+  private void arrange() {
+    Map<Address, Server> former = new HashMap<>();
+    all.forEach(server -> former.put(server.address(), server));
+    List<Address> wanted = Stream.concat(configured.stream(), learned.stream()).distinct().toList();
+    int stays = all.isEmpty() ? -1 : wanted.indexOf(all.get(current).address());
+    all =
+        wanted.stream()
+            .map(it -> former.containsKey(it) ? former.remove(it) : new Server(it, access, timer))
+            .toList();
+    former.values().forEach(Server::close);
+    // Not all nodes shall ask the same one.
+    current = stays >= 0 ? stays : ThreadLocalRandom.current().nextInt(all.size());
+    if (closed) {
+      all.forEach(Server::close);
+    }
   }
 
   private static Failure notFound(String why, Throwable cause) {

@@ -20,6 +20,7 @@ import io.matriarch.testkit.tck.Link;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
@@ -140,7 +141,15 @@ class EnsembleTest {
     try (Link a = new Link(servers.get(0).port());
         Link b = new Link(servers.get(1).port());
         Link c = new Link(servers.get(2).port());
-        EtcdStore far = Given.store("far", "a", List.of(a.address(), b.address(), c.address()))) {
+        EtcdStore far =
+            Given.store(
+                "far",
+                "a",
+                Map.of(
+                    "use_proxies",
+                    true,
+                    "hosts",
+                    List.of(a.address(), b.address(), c.address())))) {
       LeaseResult.Held held = held(far.acquire(claim("a"), patient()));
       List.of(a, b, c).forEach(link -> link.delayAnswers(Duration.ofMillis(2100)));
 

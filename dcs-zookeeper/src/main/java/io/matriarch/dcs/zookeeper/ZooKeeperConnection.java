@@ -54,6 +54,13 @@ final class ZooKeeperConnection implements StoreConnection {
             (elections, call) -> ZooKeeperStore.round(shared, elections, ticker.now(), call));
   }
 
+  /** {@code host:port} of each configured server. */
+  List<String> addresses() {
+    return servers.all().stream()
+        .map(it -> it.getHostString().replaceFirst(".*:.*", "[$0]") + ":" + it.getPort())
+        .toList();
+  }
+
   @Override
   public ClusterStore cluster(ClusterId cluster, NodeName node) {
     return store(cluster);

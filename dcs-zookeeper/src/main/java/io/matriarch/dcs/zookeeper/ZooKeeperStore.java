@@ -258,7 +258,7 @@ public final class ZooKeeperStore
     ZooKeeperSession session = connection.shared().connected(call);
     Reply<Node> config = session.await(session.get(ZooDefs.CONFIG_NODE), call);
     if (config.is(Code.NONODE) || config.is(Code.NOAUTH)) {
-      return StoreServers.UNTOLD;
+      return new StoreServers(0, List.of(), List.of(), false, connection.addresses());
     }
     if (!config.ok()) {
       throw ZooKeeperFailures.ofRead(config.code(), ZooDefs.CONFIG_NODE);
@@ -266,7 +266,8 @@ public final class ZooKeeperStore
     // A standalone server lists nobody.
     long voters =
         config.body().text().lines().filter(line -> line.contains(":participant")).count();
-    return StoreServers.of((int) Math.max(1, voters));
+    return new StoreServers(
+        (int) Math.max(1, voters), List.of(), List.of(), false, connection.addresses());
   }
 
   @Override

@@ -9,8 +9,10 @@ import java.util.List;
  * @param silent addresses of servers that were asked and did not answer
  * @param faulty servers whose version has a known fault, each with its version and address
  * @param full the store refuses writes for lack of space, so that nobody can take the leader lock
+ * @param known {@code host:port} of each server that this client would ask; empty if not told
  */
-public record StoreServers(int count, List<String> silent, List<String> faulty, boolean full) {
+public record StoreServers(
+    int count, List<String> silent, List<String> faulty, boolean full, List<String> known) {
   /** The answer of a store that does not tell of its servers. */
   public static final StoreServers UNTOLD = of(0);
 
@@ -18,6 +20,19 @@ public record StoreServers(int count, List<String> silent, List<String> faulty, 
   public StoreServers {
     silent = List.copyOf(silent);
     faulty = List.copyOf(faulty);
+    known = List.copyOf(known);
+  }
+
+  /**
+   * For a store that does not tell its servers' addresses.
+   *
+   * @param count how many servers vote
+   * @param silent addresses of servers that did not answer
+   * @param faulty servers whose version has a known fault
+   * @param full the store refuses writes for lack of space
+   */
+  public StoreServers(int count, List<String> silent, List<String> faulty, boolean full) {
+    this(count, silent, faulty, full, List.of());
   }
 
   /**
