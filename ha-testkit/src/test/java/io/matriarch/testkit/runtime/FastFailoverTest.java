@@ -70,7 +70,7 @@ class FastFailoverTest {
 
             @Override
             public MonoTime inheritedSuspension(Duration within) throws ResourceException {
-              if (questions.incrementAndGet() < 3) {
+              if (questions.incrementAndGet() < 3 || !hasWrittenItsDocument(cluster, "a")) {
                 throw new ResourceException("no answer in time");
               }
               return limit.get();
@@ -79,6 +79,33 @@ class FastFailoverTest {
 
       await().atMost(PATIENCE).until(() -> limit.get().equals(MonoTime.MAX));
     }
+  }
+
+  @Test
+  void itIsNotInForceUntilOneOfTheVotersCouldTakeOver() {
+    try (TestCluster cluster = new TestCluster()) {
+      HaNode leader = cluster.nodes.get(add(cluster, "a"));
+      await().atMost(PATIENCE).until(() -> cluster.primary().isPresent());
+
+      add(cluster, NodeName.of("b"), Optional.empty());
+      await()
+          .atMost(PATIENCE)
+          .until(() -> leader.status().fastFailover().reason().startsWith("b could not take over"));
+
+      add(cluster, "c");
+      await().atMost(PATIENCE).until(() -> leader.status().fastFailover().voters().size() == 2);
+    }
+  }
+
+  /** No process leaves an order behind before it has. */
+  private static boolean hasWrittenItsDocument(TestCluster cluster, String name) {
+    return cluster
+        .nodes
+        .get(NodeName.of(name))
+        .status()
+        .fastFailover()
+        .reason()
+        .startsWith("waiting for a replica");
   }
 
   private NodeName add(TestCluster cluster, String name) {
@@ -90,6 +117,10 @@ class FastFailoverTest {
   }
 
   private static void add(TestCluster cluster, NodeName self, Suspender suspender) {
+    add(cluster, self, Optional.of(suspender));
+  }
+
+  private static void add(TestCluster cluster, NodeName self, Optional<Suspender> suspender) {
     String name = self.value();
     FakeResource resource = new FakeResource();
     String config = "{\"fast_failover\": true, \"loop_wait\": 1, \"ttl\": " + TTL.toSeconds() + "}";
@@ -104,7 +135,7 @@ class FastFailoverTest {
                 Tags.NONE,
                 Optional.of(config),
                 false));
-    builder.fastFailover(suspender);
+    suspender.ifPresent(builder::fastFailover);
     HaNode node =
         builder
             .store(cluster.store.client(self))

@@ -162,6 +162,18 @@ class FastFailoverSimTest {
   }
 
   @Test
+  void itIsNotInForceWhileTheVotersCannotReachEachOther() {
+    List<PlannedFault> faults =
+        List.of(Calm.of(NEXT, Fault.PARTITION, 0, 10), ofLeader(Fault.NODE_CRASH, 14, 8));
+    RunResult run = run(1, Calm.fast(3, Replication.SYNC, false, 0, faults));
+
+    assertThat(time(run, "PEER LEASE Put") - time(run, "FAULT")).isBetween(2.0, 6.0);
+    assertThat(sinceTheFaults(run).map(TraceLine::text))
+        .anyMatch(line -> line.contains("does not reach the REST API"));
+    assertThat(time(run, "BECOMING PRIMARY") - time(run, "FAULT")).isLessThan(14 + 3.5);
+  }
+
+  @Test
   void aSecondFaultSoonAfterTheFirstCostsNoMore() {
     List<PlannedFault> faults =
         List.of(ofLeader(Fault.NODE_CRASH, 0, 30), ofLeader(Fault.NODE_CRASH, 8, 20));
@@ -173,6 +185,17 @@ class FastFailoverSimTest {
                 .map(line -> line.worldNanos() / 1e9 - time(run, "FAULT")))
         .hasSize(2)
         .allMatch(seconds -> seconds < 8 + 3.5);
+  }
+
+  @Test
+  void deadMachinesAreNoReasonForCaution() {
+    List<PlannedFault> faults =
+        Stream.of(0, 8, 16).map(at -> ofLeader(Fault.NODE_CRASH, at, 30 - at)).toList();
+    RunResult run = run(1, Calm.fast(5, Replication.ASYNC, false, 0, faults));
+
+    assertThat(sinceTheFaults(run).filter(line -> line.text().startsWith("PROMOTED ")))
+        .hasSize(3)
+        .allMatch(line -> line.worldNanos() / 1e9 - time(run, "FAULT") < 16 + 5);
   }
 
   /** The only voter lacks the vote of the replica that is gone. */

@@ -5,6 +5,7 @@ import io.matriarch.core.internal.peerlease.PeerMessage.Kind;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,8 @@ final class Heartbeats {
     MonoTime steadySince = MonoTime.MAX;
     Optional<String> objection = Optional.empty();
     String unfit = "";
+    boolean barred;
+    List<String> unreached = List.of();
   }
 
   Heartbeats(long firstNumber, List<PeerLeaseEffect> effects) {
@@ -127,6 +130,8 @@ final class Heartbeats {
     }
     peer.objection = Optional.empty();
     peer.unfit = answer.get().unfit().matches("[\\w ]{0,40}") ? answer.get().unfit() : "is unfit";
+    peer.barred = answer.get().barred();
+    peer.unreached = answer.get().unreached();
     if (!now.isBefore(peer.answeredAt.plus(new PeerLeaseTimes(question.length()).margin()))) {
       peer.steadySince = now;
       hurry();
@@ -198,6 +203,41 @@ final class Heartbeats {
         .filter(entry -> among.test(entry.getKey()) && !entry.getValue().unfit.isEmpty())
         .map(entry -> entry.getKey() + " " + entry.getValue().unfit)
         .findFirst();
+  }
+
+  /**
+   * Says why none of these voters would take over, by what they have told. What the store shows,
+   * tags and too few standbys, is left to {@link io.matriarch.core.api.FastFailover}.
+   */
+  Optional<String> noTakeOver(Situation s, List<NodeName> voters) {
+    Optional<String> why = Optional.empty();
+    for (NodeName name : voters) {
+      if (!peers.get(name).member.tags().nofailover()
+          && s.sync().map(sync -> sync.lists(name)).orElse(true)) {
+        why = obstacle(s, peers.get(name), voters).map(what -> name + " " + what);
+        if (why.isEmpty()) {
+          break;
+        }
+      }
+    }
+    return why;
+  }
+
+  private static Optional<String> obstacle(Situation s, Peer peer, List<NodeName> voters) {
+    if (peer.barred) {
+      return Optional.of(
+          "could not take over; see its log for its leash, watchdog and last rewind");
+    }
+    List<NodeName> reached = new ArrayList<>(voters);
+    boolean enough =
+        !reached.removeIf(name -> peer.unreached.contains(name.value()))
+            || reached.size() > voters.size() - PeerLeases.grantsNeeded(voters.size())
+                && TakeOverAttempt.canElect(s, reached.stream());
+    return enough
+        ? Optional.empty()
+        : Optional.of(
+            "does not reach the REST API of "
+                + voters.stream().filter(name -> !reached.contains(name)).toList());
   }
 
   boolean anyRefused() {

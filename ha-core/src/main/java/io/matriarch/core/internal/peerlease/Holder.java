@@ -50,7 +50,6 @@ final class Holder {
   private String reason = "";
   private MonoTime notBefore = MonoTime.MIN;
   private MonoTime troubledAt = MonoTime.MIN;
-  private String takenOver = "";
   private boolean writing;
 
   /** The peer lease that the write under way gives up. */
@@ -111,13 +110,6 @@ final class Holder {
   }
 
   void step(Situation s) {
-    PeerLeases.document(s)
-        .filter(document -> !document.takenOverBy().isEmpty() && !document.id().equals(takenOver))
-        .ifPresent(
-            document -> {
-              takenOver = document.id();
-              troubled(s);
-            });
     if (phase == Phase.FREE) {
       prepare(s);
     }
@@ -162,21 +154,19 @@ final class Holder {
       return;
     }
     if (!s.reached(notBefore)) {
-      reason =
-          suspenderProblem.orElse(
-              "writes were suspended, or a leader replaced, twice in a short time");
+      reason = suspenderProblem.orElse("writes were suspended twice in a short time");
       return;
     }
     heartbeats.send(s, Kind.HEARTBEAT, List.of(), times);
     List<NodeName> steady = heartbeats.steady(s.now(), times);
+    Optional<String> objection = heartbeats.objection().or(() -> heartbeats.noTakeOver(s, steady));
     reason =
-        heartbeats
-            .objection()
+        objection
             .or(() -> suspenderProblem)
             .or(() -> heartbeats.unfit(any -> true))
             .orElse("waiting for a replica that answers in time");
     // Only over an own document can a later process tell that nobody has taken over.
-    if (heartbeats.objection().isEmpty()
+    if (objection.isEmpty()
         && !steady.isEmpty()
         && !heartbeats.awaitsAnother(s.now(), times)
         && isSettled(s)
@@ -298,6 +288,7 @@ final class Holder {
     return obstacle(s)
         .or(heartbeats::objection)
         .or(() -> heartbeats.unfit(voters::contains))
+        .or(() -> heartbeats.noTakeOver(s, voters))
         .or(() -> Optional.of("the peer lease is being made anew").filter(any -> changed));
   }
 

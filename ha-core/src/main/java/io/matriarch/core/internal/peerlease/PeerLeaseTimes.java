@@ -33,7 +33,7 @@ record PeerLeaseTimes(Duration length) {
     return times(5);
   }
 
-  /** Two suspensions or take-overs within this time are a series. */
+  /** Two suspensions within this time are a series. */
   Duration series() {
     return times(60);
   }

@@ -23,6 +23,7 @@ public final class PeerLeases {
   private final boolean complete;
   private final Voter voter;
   private final Holder holder;
+  private final VoterLinks links = new VoterLinks(effects);
   private Optional<TakeOverAttempt> attempt = Optional.empty();
 
   /** The end of the grant whose silence has caused a read of the store. */
@@ -57,6 +58,9 @@ public final class PeerLeases {
     if (stored) {
       holder.step(s);
     }
+    if (complete && now.isBefore(voter.grantedUntil())) {
+      voter.times().ifPresent(times -> links.step(s, times));
+    }
     attempt = attempt.filter(TakeOverAttempt::isCurrent);
     // The silent machine may hold our server of the store: an early read finds another in time.
     if (complete
@@ -84,7 +88,7 @@ public final class PeerLeases {
 
   /** Answers another member's message. */
   public PeerMessage answer(PeerMessage question, NodeState state, MonoTime now) {
-    return voter.answer(question, state, now);
+    return voter.answer(question, state, complete, links.unreached(), now);
   }
 
   /** Takes in a member's answer; empty if it was silent. */
@@ -97,6 +101,8 @@ public final class PeerLeases {
                       answer.kind() == Kind.YES && answer.lease().equals(send.message().lease()))
               .filter(answer -> answer.names().answer(send.message().names()));
       attempt.ifPresent(it -> it.answered(send, yes, now));
+    } else if (send.message().lease().equals(VoterLinks.ID)) {
+      text.flatMap(PeerMessage::parse).ifPresent(answer -> links.answered(send, answer));
     } else {
       text.ifPresent(answer -> holder.answered(send, answer, now));
     }

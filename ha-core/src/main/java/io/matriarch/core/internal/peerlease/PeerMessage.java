@@ -4,6 +4,7 @@ import io.matriarch.core.config.Json;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.model.NodeName;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -17,9 +18,18 @@ import java.util.TreeMap;
  * @param length the peer lease's {@link PeerLeaseTimes#length}; zero in an answer
  * @param names who speaks to whom
  * @param unfit in an answer, why the voter would be of no use in an election; else empty
+ * @param barred in an answer, that the voter may vote but could not lead
+ * @param unreached in an answer, the replicas that do not answer the voter
  */
 public record PeerMessage(
-    Kind kind, String lease, long session, Duration length, Names names, String unfit) {
+    Kind kind,
+    String lease,
+    long session,
+    Duration length,
+    Names names,
+    String unfit,
+    boolean barred,
+    List<String> unreached) {
 
   /** Cluster, sender and addressee. An older agent sends none, and they are empty then. */
   public record Names(String cluster, String from, String to) {
@@ -46,6 +56,12 @@ public record PeerMessage(
   /** A message as an older agent sends it. */
   public PeerMessage(Kind kind, String lease, long session, Duration length) {
     this(kind, lease, session, length, Names.NONE, "");
+  }
+
+  /** A message that tells nothing of a take-over by its sender. */
+  public PeerMessage(
+      Kind kind, String lease, long session, Duration length, Names names, String unfit) {
+    this(kind, lease, session, length, names, unfit, false, List.of());
   }
 
   static PeerMessage question(
@@ -88,7 +104,11 @@ public record PeerMessage(
                 "to",
                 names.to(),
                 "unfit",
-                unfit)));
+                unfit,
+                "barred",
+                barred,
+                "unreached",
+                unreached)));
   }
 
   /** Empty if the text is no such message. */
@@ -106,7 +126,11 @@ public record PeerMessage(
                   Long.parseLong(String.valueOf(fields.get("session"))),
                   Duration.ofMillis(length.longValue()),
                   new Names(text(fields, "cluster"), text(fields, "from"), text(fields, "to")),
-                  text(fields, "unfit")))
+                  text(fields, "unfit"),
+                  Boolean.TRUE.equals(fields.get("barred")),
+                  fields.get("unreached") instanceof List<?> all
+                      ? all.stream().map(String::valueOf).toList()
+                      : List.of()))
           : Optional.empty();
     } catch (IllegalArgumentException unknown) {
       return Optional.empty();

@@ -138,12 +138,11 @@ final class TakeOverAttempt {
    * A leader that nobody can succeed is better suspended than replaced: it goes on when it is back.
    */
   private boolean hasVotes(Situation s) {
-    return s.sync()
-        .map(
-            sync ->
-                Stream.concat(voting.stream(), Stream.of(s.self())).filter(sync::lists).count()
-                    > sync.quorum())
-        .orElse(true);
+    return canElect(s, Stream.concat(voting.stream(), Stream.of(s.self())));
+  }
+
+  static boolean canElect(Situation s, Stream<NodeName> voters) {
+    return s.sync().map(sync -> voters.filter(sync::lists).count() > sync.quorum()).orElse(true);
   }
 
   void probed(PeerLeaseEffect.Probe probe, Suspender.Probe result, MonoTime now) {

@@ -8,7 +8,9 @@ import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.WakeTime;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.resource.ResourceReport;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -42,7 +44,8 @@ final class Voter {
     return grantedUntil;
   }
 
-  PeerMessage answer(PeerMessage question, NodeState node, MonoTime now) {
+  PeerMessage answer(
+      PeerMessage question, NodeState node, boolean capable, List<String> unreached, MonoTime now) {
     boolean yes =
         question.names().areFor(node)
             && switch (question.kind()) {
@@ -57,7 +60,11 @@ final class Voter {
         session,
         Duration.ZERO,
         Names.of(node, question.names().from()),
-        unfit(node, question.kind(), now));
+        unfit(node, question.kind(), now),
+        !capable
+            || node.watchdog().doubtful()
+            || node.resource().report().filter(ResourceReport::spoiled).isPresent(),
+        unreached);
   }
 
   private static String unfit(NodeState node, Kind asked, MonoTime now) {
