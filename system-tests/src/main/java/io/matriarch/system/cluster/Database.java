@@ -14,12 +14,14 @@ public final class Database {
   private final List<NodeSpec> nodes;
   private final Passwords passwords;
   private final boolean unhurried;
+  private final String options;
 
   public Database(List<NodeSpec> nodes, Passwords passwords) {
-    this(nodes, passwords, false);
+    this(nodes, passwords, false, "");
   }
 
-  private Database(List<NodeSpec> nodes, Passwords passwords, boolean unhurried) {
+  private Database(List<NodeSpec> nodes, Passwords passwords, boolean unhurried, String options) {
+    this.options = options;
     this.unhurried = unhurried;
     this.nodes = List.copyOf(nodes);
     this.passwords = passwords;
@@ -27,7 +29,16 @@ public final class Database {
 
   /** For preparing and counting, where a busy machine must not look like a failure. */
   public Database unhurried() {
-    return new Database(nodes, passwords, true);
+    return new Database(nodes, passwords, true, options);
+  }
+
+  /** For sessions that must work whatever isolation and timeout the cluster is configured with. */
+  public Database withOwnDefaults() {
+    return new Database(
+        nodes,
+        passwords,
+        unhurried,
+        "-c statement_timeout=0 -c default_transaction_isolation=read\\ committed");
   }
 
   /**
@@ -52,7 +63,7 @@ public final class Database {
   public Connection nodePatiently(NodeSpec node, String application) throws SQLException {
     Properties properties = properties(application);
     properties.setProperty("socketTimeout", "0");
-    properties.setProperty("options", "-c log_min_messages=fatal");
+    properties.setProperty("options", "-c log_min_messages=fatal " + options);
     return DriverManager.getConnection("jdbc:postgresql://" + node.host() + "/" + NAME, properties);
   }
 
@@ -64,6 +75,9 @@ public final class Database {
     properties.setProperty("connectTimeout", "2");
     properties.setProperty("loginTimeout", unhurried ? "30" : "2");
     properties.setProperty("socketTimeout", unhurried ? "30" : "5");
+    if (!options.isEmpty()) {
+      properties.setProperty("options", options);
+    }
     return properties;
   }
 }

@@ -38,11 +38,12 @@ public final class NodeRest {
     return code(path).filter(code -> code == 200).isPresent();
   }
 
-  /** Writes what is at this path, as it came, to a file, and returns the file. */
+  /**
+   * Writes what is at this path, as it came, to a file, and returns the file. Blocks as {@link
+   * #send} does.
+   */
   public Path save(String path, Path file) throws IOException, InterruptedException {
-    HttpResponse<String> response =
-        get(path).orElseThrow(() -> new TrialException("nobody answers at " + uri(path)));
-    return Files.writeString(file, response.body());
+    return Files.writeString(file, send("GET", path, "").body());
   }
 
   /** The sum of a metric's samples; empty if nobody answers, or there is no such metric. */

@@ -17,13 +17,15 @@ import java.util.stream.Collectors;
  * @param readings the rows of each new primary, and of the last one
  * @param absences when nodes certainly confirmed no WAL
  * @param strict when strict mode was certainly in force on every node
+ * @param mayLoseCommits a failover without synchronous mode may have cut off the end of a timeline
  */
 record ChaosHistory(
     List<String> members,
     List<Commit> commits,
     List<Reading> readings,
     List<Absence> absences,
-    Optional<Span> strict) {
+    Optional<Span> strict,
+    boolean mayLoseCommits) {
 
   /** From one nanoTime to another. */
   record Span(long from, long to) {
@@ -61,19 +63,34 @@ record ChaosHistory(
 
   /** The breach, if a restore from the archive with these rows lacks an acknowledged commit. */
   Optional<String> lostInArchive(Set<Long> restored) {
+    List<Commit> owed = mayLoseCommits ? owedBy(readings.get(readings.size() - 1)) : acknowledged();
     return some(
-        acknowledged().stream().filter(commit -> !restored.contains(commit.id())).toList(),
+        owed.stream().filter(commit -> !restored.contains(commit.id())).toList(),
         "acknowledged commits are missing in a restore from the archive");
   }
 
   /** A commit that the primary acknowledged alone counts too: only that node may lead again. */
   private Optional<String> lost(Reading reading) {
     return some(
-        acknowledged().stream()
+        owedBy(reading).stream()
             .filter(
                 commit -> commit.ended() < reading.asked() && !reading.rows().contains(commit.id()))
             .toList(),
         "acknowledged commits are lost on the primary " + reading.node());
+  }
+
+  /** Even without synchronous mode, a primary has each timeline up to its last row from there. */
+  private List<Commit> owedBy(Reading reading) {
+    if (!mayLoseCommits) {
+      return acknowledged();
+    }
+    Map<String, Long> lastKept =
+        commits.stream()
+            .filter(commit -> reading.rows().contains(commit.id()))
+            .collect(Collectors.toMap(ChaosHistory::writer, Commit::begun, Math::max));
+    return acknowledged().stream()
+        .filter(commit -> commit.begun() <= lastKept.getOrDefault(writer(commit), Long.MIN_VALUE))
+        .toList();
   }
 
   private Optional<String> withoutStandby(Span inForce) {

@@ -1,7 +1,9 @@
 package io.matriarch.system.faults;
 
+import io.matriarch.system.cluster.AgentProgram;
 import io.matriarch.system.cluster.CleanEnd;
 import io.matriarch.system.cluster.ServerPrograms;
+import io.matriarch.system.cluster.StoreKind;
 import io.matriarch.system.cluster.TrialException;
 import io.matriarch.system.cluster.WorkDirectory;
 import java.io.IOException;
@@ -14,17 +16,21 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
 /**
- * The program behind {@code ./verify --chaos}: rounds of overlapping faults on a synchronous
- * cluster. Each round has the next seed. The exit code is 1 if a promise was broken.
+ * The program behind {@code ./verify --chaos}: rounds of overlapping faults and commands. Each
+ * round has the next seed. The exit code is 1 if a promise was broken.
  */
 public final class ChaosMain {
   private static final int BAD_OPTION = 2;
 
-  /** Each restore replays all rounds of its cluster, and the nodes' disks are small. */
+  /**
+   * Of a basic run. Each restore replays all rounds of its cluster, and the nodes' disks are small.
+   */
   private static final int ROUNDS_PER_CLUSTER = 8;
 
   /** As in the agents' logs. */
@@ -74,13 +80,17 @@ public final class ChaosMain {
     ServerPrograms programs =
         ServerPrograms.find()
             .orElseThrow(() -> new TrialException("no PostgreSQL 13 or newer found"));
-    FaultOptions nodes = options.cluster();
+    // A store that this machine lacks ends the run before its first round.
+    Set<String> stores = new TreeSet<>();
+    for (int seed = 0; seed < ChaosOptions.STORES.size(); seed++) {
+      StoreKind store = options.cluster(seed).store();
+      stores.add(store.title() + " " + store.version());
+    }
     System.out.printf(
-        "%d nodes with a ttl of %d s on %s %s and PostgreSQL %s%n",
-        nodes.nodes(),
-        nodes.ttl(),
-        nodes.store().title(),
-        nodes.store().version(),
+        "from seed %d, with a ttl of %d s, on %s and PostgreSQL %s%n",
+        options.firstSeed(),
+        options.cluster(options.firstSeed()).ttl(),
+        String.join(", ", stores),
         programs.version());
     WorkDirectory work = WorkDirectory.create();
     System.setProperty("quickstart.log", work.path().resolve("store.log").toString());
@@ -94,7 +104,7 @@ public final class ChaosMain {
 
   private int rounds() throws IOException, InterruptedException {
     long end = System.nanoTime() + options.time().toNanos();
-    long seed = options.cluster().seed();
+    long seed = options.firstSeed();
     int findings = 0;
     try {
       do {
@@ -109,7 +119,7 @@ public final class ChaosMain {
     System.out.printf(
         "%s: seeds %d to %d: %s%n",
         findings == 0 ? "passed" : findings + " rounds failed",
-        options.cluster().seed(),
+        options.firstSeed(),
         seed - 1,
         counts.totals());
     return findings == 0 ? 0 : 1;
@@ -117,33 +127,38 @@ public final class ChaosMain {
 
   /** True if all promises were kept. */
   private boolean round(long seed) throws IOException, InterruptedException {
-    ChaosPlan plan = ChaosPlan.draw(seed, options.modes(), options.cluster().nodes());
+    ChaosPlan plan = options.plan(seed);
+    FaultOptions nodes = options.cluster(seed);
     schedule.clear();
     ChaosPlan.FastFailover fast = options.fastFailover(seed);
     log(
-        "seed %d: %s%s"
+        "seed %d: %d nodes on %s, %s%s"
             .formatted(
                 seed,
+                nodes.nodes(),
+                nodes.store().title(),
                 plan.setting(),
                 fast == ChaosPlan.FastFailover.OFF ? "" : ", and fast failover"));
     List<String> breaches;
     try {
-      Duration ttl = Duration.ofSeconds(options.cluster().ttl());
-      FaultCluster running = cluster();
+      Duration ttl = Duration.ofSeconds(nodes.ttl());
+      FaultCluster running = cluster(nodes, plan);
       breaches =
-          new ChaosRound(running, archive, ttl, counts, line -> log("  " + line)).run(plan, fast);
+          new ChaosRound(running, archive, plan, ttl, counts, line -> log("  " + line))
+              .run(fast, !options.basic());
     } catch (TrialException e) {
       breaches = List.of(String.valueOf(e.getMessage()));
     }
     if (!breaches.isEmpty()) {
       Path folder = options.logs().resolve("seed-" + seed);
       String verdict =
-          "failed: seed %d: %s; see %s".formatted(seed, String.join("; ", breaches), folder);
+          "failed: seed %d: %s; see %s%nrepeat it with: %s"
+              .formatted(seed, String.join("; ", breaches), folder, options.commandFor(seed));
       System.out.println(verdict);
       schedule.add(verdict);
       keepLogs(folder);
     }
-    if (!breaches.isEmpty() || ++roundsOfCluster == ROUNDS_PER_CLUSTER) {
+    if (!breaches.isEmpty() || !options.basic() || ++roundsOfCluster == ROUNDS_PER_CLUSTER) {
       stopCluster();
     }
     return breaches.isEmpty();
@@ -175,22 +190,34 @@ public final class ChaosMain {
     return work.path().resolve("herd" + clusters);
   }
 
-  private FaultCluster cluster() throws IOException, InterruptedException {
+  private FaultCluster cluster(FaultOptions nodes, ChaosPlan plan)
+      throws IOException, InterruptedException {
     if (cluster.isEmpty()) {
       Files.createDirectories(home());
       archive = new ChaosArchive(home().resolve("archive"), programs);
-      ClusterNetwork network = options.cluster().namespaces() ? Namespaces.open(0) : new Loopback();
+      ClusterNetwork network = nodes.namespaces() ? Namespaces.open(0) : new Loopback();
       cluster =
           Optional.of(
               FaultCluster.start(
-                  network,
-                  home(),
-                  programs,
-                  options.cluster(),
-                  options.cluster().program(),
-                  archive::in));
+                  network, home(), programs, nodes, firstProgram(nodes, plan), archive::in));
+      cluster.get().install(nodes.program());
     }
     return cluster.get();
+  }
+
+  /** An upgrade begins on the last release. An agent that is named may be older than that. */
+  private AgentProgram firstProgram(FaultOptions nodes, ChaosPlan plan) {
+    if (!plan.has(ChaosStep.Kind.UPGRADE_AGENT)) {
+      return nodes.program();
+    }
+    String releases = System.getenv().getOrDefault("MATRIARCH_RELEASED", "");
+    if (releases.isEmpty() || nodes.agent().isPresent()) {
+      log("  the upgrade only restarts the agents, as the same version");
+      return nodes.program();
+    }
+    Path last = Path.of(releases.substring(releases.lastIndexOf(':') + 1));
+    log("  the agents begin as " + last.getFileName());
+    return new AgentProgram(List.of(last.resolve("matriarch/bin/matriarch").toString()));
   }
 
   private void stopCluster() throws IOException, InterruptedException {

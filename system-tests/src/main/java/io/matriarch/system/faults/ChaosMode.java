@@ -1,16 +1,21 @@
 package io.matriarch.system.faults;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/** The modes that promise to lose no acknowledged commit. */
+/** The modes of replication that a round can have. */
 enum ChaosMode {
   ON("on", false),
   QUORUM("quorum", false),
   STRICT("on", true),
-  STRICT_QUORUM("quorum", true);
+  STRICT_QUORUM("quorum", true),
+  ASYNC("off", false);
+
+  /** The modes that promise to lose no acknowledged commit. */
+  static final List<ChaosMode> SYNCHRONOUS = List.of(ON, QUORUM, STRICT, STRICT_QUORUM);
 
   private final String synchronousMode;
   private final boolean strict;
@@ -32,7 +37,7 @@ enum ChaosMode {
 
     @Override
     public String toString() {
-      return mode.word() + " with a count of " + count;
+      return mode.word() + (mode == ASYNC ? "" : " with a count of " + count);
     }
   }
 

@@ -36,6 +36,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
@@ -101,12 +102,27 @@ record ChaosPlan(Setting setting, List<ChaosStep> steps) {
     return cut;
   }
 
-  private static ChaosStep step(Kind kind, int target, int pauseMillis) {
-    return new ChaosStep(kind, target, Optional.empty(), Duration.ofMillis(pauseMillis));
+  static ChaosStep step(Kind kind, int target, int pauseMillis) {
+    return new ChaosStep(kind, target, Optional.empty(), Map.of(), Duration.ofMillis(pauseMillis));
   }
 
   boolean requiresFailover() {
-    return steps.stream().anyMatch(step -> step.kind() == REQUIRE_FAILOVER);
+    return has(REQUIRE_FAILOVER);
+  }
+
+  boolean has(Kind kind) {
+    return steps.stream().anyMatch(step -> step.kind() == kind);
+  }
+
+  /** Only a failover without synchronous mode may lose acknowledged commits. */
+  boolean mayLoseCommits() {
+    return steps.stream().anyMatch(step -> step.kind().mayCauseFailover()) && hasAsyncMode();
+  }
+
+  boolean hasAsyncMode() {
+    return Stream.concat(
+            Stream.of(setting), steps.stream().flatMap(step -> step.setting().stream()))
+        .anyMatch(each -> each.mode() == ChaosMode.ASYNC);
   }
 
   /** Uniform draws seldom line up the faults that lose commits, so most rounds have a pattern. */
@@ -225,6 +241,7 @@ record ChaosPlan(Setting setting, List<ChaosStep> steps) {
               kind,
               ofReplica ? Math.max(0, target) : target,
               kind == CHANGE_MODE ? Optional.of(anotherSetting()) : Optional.empty(),
+              Map.of(),
               Duration.ofMillis(pause)));
     }
 

@@ -1,6 +1,5 @@
 package io.matriarch.system.faults;
 
-import io.matriarch.core.config.Json;
 import io.matriarch.system.cluster.TrialException;
 import io.matriarch.system.cluster.Wait;
 import io.matriarch.system.faults.ChaosHistory.Reading;
@@ -9,9 +8,6 @@ import io.matriarch.system.faults.FaultCluster.Member;
 import io.matriarch.system.faults.Wholeness.Answer;
 import io.matriarch.system.load.Losses;
 import io.matriarch.system.load.Writer;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -45,12 +41,17 @@ final class ChaosRound {
   private final ChaosCounts counts;
   private final Consumer<String> log;
   private final List<NodeWriter> writers = new ArrayList<>();
+  private final ChaosPlan plan;
+  private final Operator operator;
+  private Optional<RetryingWriter> application = Optional.empty();
+  private boolean needsStandby = true;
   private Wholeness wholeness = new Wholeness(List.of());
   private Optional<Reading> stored = Optional.empty();
 
   ChaosRound(
       FaultCluster cluster,
       ChaosArchive archive,
+      ChaosPlan plan,
       Duration ttl,
       ChaosCounts counts,
       Consumer<String> log) {
@@ -59,6 +60,8 @@ final class ChaosRound {
     this.ttl = ttl;
     this.counts = counts;
     this.log = log;
+    this.plan = plan;
+    this.operator = new Operator(cluster, log);
   }
 
   /**
@@ -67,7 +70,8 @@ final class ChaosRound {
    * @return the broken promises
    * @throws TrialException the cluster was not ready for the round
    */
-  List<String> run(ChaosPlan plan, ChaosPlan.FastFailover fast) throws InterruptedException {
+  List<String> run(ChaosPlan.FastFailover fast, boolean withDataSource)
+      throws InterruptedException {
     Map<String, Object> keys = new HashMap<>(plan.setting().keys());
     keys.put("fast_failover", fast != ChaosPlan.FastFailover.OFF);
     prepare(keys);
@@ -84,13 +88,25 @@ final class ChaosRound {
     Instant since = Instant.now();
     log.accept(ranks.get(0).name() + " is the primary");
     Nemesis nemesis =
-        new Nemesis(cluster, archive, ranks.get(0), ranks.subList(1, ranks.size()), ttl, log);
+        new Nemesis(
+            cluster,
+            archive,
+            operator,
+            this::acknowledged,
+            ranks.get(0),
+            ranks.subList(1, ranks.size()),
+            ttl,
+            log);
     try {
       for (Member member : cluster.members()) {
         writers.add(NodeWriter.start(cluster.database(), member.node().spec(), writers.size()));
       }
       Wait.until("the first commits", PATIENCE, () -> acknowledged() >= 10);
-      OptionalLong relaxed = take(plan, nemesis);
+      if (withDataSource) {
+        application = Optional.of(RetryingWriter.start(cluster));
+        application.get().awaitCommit();
+      }
+      OptionalLong relaxed = take(nemesis);
       log.accept("all faults end");
       Optional<String> defect = recover(nemesis);
       Optional<Span> strict =
@@ -103,12 +119,15 @@ final class ChaosRound {
               writers.stream().flatMap(writer -> writer.commits().stream()).toList(),
               Stream.concat(nemesis.readings().stream(), stored.stream()).toList(),
               nemesis.absences(),
-              strict);
+              strict,
+              plan.mayLoseCommits());
       counts.round(history, nemesis.failovers(), nemesis.switchovers());
       List<String> breaches = new ArrayList<>(history.breaches());
       breaches.addAll(nemesis.breaches());
       defect.ifPresent(what -> breaches.add("the cluster is not whole: " + what));
+      application.map(RetryingWriter::summary).ifPresent(log);
       if (defect.isEmpty()) {
+        application.ifPresent(writer -> breaches.addAll(writer.breaches(plan.mayLoseCommits())));
         try {
           history.lostInArchive(restore(nemesis, since)).ifPresent(breaches::add);
         } catch (TrialException e) {
@@ -122,7 +141,7 @@ final class ChaosRound {
   }
 
   /** Returns the nanoTime before the first request for a mode that is not strict. */
-  private OptionalLong take(ChaosPlan plan, Nemesis nemesis) throws InterruptedException {
+  private OptionalLong take(Nemesis nemesis) throws InterruptedException {
     OptionalLong relaxed = OptionalLong.empty();
     for (ChaosStep step : plan.steps()) {
       if (relaxed.isEmpty() && step.setting().filter(s -> !s.mode().isStrict()).isPresent()) {
@@ -131,8 +150,8 @@ final class ChaosRound {
       if (nemesis.take(step)) {
         counts.step(step.kind());
         Wait.pause(step.pause());
-      } else if (plan.requiresFailover()) {
-        // The fault could not be made here, so the primary is well.
+      } else if (plan.requiresFailover() || !nemesis.breaches().isEmpty()) {
+        // The next steps count on this one.
         break;
       }
     }
@@ -140,30 +159,9 @@ final class ChaosRound {
   }
 
   private void prepare(Map<String, Object> setting) throws InterruptedException {
-    String keys = Json.compact(setting);
-    Wait.until(
-        "a change of mode",
-        PATIENCE,
-        () ->
-            cluster.primary().orElseThrow().node().rest().send("PATCH", "/config", keys).code()
-                == 200);
-    Wait.until("the mode on every node", PATIENCE, () -> isEverywhere(setting));
+    operator.configure(cluster.members().get(0), setting);
     Wait.until("an empty table", PATIENCE, this::emptyTable);
     Wait.until("a whole cluster", PATIENCE, this::isWhole);
-  }
-
-  /** Each agent keeps the configuration that it has applied in its data directory. */
-  private boolean isEverywhere(Map<String, Object> setting) throws IOException {
-    for (Member member : cluster.members()) {
-      Path file = member.node().spec().dataDirectory().resolve("patroni.dynamic.json");
-      Map<String, Object> applied = Json.object(Files.readString(file)).orElse(Map.of());
-      if (!setting.entrySet().stream()
-          .allMatch(
-              key -> key.getValue().toString().equals(String.valueOf(applied.get(key.getKey()))))) {
-        return false;
-      }
-    }
-    return true;
   }
 
   /** The writers' numbers begin anew, so no node may keep a row of the last round. */
@@ -178,7 +176,13 @@ final class ChaosRound {
 
   private boolean isWhole() throws InterruptedException {
     wholeness = Wholeness.of(cluster);
-    return wholeness.defect().isEmpty();
+    if (plan.hasAsyncMode()) {
+      // A change of mode among faults may have been refused.
+      Map<String, Object> config =
+          cluster.members().get(0).node().rest().document("/config").orElseThrow();
+      needsStandby = !"off".equals(config.get("synchronous_mode"));
+    }
+    return wholeness.defect(needsStandby).isEmpty();
   }
 
   /** The primary, then the synchronous standbys, then the others, as they were last seen. */
@@ -194,16 +198,22 @@ final class ChaosRound {
   /** Ends the faults and the writing, and reads the primary's rows. Returns what is amiss. */
   private Optional<String> recover(Nemesis nemesis) throws InterruptedException {
     Optional<String> defect = Optional.empty();
-    if (!Wait.within(PATIENCE, nemesis::mend)) {
-      defect = Optional.of("an agent does not end, or a server does not answer");
-    } else if (!Wait.within(PATIENCE, this::isWhole)) {
-      defect = wholeness.defect();
-    } else {
+    try {
+      Wait.until("the end of stopped agents and open requests", PATIENCE, nemesis::mend);
+      operator.finish();
+      Wait.until("an answer of each server", PATIENCE, nemesis::releaseReplay);
+      if (!Wait.within(PATIENCE, this::isWhole)) {
+        throw new TrialException(
+            wholeness.defect(needsStandby).orElse("its configuration cannot be read"));
+      }
       archive.set(ChaosArchive.Gate.OPEN);
       int before = acknowledged();
-      if (!Wait.within(PATIENCE, () -> acknowledged() > before)) {
-        defect = Optional.of("no commit is acknowledged");
+      Wait.until("an acknowledged commit", PATIENCE, () -> acknowledged() > before);
+      if (application.isPresent()) {
+        application.get().awaitCommit();
       }
+    } catch (TrialException e) {
+      defect = Optional.of(e.getMessage());
     }
     endWriting();
     stored = Optional.empty();
@@ -260,6 +270,9 @@ final class ChaosRound {
   private void endWriting() throws InterruptedException {
     for (NodeWriter writer : writers) {
       writer.finish();
+    }
+    if (application.isPresent()) {
+      application.get().finish();
     }
   }
 }

@@ -2,6 +2,7 @@ package io.matriarch.system.faults;
 
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -9,9 +10,15 @@ import java.util.Optional;
  *
  * @param target {@link #PRIMARY}, or from zero one of the other members, synchronous standbys first
  * @param setting only of a change of mode
+ * @param keys the tags, the change of configuration, or the options of a reinit
  * @param pause before the next step
  */
-record ChaosStep(Kind kind, int target, Optional<ChaosMode.Setting> setting, Duration pause) {
+record ChaosStep(
+    Kind kind,
+    int target,
+    Optional<ChaosMode.Setting> setting,
+    Map<String, Object> keys,
+    Duration pause) {
   /** The member that was last seen as the primary. */
   static final int PRIMARY = -1;
 
@@ -68,14 +75,49 @@ record ChaosStep(Kind kind, int target, Optional<ChaosMode.Setting> setting, Dur
     /**
      * Kills all nodes at once. The target's lock files then hold zeros, and the others' nothing.
      */
-    POWER_CUT;
+    POWER_CUT,
+    /** SIGSTOP to all servers of the store. */
+    FREEZE_STORE,
+    REINIT,
+    /** Replaces the tags in its file, and reloads it. */
+    SET_TAGS,
+    EDIT_CONFIG,
+    PAUSE_CLUSTER,
+    RESUME_CLUSTER,
+    /** Restarts its agent as the version under test. The cluster began on the last release. */
+    UPGRADE_AGENT,
+    ROLLING_RESTART,
+    /** No node has been struck, so the round fails unless the rolling restart ends well. */
+    REQUIRE_RESTARTS,
+    /** All agents run, so the round fails if the primary leads on and acknowledges nothing. */
+    REQUIRE_COMMITS;
 
     String word() {
       return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     boolean isFault() {
-      return this != START && this != RESUME && this != AWAIT_FAILOVER && this != REQUIRE_FAILOVER;
+      return switch (this) {
+        case START, RESUME, AWAIT_FAILOVER, REQUIRE_FAILOVER, REQUIRE_RESTARTS, REQUIRE_COMMITS ->
+            false;
+        default -> true;
+      };
+    }
+
+    /** Whether a command may fail after it. */
+    boolean disturbs() {
+      return switch (this) {
+        case ARCHIVE_FAILS, SET_TAGS, EDIT_CONFIG, PAUSE_CLUSTER, RESUME_CLUSTER, UPGRADE_AGENT ->
+            false;
+        default -> isFault();
+      };
+    }
+
+    boolean mayCauseFailover() {
+      return switch (this) {
+        case SWITCHOVER, CHANGE_MODE, REINIT, ROLLING_RESTART -> false;
+        default -> disturbs();
+      };
     }
   }
 }

@@ -123,7 +123,9 @@ final class FaultCluster {
     for (int i = 1; i <= options.nodes(); i++) {
       members.add(member("node" + i, "node" + i));
     }
-    database = new Database(members.stream().map(m -> m.node().spec()).toList(), passwords);
+    database =
+        new Database(members.stream().map(m -> m.node().spec()).toList(), passwords)
+            .withOwnDefaults();
   }
 
   /** Starts everything, and waits until it is in order. Stop it, whatever comes. */
@@ -425,7 +427,15 @@ final class FaultCluster {
     }
     NodeFile.write(spec.configuration(), text + "leash: '" + options.leash() + "'\n");
     owner.give(spec.configuration());
-    List<String> command = place.here(disks.under(place, program.command()));
-    return new Member(new DemoNode(spec, new AgentProgram(command)), place);
+    return new Member(new DemoNode(spec, at(place, program)), place);
+  }
+
+  /** Each agent runs this program from its next start on, as after the upgrade of a package. */
+  void install(AgentProgram next) {
+    members.forEach(member -> member.node().use(at(member.place(), next)));
+  }
+
+  private AgentProgram at(Place place, AgentProgram agent) {
+    return new AgentProgram(place.here(disks.under(place, agent.command())));
   }
 }

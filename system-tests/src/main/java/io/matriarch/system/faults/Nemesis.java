@@ -2,7 +2,6 @@ package io.matriarch.system.faults;
 
 import io.matriarch.core.config.Json;
 import io.matriarch.system.cluster.DemoNode;
-import io.matriarch.system.cluster.NodeRest;
 import io.matriarch.system.cluster.TrialException;
 import io.matriarch.system.cluster.Wait;
 import io.matriarch.system.faults.ChaosArchive.Gate;
@@ -29,8 +28,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -68,27 +67,33 @@ final class Nemesis {
   private final List<Absence> absences = new ArrayList<>();
   private final List<Reading> readings = new ArrayList<>();
   private final List<String> breaches = new ArrayList<>();
-  private final List<Thread> requests = new ArrayList<>();
-  private final AtomicInteger switchovers = new AtomicInteger();
+  private final Operator operator;
+  private final IntSupplier acknowledged;
   private Member primary;
   private boolean archiveFails;
   private int changesOfPrimary;
+  private int rollingSwitchovers;
 
   private record Frozen(ProcessHandle process, long since) {}
 
   /**
    * @param replicas in the order in which steps count them
+   * @param acknowledged counts the commits of all writers
    * @param log takes the schedule's lines, from any thread
    */
   Nemesis(
       FaultCluster cluster,
       ChaosArchive archive,
+      Operator operator,
+      IntSupplier acknowledged,
       Member primary,
       List<Member> replicas,
       Duration ttl,
       Consumer<String> log) {
     this.cluster = cluster;
     this.archive = archive;
+    this.operator = operator;
+    this.acknowledged = acknowledged;
     this.primary = primary;
     this.replicas = new ArrayList<>(replicas);
     this.ttl = ttl;
@@ -107,17 +112,41 @@ final class Nemesis {
           case CHANGE_MODE -> " to " + step.setting().orElseThrow();
           case RESUME, AWAIT_FAILOVER, REQUIRE_FAILOVER, CANCEL_WAITS -> "";
           case ARCHIVE_SLOW, ARCHIVE_HANGS, ARCHIVE_FAILS, LONG_QUERIES -> "";
+          case FREEZE_STORE, EDIT_CONFIG, PAUSE_CLUSTER, RESUME_CLUSTER -> "";
+          case ROLLING_RESTART, REQUIRE_RESTARTS, REQUIRE_COMMITS -> "";
           case POWER_CUT -> ", with zeros in the lock files of " + target.name();
           default -> " " + target.name() + (target.equals(primary) ? ", the primary" : "");
         };
-    log.accept(step.kind().word() + subject);
+    String what =
+        step.kind().word()
+            + subject
+            + (step.keys().isEmpty() ? "" : " " + Json.compact(step.keys()));
+    log.accept(what);
     try {
       strike(step, target);
       return true;
     } catch (SQLException | TrialException e) {
-      log.accept("  missed: " + String.valueOf(e.getMessage()).lines().findFirst().orElse(""));
+      String why = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
+      if (mustSucceed(step.kind())) {
+        breach(what + ": " + why);
+      } else {
+        log.accept("  missed: " + why);
+      }
       return false;
+    } finally {
+      if (step.kind().disturbs()) {
+        operator.expectFaults();
+      }
     }
+  }
+
+  private boolean mustSucceed(Kind kind) {
+    return kind == Kind.REQUIRE_RESTARTS || (operator.isCalm() && !kind.mayCauseFailover());
+  }
+
+  private void breach(String what) {
+    log.accept("  broken: " + what);
+    breaches.add(what);
   }
 
   private void strike(ChaosStep step, Member target) throws SQLException, InterruptedException {
@@ -150,15 +179,15 @@ final class Nemesis {
         target.node().awaitExit(SOON);
       }
       case KILL_POSTMASTER -> target.node().killPostmaster();
-      case RESTART -> request(target, "POST", "/restart", Map.of());
+      case RESTART -> operator.request(target, "POST", "/restart", Map.of());
       case SWITCHOVER ->
-          request(
+          operator.request(
               reachable(),
               "POST",
               "/switchover",
               Map.of("leader", primary.name(), "candidate", target.name()));
       case CHANGE_MODE ->
-          request(reachable(), "PATCH", "/config", step.setting().orElseThrow().keys());
+          operator.request(reachable(), "PATCH", "/config", step.setting().orElseThrow().keys());
       case CANCEL_WAITS -> cancelWaits();
       case START -> {
         toStart.add(target);
@@ -174,6 +203,21 @@ final class Nemesis {
       }
       case LONG_QUERIES -> holdUpReplay();
       case POWER_CUT -> cutPower(target);
+      case FREEZE_STORE -> cluster.signals().freeze(cluster::storeProcesses);
+      case REINIT -> operator.request(target, "POST", "/reinitialize", step.keys());
+      case SET_TAGS -> operator.setTags(target, step.keys());
+      case EDIT_CONFIG -> operator.configure(reachable(), step.keys());
+      case PAUSE_CLUSTER -> operator.setPause(reachable(), true);
+      case RESUME_CLUSTER -> {
+        operator.setPause(reachable(), false);
+        if (operator.isCalm()) {
+          Wait.until("the same primary", SOON, () -> primary.node().rest().isOk("/primary"));
+        }
+      }
+      case UPGRADE_AGENT -> operator.upgrade(target);
+      case ROLLING_RESTART -> operator.beginRollingRestart(reachable());
+      case REQUIRE_RESTARTS -> requireRestarts();
+      case REQUIRE_COMMITS -> requireCommits();
       case RESUME -> resume();
       case AWAIT_FAILOVER -> {
         if (!Wait.within(ttl.plus(ELECTION), this::hasFailedOver)) {
@@ -184,7 +228,7 @@ final class Nemesis {
         Duration longest = ttl.plus(REPLACEMENT);
         if (!Wait.within(
             longest, () -> (changesOfPrimary > 0 || lookForPrimary()) && isPromoted())) {
-          breaches.add(
+          breach(
               "no member took over within %d s, though only the primary was struck"
                   .formatted(longest.toSeconds()));
         }
@@ -192,10 +236,37 @@ final class Nemesis {
     }
   }
 
+  private void requireRestarts() throws InterruptedException {
+    Optional<String> undone = operator.awaitRollingRestart();
+    if (undone.isPresent()) {
+      throw new TrialException(undone.get());
+    }
+    for (Member member : cluster.members()) {
+      Wait.until(
+          "the change on " + member.name(),
+          SOON,
+          () -> ask(member, "SELECT name FROM pg_file_settings WHERE error IS NOT NULL").isEmpty());
+    }
+    lookForPrimary();
+    rollingSwitchovers = 1;
+  }
+
+  /** Without the store a primary steps down if a member answers late, as on a busy machine. */
+  private void requireCommits() throws InterruptedException {
+    int before = acknowledged.getAsInt();
+    if (!Wait.within(REPLACEMENT, () -> acknowledged.getAsInt() > before || !isPromoted())) {
+      breach(
+          "%s has neither acknowledged a commit nor stepped down within %d s"
+              .formatted(primary.name(), REPLACEMENT.toSeconds()));
+    } else {
+      log.accept(acknowledged.getAsInt() > before ? "  commits go on" : "  it has stepped down");
+    }
+  }
+
   /**
-   * Undoes what can be undone now; true once no fault and no request is left. An agent that has
-   * ended by itself is not started. An archive that fails goes on failing, so that a former primary
-   * rejoins without it.
+   * Undoes what can be undone now; true once all agents run and no request is left. An agent that
+   * has ended by itself is not started. An archive that fails goes on failing, so that a former
+   * primary rejoins without it.
    */
   boolean mend() throws InterruptedException {
     if (!archiveFails) {
@@ -203,7 +274,15 @@ final class Nemesis {
     }
     resume();
     List.copyOf(ended).forEach(this::start);
-    return ended.isEmpty() && paused.isEmpty() && requests.stream().noneMatch(Thread::isAlive);
+    return ended.isEmpty() && !operator.awaitsAnswers();
+  }
+
+  /**
+   * True once no replay is held up. That needs the servers, which stay down in a paused cluster.
+   */
+  boolean releaseReplay() {
+    paused.removeIf(this::resumeReplay);
+    return paused.isEmpty();
   }
 
   private boolean hasFailedOver() throws InterruptedException {
@@ -251,7 +330,7 @@ final class Nemesis {
     return ask(primary, "SELECT 1 WHERE NOT pg_is_in_recovery()").isPresent();
   }
 
-  /** Failovers that were required and did not happen. */
+  /** What a step required, and did not happen. */
   List<String> breaches() {
     return List.copyOf(breaches);
   }
@@ -266,7 +345,7 @@ final class Nemesis {
   }
 
   int switchovers() {
-    return Math.min(switchovers.get(), changesOfPrimary);
+    return Math.min(operator.switchovers() + rollingSwitchovers, changesOfPrimary);
   }
 
   int failovers() {
@@ -388,7 +467,7 @@ final class Nemesis {
     cluster.signals().thaw();
     cluster.disks().end();
     cluster.network().heal();
-    paused.removeIf(this::resumeReplay);
+    releaseReplay();
   }
 
   private boolean resumeReplay(Member member) {
@@ -419,34 +498,11 @@ final class Nemesis {
     }
   }
 
-  /** The answer may take long, and the next faults are to strike meanwhile. */
-  private void request(Member member, String method, String path, Map<String, Object> body) {
-    requests.add(inBackground(() -> send(member, method, path, Json.compact(body))));
-  }
-
-  private static Thread inBackground(Runnable work) {
+  static Thread inBackground(Runnable work) {
     Thread thread = new Thread(work, "nemesis");
     thread.setDaemon(true);
     thread.start();
     return thread;
-  }
-
-  private void send(Member member, String method, String path, String body) {
-    try {
-      NodeRest.Answer answer = member.node().rest().send(method, path, body);
-      if (path.equals("/switchover") && answer.code() == 200) {
-        switchovers.incrementAndGet();
-      }
-      String text = path.equals("/config") && answer.code() == 200 ? "" : answer.body();
-      log.accept(
-          "  %s answers %s: %d %s"
-              .formatted(member.name(), path, answer.code(), text)
-              .stripTrailing());
-    } catch (TrialException e) {
-      log.accept("  %s does not answer %s".formatted(member.name(), path));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   private Member reachable() throws InterruptedException {
@@ -454,6 +510,9 @@ final class Nemesis {
       if (!isolatedSince.containsKey(member) && member.node().status().isPresent()) {
         return member;
       }
+    }
+    if (operator.isCalm()) {
+      return primary;
     }
     throw new TrialException("no agent answers");
   }

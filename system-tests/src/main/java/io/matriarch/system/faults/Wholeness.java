@@ -6,9 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * What the members of a synchronous cluster say of themselves, and whether the cluster is whole.
- */
+/** What the members of a cluster say of themselves, and whether the cluster is whole. */
 record Wholeness(List<Answer> answers) {
 
   /**
@@ -40,6 +38,10 @@ record Wholeness(List<Answer> answers) {
 
   /** Empty with one primary, all others streaming on its timeline, and one of them synchronous. */
   Optional<String> defect() {
+    return defect(true);
+  }
+
+  Optional<String> defect(boolean needsStandby) {
     List<Answer> primaries = answers.stream().filter(Answer::isPrimary).toList();
     if (primaries.size() != 1) {
       return Optional.of("there are " + primaries.size() + " primaries");
@@ -55,7 +57,7 @@ record Wholeness(List<Answer> answers) {
         return Optional.of(replica.name() + " does not stream on the primary's timeline");
       }
     }
-    return replicas.stream().anyMatch(Answer::synchronous)
+    return !needsStandby || replicas.stream().anyMatch(Answer::synchronous)
         ? Optional.empty()
         : Optional.of("there is no synchronous standby");
   }

@@ -51,10 +51,24 @@ class ChaosHistoryTest {
   void aRestoreNeedsEveryAcknowledgedCommitAndNoOther() {
     acknowledged("node1", 1, 10, 11);
     cancelled("node1", 1, 20, 21);
-    ChaosHistory history = new ChaosHistory(List.of(), commits, readings, absences, strict);
+    ChaosHistory history = new ChaosHistory(List.of(), commits, readings, absences, strict, false);
 
     assertThat(history.lostInArchive(Set.of(10L))).isEmpty();
     assertThat(history.lostInArchive(Set.of(20L)).orElseThrow()).contains("such as row 10");
+  }
+
+  @Test
+  void anAsynchronousFailoverLosesOnlyTheEndOfATimeline() {
+    acknowledged("node1", 1, 10, 11);
+    acknowledged("node1", 1, 20, 21);
+    acknowledged("node2", 2, 30, 31);
+    readings.add(new Reading("node2", 50, Set.of(10L, 30L)));
+    assertThat(history(true).breaches()).isEmpty();
+    assertThat(history(true).lostInArchive(Set.of(10L, 30L))).isEmpty();
+    assertThat(history(true).lostInArchive(Set.of(10L)).orElseThrow()).contains("row 30");
+
+    readings.add(new Reading("node2", 60, Set.of(20L, 30L)));
+    assertThat(history(true).breaches()).singleElement().asString().contains("row 10");
   }
 
   @Test
@@ -128,7 +142,11 @@ class ChaosHistoryTest {
   }
 
   private List<String> breaches() {
-    return new ChaosHistory(List.of("node1", "node2", "node3"), commits, readings, absences, strict)
-        .breaches();
+    return history(false).breaches();
+  }
+
+  private ChaosHistory history(boolean mayLoseCommits) {
+    return new ChaosHistory(
+        List.of("node1", "node2", "node3"), commits, readings, absences, strict, mayLoseCommits);
   }
 }

@@ -19,10 +19,55 @@ class ChaosOptionsTest {
         parse("--seconds 90 --modes on,strict-quorum --seed 5 --dcs etcd --nodes 4 --ttl 12");
 
     assertThat(options.time()).isEqualTo(Duration.ofSeconds(90));
-    assertThat(options.modes()).containsExactly(ChaosMode.ON, ChaosMode.STRICT_QUORUM);
-    assertThat(options.cluster())
-        .extracting(FaultOptions::seed, FaultOptions::store, FaultOptions::nodes, FaultOptions::ttl)
-        .containsExactly(5L, StoreKind.ETCD, 4, 12);
+    assertThat(options.namedModes().orElseThrow())
+        .containsExactly(ChaosMode.ON, ChaosMode.STRICT_QUORUM);
+    assertThat(options.firstSeed()).isEqualTo(5);
+    assertThat(options.cluster(6))
+        .extracting(FaultOptions::store, FaultOptions::nodes, FaultOptions::ttl)
+        .containsExactly(StoreKind.ETCD, 4, 12);
+  }
+
+  @Test
+  void twentySeedsHaveEachStoreInEachSize() {
+    assertThat(
+            LongStream.range(77, 97)
+                .mapToObj(parse("--seed 77")::cluster)
+                .map(cluster -> cluster.store().option() + cluster.nodes()))
+        .containsOnly(
+            "zookeeper3",
+            "zookeeper5",
+            "etcd3",
+            "etcd5",
+            "consul3",
+            "consul5",
+            "kubernetes3",
+            "kubernetes5");
+  }
+
+  @Test
+  void aBasicRunHasOnlyFaultsOnThreeSynchronousNodes() {
+    ChaosOptions options = parse("--basic");
+
+    for (long seed = 41; seed < 46; seed++) {
+      assertThat(options.plan(seed)).isEqualTo(ChaosPlan.draw(seed, ChaosMode.SYNCHRONOUS, 3));
+      assertThat(options.cluster(seed).store()).isEqualTo(StoreKind.ZOOKEEPER);
+    }
+  }
+
+  @Test
+  void runsWithoutASeedDiffer() {
+    assertThat(LongStream.range(0, 5).map(run -> parse("--seconds 1").firstSeed()).distinct())
+        .hasSizeGreaterThan(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--dcs consul --ttl 12",
+    "'--basic --modes async,on --agent /bin/sh --fast-failover'"
+  })
+  void theCommandThatRepeatsARoundKeepsWhatShapesIt(String shape) {
+    assertThat(parse("--seconds 90 --seed 5 " + shape + " --namespaces").commandFor(9))
+        .isEqualTo("./verify --chaos 1s --seed 9 " + shape);
   }
 
   @Test
@@ -41,7 +86,7 @@ class ChaosOptionsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "--modes async, --modes 'async' is not known",
+    "--modes off, --modes 'off' is not known",
     "--modes, --modes needs a value",
     "--leash off, unknown option '--leash'",
     "--agent /no/such/program, --agent '/no/such/program' is no program"

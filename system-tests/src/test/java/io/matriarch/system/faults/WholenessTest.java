@@ -40,6 +40,7 @@ class WholenessTest {
   @Test
   void itTakesASynchronousStandby() {
     assertThat(defect(PRIMARY, REPLICA)).contains("there is no synchronous standby");
+    assertThat(new Wholeness(List.of(PRIMARY, REPLICA)).defect(false)).isEmpty();
   }
 
   private static Optional<String> defect(Answer... answers) {
