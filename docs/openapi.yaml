@@ -448,7 +448,8 @@ paths:
       summary: The page's data; its fields may change with the page
       description: >
         The agent asks every member for /ha/member and waits 2 s at most. It keeps the result for a
-        second, and does not read the store. A member whose record has expired is shown for 30 minutes.
+        second, and does not read the store. A member whose record has expired is shown until it is back,
+        a new one joins, or the agent is reloaded.
       responses: {"200": {description: "Also while the store or the leader is away.", content: {application/json: {schema: {type: object}}}}}
   /ha/member:
     get:
@@ -562,6 +563,8 @@ components:
         replication: {type: array, items: {type: object}}
         pause: {type: boolean}
         cluster_unlocked: {type: boolean}
+        commits_blocked: {type: boolean, description: The primary has fewer synchronous standbys than its commits wait for.}
+        replay_delay_ms: {type: integer, description: "A replica's recovery_min_apply_delay, unless that is 0."}
         configuring: {type: boolean, description: A changed configuration is being applied; pending_restart may be incomplete.}
         failsafe_mode_is_active: {type: boolean}
         fast_failover: {$ref: "#/components/schemas/FastFailover"}

@@ -376,9 +376,15 @@ final class PostgresReporter {
     if (status.inRecovery()) {
       status.replayedAt().ifPresent(at -> attributes.put("replayed_timestamp", at));
       attributes.put("replay_paused", status.replayPaused());
+      if (!status.replayDelay().isZero()) {
+        attributes.put("replay_delay_ms", status.replayDelay().toMillis());
+      }
       if (status.latestEndLsn().bytes() != 0) {
         attributes.put("latest_end_lsn", status.latestEndLsn().bytes());
       }
+    }
+    if (status.commitsBlocked()) {
+      attributes.put("commits_blocked", true);
     }
     if (!status.logicalSlots().isEmpty()) {
       attributes.put("logical_slots", status.logicalSlots());

@@ -6,6 +6,7 @@ import io.matriarch.core.config.ChangeReview;
 import io.matriarch.core.config.ConfigChange;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.FailoverRequest;
+import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.RestartConditions;
 import io.matriarch.core.store.WatchHandle;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -41,6 +43,9 @@ import java.util.function.Consumer;
 public final class ClusterClient implements AutoCloseable {
   /** A member answers when its server runs again, which a recovery may delay. */
   private static final Duration RESTART = Duration.ofMinutes(15);
+
+  /** A member looks at its server before it answers, for up to 1.5 s. */
+  private static final Duration STATUSES = Duration.ofSeconds(3);
 
   /** The status codes of a member that is too old for a route. */
   private static final Set<Integer> NO_SUCH_ROUTE = Set.of(404, 501);
@@ -99,14 +104,17 @@ public final class ClusterClient implements AutoCloseable {
 
   /**
    * {@return the last changes of the configuration, as all members that answer have seen them}
-   * Those that {@code patronictl} made are among them. Asks each member in turn.
+   * Those that {@code patronictl} made are among them. Asks all members at once.
    *
    * @throws ClusterException the cluster cannot be read, or no member that keeps a history answers
    */
   public ConfigHistory configHistory() throws ClusterException {
     List<ConfigHistory> histories =
-        route().read().members().stream()
-            .map(member -> send(member, route().rest().request("GET", "ha/config-history")))
+        route()
+            .rest()
+            .sendAll(route().read().members(), route().rest().request("GET", "ha/config-history"))
+            .values()
+            .stream()
             .filter(Outcome::isDone)
             .flatMap(answer -> ConfigHistory.parse(answer.message()).stream())
             .toList();
@@ -116,6 +124,55 @@ public final class ClusterClient implements AutoCloseable {
               + " none");
     }
     return ConfigHistory.merge(histories);
+  }
+
+  /**
+   * {@return the member's own status, after a new look at its server}
+   *
+   * @param member the member to ask
+   * @throws ClusterException the member gave no status, or another node answers at its address
+   */
+  public MemberStatus status(Member member) throws ClusterException {
+    return route().rest().status(member);
+  }
+
+  /**
+   * {@return the status of each member that gives its own within 3 s} Asks all members at once.
+   *
+   * @param cluster whose members to ask
+   */
+  public SortedMap<NodeName, MemberStatus> statuses(ClusterState cluster) {
+    return route().rest().statuses(cluster.members(), STATUSES);
+  }
+
+  /**
+   * {@return whether the cluster would survive the loss of its primary, as {@code matriarchctl
+   * check} reports it} Blocks for up to 10 s for each member that it tries. A client that was given
+   * members' addresses also gets a report while the store is away.
+   *
+   * @throws ClusterException the client's store cannot be read, or no member gives a report
+   */
+  public Assessment assess() throws ClusterException {
+    if (route().source() instanceof RestSource source) {
+      List<String> known = source.addresses();
+      try {
+        return Assessments.ofAddresses(known, route().rest());
+      } catch (ClusterException noReport) {
+        // The given members may run Patroni, and list others that do not.
+        return assess(read());
+      }
+    }
+    return assess(route().read());
+  }
+
+  /**
+   * {@return the same report, from the members of an earlier read} The leader is asked first.
+   *
+   * @param cluster whose members to ask
+   * @throws ClusterException no member gives a report; Patroni has none
+   */
+  public Assessment assess(ClusterState cluster) throws ClusterException {
+    return Assessments.ofMembers(cluster.members(), route().rest());
   }
 
   /**

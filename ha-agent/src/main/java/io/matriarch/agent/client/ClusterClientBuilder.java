@@ -1,5 +1,7 @@
 package io.matriarch.agent.client;
 
+import io.matriarch.agent.config.BasicCredentials;
+import io.matriarch.agent.peers.Caller;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.Endpoint;
 import io.matriarch.core.model.NodeName;
@@ -10,10 +12,8 @@ import io.matriarch.core.tls.Identity;
 import io.matriarch.core.tls.PemException;
 import io.matriarch.core.tls.PemFile;
 import io.matriarch.core.tls.TlsContexts;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -30,7 +30,8 @@ public final class ClusterClientBuilder {
 
   private Optional<Function<RestCalls, Source>> source = Optional.empty();
   private String namespace = "service";
-  private Optional<String> authorization = Optional.empty();
+  private Optional<String> scope = Optional.empty();
+  private Optional<BasicCredentials> credentials = Optional.empty();
   private Optional<PemFile> authorities = Optional.empty();
   private Optional<PemFile> certificate = Optional.empty();
   private Optional<PemFile> key = Optional.empty();
@@ -50,6 +51,8 @@ public final class ClusterClientBuilder {
    * @return this builder
    */
   public ClusterClientBuilder store(StoreConnection connection, String scope) {
+    // With a Citus group in it, the name is not the scope in the members' files.
+    this.scope = Optional.of(scope).filter(name -> !name.contains("/"));
     source =
         Optional.of(
             rest -> {
@@ -68,6 +71,15 @@ public final class ClusterClientBuilder {
    */
   public ClusterClientBuilder store(ClusterStore store, Ticker ticker) {
     source = Optional.of(rest -> new StoreSource(store, false, ticker, storeTimeout));
+    return this;
+  }
+
+  /**
+   * The {@code scope} in the members' files. The client then takes no answer from a node of another
+   * cluster, even if that has a member's name and address.
+   */
+  public ClusterClientBuilder scope(String scope) {
+    this.scope = Optional.of(scope);
     return this;
   }
 
@@ -108,8 +120,7 @@ public final class ClusterClientBuilder {
    * @return this builder
    */
   public ClusterClientBuilder credentials(String username, String password) {
-    byte[] pair = (username + ":" + password).getBytes(StandardCharsets.UTF_8);
-    authorization = Optional.of("Basic " + Base64.getEncoder().encodeToString(pair));
+    credentials = Optional.of(new BasicCredentials(username, password));
     return this;
   }
 
@@ -168,7 +179,8 @@ public final class ClusterClientBuilder {
    * @throws IllegalArgumentException neither a store nor members are given, or a file is unusable
    */
   public ClusterClient build() {
-    RestCalls rest = new RestCalls(authorization, tls.or(this::fromFiles), timeout);
+    RestCalls rest =
+        new RestCalls(new Caller(tls.or(this::fromFiles), credentials), scope, timeout);
     Source opened =
         source
             .orElseThrow(

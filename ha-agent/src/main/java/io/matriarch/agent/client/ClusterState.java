@@ -12,6 +12,7 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.settings.LastGoodConfig;
+import io.matriarch.core.wire.ClusterCodec;
 import io.matriarch.core.wire.FailoverCodec;
 import io.matriarch.core.wire.SyncCodec;
 import java.util.ArrayList;
@@ -85,20 +86,8 @@ public final class ClusterState {
   }
 
   /** Reads the answers of {@code GET /cluster} and {@code GET /config}. */
-  static ClusterState of(Map<String, Object> cluster, Optional<String> config) {
-    List<Member> members = new ArrayList<>();
-    for (Object entry : Json.asArray(cluster.get("members")).orElse(List.of())) {
-      Map<String, Object> json = Json.asObject(entry).orElse(Map.of());
-      name(json.get("name")).ifPresent(name -> members.add(Member.of(name, json)));
-    }
-    Optional<FailoverRequest> request =
-        Json.asObject(cluster.get("scheduled_switchover"))
-            .map(
-                json ->
-                    new FailoverRequest(
-                        name(json.get("from")),
-                        name(json.get("to")),
-                        Optional.ofNullable(json.get("at")).map(Object::toString)));
+  static ClusterState of(ClusterCodec.Listing cluster, Optional<String> config) {
+    List<Member> members = cluster.members().stream().map(Member::of).toList();
     Tags leader =
         members.stream().filter(Member::isLeader).findFirst().map(Member::tags).orElse(Tags.NONE);
     Optional<ClusterConfig> parsed =
@@ -106,23 +95,19 @@ public final class ClusterState {
     return new ClusterState(
         members,
         parsed,
-        request,
+        cluster.scheduledSwitchover(),
         Optional.empty(),
-        fastFailover(cluster.get("fast_failover"), parsed.orElse(ClusterConfig.DEFAULT)));
+        fastFailover(cluster, parsed.orElse(ClusterConfig.DEFAULT)));
   }
 
-  private static FastFailover fastFailover(Object field, ClusterConfig config) {
+  private static FastFailover fastFailover(ClusterCodec.Listing cluster, ClusterConfig config) {
     if (config.failover().peerLease().isEmpty()) {
       return FastFailover.of(Optional.empty(), config);
     }
-    Map<String, Object> json =
-        Json.asObject(field).orElse(Map.of("reason", "the member that was asked does not know it"));
     return new FastFailover(
         true,
-        Json.asArray(json.get("voters")).orElse(List.of()).stream()
-            .flatMap(voter -> name(voter).stream())
-            .toList(),
-        String.valueOf(json.getOrDefault("reason", "")));
+        cluster.voters(),
+        cluster.whyNoVoters().orElse("the member that was asked does not know it"));
   }
 
   static Optional<NodeName> name(Object value) {

@@ -1,6 +1,5 @@
 package io.matriarch.agent.client;
 
-import io.matriarch.core.config.Json;
 import io.matriarch.core.model.Endpoint;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MemberRecord;
@@ -8,13 +7,11 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.ParameterChange;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.ScheduledRestart;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.model.Tags;
-import io.matriarch.core.resource.ResourceReport;
-import io.matriarch.core.wire.MemberCodec;
+import io.matriarch.core.wire.ClusterCodec;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -52,17 +49,6 @@ public final class Member {
       return new Progress(
           lsn,
           known ? OptionalLong.of(Math.max(0, leader - lsn.getAsLong())) : OptionalLong.empty());
-    }
-
-    static Progress of(Map<String, Object> json, String prefix) {
-      return new Progress(
-          json.get(prefix + "lsn") instanceof String text
-                  && text.matches("\\p{XDigit}{1,8}/\\p{XDigit}{1,8}")
-              ? OptionalLong.of(Lsn.parse(text).bytes())
-              : OptionalLong.empty(),
-          json.get(prefix + "lag") instanceof Number bytes
-              ? OptionalLong.of(bytes.longValue())
-              : OptionalLong.empty());
     }
 
     Optional<Lsn> typed() {
@@ -104,30 +90,25 @@ public final class Member {
         Progress.of(published.replayed(), leaderLsn));
   }
 
-  /** Reads an entry of {@code GET /cluster}, most of whose fields are those of the member's key. */
-  static Member of(NodeName name, Map<String, Object> json) {
-    Map<String, Object> key = new HashMap<>(json);
-    Object state = json.get("state");
-    if (STREAMING.equals(state) || "in archive recovery".equals(state)) {
-      key.put("replication_state", state);
-      key.put("state", "running");
-    }
-    if (json.get("host") instanceof String host) {
-      String port = json.get("port") instanceof Number number ? ":" + number : "";
-      key.put("conn_url", "postgres://" + (host.contains(":") ? "[" + host + "]" : host) + port);
-    }
+  static Member of(ClusterCodec.Listed listed) {
+    MemberRecord fields = listed.fields();
     Role role =
         Arrays.stream(Role.values())
-            .filter(each -> each.name().equalsIgnoreCase(String.valueOf(json.get("role"))))
+            .filter(each -> each.name().equalsIgnoreCase(listed.role()))
             .findFirst()
             .orElse(Role.REPLICA);
     return new Member(
-        MemberCodec.decode(name, Json.compact(key)),
+        fields,
         false,
         role,
-        Progress.of(json, ""),
-        Progress.of(json, "receive_"),
-        Progress.of(json, "replay_"));
+        new Progress(fields.position(), listed.lagBytes()),
+        new Progress(fields.received(), listed.receiveLagBytes()),
+        new Progress(fields.replayed(), listed.replayLagBytes()));
+  }
+
+  /** Its record, as far as the source tells it. */
+  MemberRecord fields() {
+    return fields;
   }
 
   /** {@return the name} */
@@ -221,11 +202,7 @@ public final class Member {
    * values stay in force until these are corrected. Patroni publishes none.
    */
   public List<String> ignoredSettings() {
-    return Json.asArray(tags().values().get(ResourceReport.IGNORED_SETTINGS))
-        .orElse(List.of())
-        .stream()
-        .map(String::valueOf)
-        .toList();
+    return fields.signals().list(Signal.IGNORED_SETTINGS);
   }
 
   /**
@@ -233,8 +210,7 @@ public final class Member {
    * line} The server may run all the same, with its last good settings. Patroni publishes none.
    */
   public Optional<String> failedStart() {
-    return Optional.ofNullable(tags().values().get(ResourceReport.FAILED_START))
-        .map(String::valueOf);
+    return fields.signals().text(Signal.FAILED_START);
   }
 
   /** {@return the restart that waits for its time} */

@@ -5,13 +5,12 @@ import io.matriarch.core.config.ConfigChange;
 import io.matriarch.core.model.MemberReview;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.wire.ReviewCodec;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 
 /** Asks all members at once to judge a change. */
 final class MemberReviews {
@@ -27,44 +26,30 @@ final class MemberReviews {
     Map<String, ?> body = ReviewCodec.request(change.before(), change.after());
     RestCalls.Request request =
         new RestCalls.Request("POST", ReviewCodec.ROUTE, Optional.of(body), ChangeReview.WITHIN);
-    Map<NodeName, CompletableFuture<MemberReview>> asked = new TreeMap<>();
+    List<Member> asked = new ArrayList<>();
     for (Member member : cluster.members()) {
-      asked.put(
-          member.name(),
-          CompletableFuture.supplyAsync(() -> ask(member, rest, request), MemberReviews::start)
-              .completeOnTimeout(
-                  ReviewCodec.SILENT, ChangeReview.WITHIN.toMillis(), TimeUnit.MILLISECONDS));
+      unasked(member, rest)
+          .ifPresentOrElse(why -> reviews.put(member.name(), why), () -> asked.add(member));
     }
-    try {
-      for (Map.Entry<NodeName, CompletableFuture<MemberReview>> each : asked.entrySet()) {
-        reviews.put(each.getKey(), each.getValue().get());
-      }
-      return reviews;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ClusterException("interrupted while the members checked the change");
-    } catch (ExecutionException e) {
-      throw new IllegalStateException("a member's review has failed", e);
-    }
+    rest.sendAll(asked, request).forEach((name, answer) -> reviews.put(name, review(answer)));
+    return reviews;
   }
 
-  private static void start(Runnable work) {
-    Thread thread = new Thread(work, "matriarch-review");
-    thread.setDaemon(true);
-    thread.start();
-  }
-
-  private static MemberReview ask(Member member, RestCalls rest, RestCalls.Request request) {
+  private static Optional<MemberReview> unasked(Member member, RestCalls rest) {
     if (member.published().filter(record -> !record.native_()).isPresent()) {
-      return ReviewCodec.PATRONI;
+      return Optional.of(ReviewCodec.PATRONI);
     }
-    Outcome answer;
     try {
-      answer = rest.send(member, request);
+      rest.prepareFor(member);
+      return Optional.empty();
     } catch (RuntimeException noTls) {
       // A client that cannot read its TLS files may still write to the store.
-      return MemberReview.missing("this client cannot call it (" + noTls.getMessage() + ")");
+      return Optional.of(
+          MemberReview.missing("this client cannot call it (" + noTls.getMessage() + ")"));
     }
+  }
+
+  private static MemberReview review(Outcome answer) {
     return answer.httpStatus().isPresent()
         ? ReviewCodec.decode(answer.httpStatus().getAsInt(), answer.message())
         : MemberReview.missing(answer.message());

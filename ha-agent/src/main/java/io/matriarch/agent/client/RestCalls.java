@@ -1,47 +1,32 @@
 package io.matriarch.agent.client;
 
-import io.matriarch.agent.input.BoundedBody;
+import io.matriarch.agent.peers.Caller;
+import io.matriarch.agent.peers.Peers;
+import io.matriarch.agent.peers.Reply;
 import io.matriarch.core.config.ChangeReview;
 import io.matriarch.core.config.Json;
-import io.matriarch.core.peer.PeerUrl;
-import java.io.IOException;
-import java.net.ConnectException;
-import java.net.URI;
-import java.net.UnknownHostException;
-import java.net.http.HttpClient;
-import java.net.http.HttpConnectTimeoutException;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpTimeoutException;
-import java.nio.charset.StandardCharsets;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.MemberStatus;
+import io.matriarch.core.model.NodeName;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLException;
-import javax.net.ssl.SSLHandshakeException;
 
-/** Sends requests to members, and tells those that never arrived from those that may have. */
+/** Sends requests to members, waits for them, and turns their replies into outcomes. */
 final class RestCalls {
-  /** Bytes; a recording is the longest answer. */
-  private static final int LONGEST_ANSWER = 16 << 20;
-
-  private static final Duration CONNECT = Duration.ofSeconds(5);
-
-  private final Optional<String> authorization;
-  private final Optional<Supplier<SSLContext>> tls;
+  private final Peers peers;
+  private final AtomicReference<String> scope = new AtomicReference<>();
   private final Duration timeout;
-  private final Map<Boolean, HttpClient> clients = new HashMap<>();
 
   /**
    * One request.
@@ -51,12 +36,26 @@ final class RestCalls {
    * @param body a JSON object, if any
    * @param timeout for the whole answer
    */
-  record Request(String method, String route, Optional<Map<String, ?>> body, Duration timeout) {}
+  record Request(String method, String route, Optional<Map<String, ?>> body, Duration timeout) {
+    private Peers.Request encoded() {
+      return new Peers.Request(method, Optional.of(route), body.map(Json::compact), timeout);
+    }
+  }
 
-  RestCalls(Optional<String> authorization, Optional<Supplier<SSLContext>> tls, Duration timeout) {
-    this.authorization = authorization;
-    this.tls = tls;
+  RestCalls(Caller caller, Optional<String> scope, Duration timeout) {
+    scope.ifPresent(this.scope::set);
+    this.peers = Peers.ofClient(caller, this::scope, timeout);
     this.timeout = timeout;
+  }
+
+  /** The cluster's name, if the client was told it or has learned it. */
+  Optional<String> scope() {
+    return Optional.ofNullable(scope.get());
+  }
+
+  /** The first name that a member tells stays. False for another one. */
+  boolean learnScope(String name) {
+    return scope.compareAndSet(null, name) || scope.get().equals(name);
   }
 
   /** A request that a member answers at once. */
@@ -104,122 +103,91 @@ final class RestCalls {
       failures.add(outcome.message());
     }
     return failures.isEmpty()
-        ? notSent("no member publishes the address of its API")
+        ? outcome(Reply.notSent("no member publishes the address of its API"))
         : Outcome.unanswered(Outcome.Kind.REFUSED, failures);
   }
 
   Outcome send(Member member, Request request) {
-    return send(
-        member.apiUrl(),
-        request,
-        "member " + member.name() + " publishes no usable address of its API");
+    return outcome(await(member.apiUrl(), () -> peers.call(member.fields(), request.encoded())));
   }
 
-  private Outcome send(String address, Request request) {
-    return send(address, request, address + " is no usable address of an API");
+  Outcome send(String address, Request request) {
+    return outcome(await(address, () -> peers.call(address, request.encoded())));
   }
 
-  private Outcome send(String address, Request request, String ifUnusable) {
-    if (Thread.currentThread().isInterrupted()) {
-      return notSent(address + " was not called: the thread is interrupted");
+  void prepareFor(Member member) {
+    peers.prepareFor(member.apiUrl());
+  }
+
+  /** To all at once. */
+  SortedMap<NodeName, Outcome> sendAll(Collection<Member> members, Request request)
+      throws ClusterException {
+    SortedMap<NodeName, Outcome> outcomes = new TreeMap<>();
+    awaitAll(peers.callAll(records(members), request.encoded()))
+        .forEach((name, reply) -> outcomes.put(name, outcome(reply)));
+    return outcomes;
+  }
+
+  MemberStatus status(Member member) throws ClusterException {
+    Reply reply =
+        await(member.apiUrl(), () -> peers.call(member.fields(), Peers.Request.status(timeout)));
+    if (reply.code().isEmpty()) {
+      throw new ClusterException(reply.failure());
     }
-    HttpRequest http;
+    int code = reply.code().getAsInt();
+    return reply
+        .status(member.fields())
+        .orElseThrow(
+            () ->
+                new ClusterException(
+                    "%s answered with status code %d and no member's status"
+                        .formatted(member.apiUrl(), code),
+                    code,
+                    reply.body()));
+  }
+
+  /** None after an interrupt. */
+  SortedMap<NodeName, MemberStatus> statuses(Collection<Member> members, Duration within) {
+    return await(peers.statuses(records(members), within)).orElseGet(TreeMap::new);
+  }
+
+  private static List<MemberRecord> records(Collection<Member> members) {
+    return members.stream().map(Member::fields).toList();
+  }
+
+  private static <T> T awaitAll(CompletableFuture<T> calls) throws ClusterException {
+    return await(calls)
+        .orElseThrow(() -> new ClusterException("interrupted while the members were asked"));
+  }
+
+  private static Reply await(String address, Supplier<CompletableFuture<Reply>> call) {
+    return Thread.currentThread().isInterrupted()
+        ? Reply.notSent(address + " was not called: the thread is interrupted")
+        : await(call.get()).orElseGet(() -> Reply.failed(address, new InterruptedException()));
+  }
+
+  /** Empty after an interrupt, which stays set. Each call has its own deadline. */
+  private static <T> Optional<T> await(CompletableFuture<T> call) {
     try {
-      http = http(address, request);
-    } catch (UnknownHostException unknown) {
-      return notSent(address + " names an unknown host");
-    } catch (IllegalArgumentException unusable) {
-      return notSent(ifUnusable);
-    }
-    CompletableFuture<HttpResponse<byte[]>> answer =
-        client("https".equalsIgnoreCase(http.uri().getScheme()))
-            .sendAsync(http, BoundedBody.ofAtMost(LONGEST_ANSWER));
-    try {
-      // The client's own limit ends with the headers; a body may trickle in for ever.
-      HttpResponse<byte[]> response =
-          answer.get(request.timeout().toMillis(), TimeUnit.MILLISECONDS);
-      return Outcome.of(
-              response.statusCode(),
-              new String(response.body(), StandardCharsets.UTF_8).strip(),
-              response.headers().firstValue("Matriarch-Reasons"))
-          .noting(notes(response));
-    } catch (ExecutionException failed) {
-      return failure(address, failed.getCause());
-    } catch (TimeoutException slow) {
-      answer.cancel(true);
-      return failure(address, slow);
+      return Optional.of(call.get());
     } catch (InterruptedException stopped) {
-      answer.cancel(true);
+      call.cancel(true);
       Thread.currentThread().interrupt();
-      return failure(address, stopped);
+      return Optional.empty();
+    } catch (ExecutionException e) {
+      throw new IllegalStateException("a member's answer could not be read", e);
     }
   }
 
-  private static List<String> notes(HttpResponse<?> response) {
-    Optional<List<Object>> lines =
-        response.headers().firstValue("Matriarch-Notes").flatMap(Json::array);
-    return lines.orElse(List.of()).stream().map(String::valueOf).toList();
-  }
-
-  private HttpRequest http(String address, Request request) throws UnknownHostException {
-    // The route is appended, not resolved: "//host" must not take the credentials elsewhere.
-    URI root = PeerUrl.forHttpClient(URI.create(address)).resolve("/");
-    HttpRequest.Builder http =
-        HttpRequest.newBuilder(URI.create(root + request.route()))
-            .timeout(request.timeout())
-            .method(
-                request.method(),
-                request
-                    .body()
-                    .map(json -> BodyPublishers.ofString(Json.compact(json)))
-                    .orElseGet(BodyPublishers::noBody));
-    request.body().ifPresent(json -> http.header("Content-Type", "application/json"));
-    authorization.ifPresent(header -> http.header("Authorization", header));
-    return http.build();
-  }
-
-  private static Outcome notSent(String reason) {
-    return Outcome.unanswered(Outcome.Kind.REFUSED, List.of(reason));
-  }
-
-  private static Outcome failure(String address, Throwable cause) {
-    String what = "failed (" + cause.getClass().getSimpleName() + ")";
-    if (cause instanceof HttpTimeoutException || cause instanceof TimeoutException) {
-      what = "did not answer in time";
-    } else if (cause instanceof ConnectException) {
-      what = "refuses connections";
-    } else if (cause instanceof SSLException && cause.getMessage() != null) {
-      what =
-          "cannot be spoken to by TLS (" + cause.getMessage().lines().findFirst().orElse("") + ")";
-    } else if (cause instanceof BoundedBody.TooLongException) {
-      what = cause.getMessage();
-    } else if (cause instanceof IOException) {
-      what = "closed the connection";
+  private static Outcome outcome(Reply reply) {
+    if (reply.code().isEmpty()) {
+      return Outcome.unanswered(
+          reply.undelivered() ? Outcome.Kind.REFUSED : Outcome.Kind.UNKNOWN,
+          List.of(reply.failure()));
     }
-    boolean neverConnected =
-        cause instanceof ConnectException
-            || cause instanceof HttpConnectTimeoutException
-            || cause instanceof SSLHandshakeException;
-    return Outcome.unanswered(
-        neverConnected ? Outcome.Kind.REFUSED : Outcome.Kind.UNKNOWN,
-        List.of(address + " " + what));
-  }
-
-  /** Each client is made when it is first needed: reading certificates takes its time. */
-  private synchronized HttpClient client(boolean secured) {
-    return clients.computeIfAbsent(secured, this::make);
-  }
-
-  private HttpClient make(boolean secured) {
-    // Connecting must time out first. Only then is it known that nothing was sent.
-    Duration half = timeout.dividedBy(2);
-    HttpClient.Builder builder =
-        HttpClient.newBuilder()
-            .connectTimeout(half.compareTo(CONNECT) < 0 ? half : CONNECT)
-            .version(HttpClient.Version.HTTP_1_1)
-            .followRedirects(HttpClient.Redirect.NEVER)
-            .proxy(HttpClient.Builder.NO_PROXY);
-    tls.filter(any -> secured).ifPresent(context -> builder.sslContext(context.get()));
-    return builder.build();
+    List<Object> notes = reply.header("Matriarch-Notes").flatMap(Json::array).orElse(List.of());
+    return Outcome.of(
+            reply.code().getAsInt(), reply.body().strip(), reply.header("Matriarch-Reasons"))
+        .noting(notes.stream().map(String::valueOf).toList());
   }
 }

@@ -1,11 +1,10 @@
 package io.matriarch.agent.client;
 
 import io.matriarch.core.config.Json;
+import io.matriarch.core.wire.ClusterCodec;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
 /**
@@ -18,7 +17,6 @@ final class RestSource implements Source {
 
   private final RestCalls rest;
   private final List<String> configured;
-  private final AtomicReference<String> scope = new AtomicReference<>();
   private volatile List<String> addresses;
 
   RestSource(RestCalls rest, List<String> configured) {
@@ -55,16 +53,16 @@ final class RestSource implements Source {
 
   /** {@code /cluster} comes first: it makes the member read the store, which renews its copy. */
   private ClusterState read(String address) throws ClusterException {
-    Map<String, Object> cluster =
+    ClusterCodec.Listing cluster =
         Json.object(rest.get(address, "cluster"))
-            .filter(json -> json.get("members") instanceof List)
+            .flatMap(ClusterCodec::decode)
             .orElseThrow(() -> new ClusterException(address + " is no member's REST API"));
     // An address may pass to a member of another cluster, as those of pods do.
-    if (cluster.get("scope") instanceof String name
-        && !scope.compareAndSet(null, name)
-        && !scope.get().equals(name)) {
+    String name = cluster.scope().orElse(null);
+    if (name != null && !rest.learnScope(name)) {
       throw new ClusterException(
-          "%s belongs to cluster %s, not to %s".formatted(address, name, scope.get()));
+          "%s belongs to cluster %s, not to %s"
+              .formatted(address, name, rest.scope().orElseThrow()));
     }
     try {
       return ClusterState.of(cluster, Optional.of(rest.get(address, "config")));
@@ -84,6 +82,11 @@ final class RestSource implements Source {
 
   @Override
   public List<String> addresses(ClusterState cluster) {
+    return addresses;
+  }
+
+  /** The members' addresses as far as they are known without a read. */
+  List<String> addresses() {
     return addresses;
   }
 }

@@ -1,6 +1,7 @@
 package io.matriarch.agent.config;
 
 import io.matriarch.core.config.Values;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.settings.Problem;
 import io.matriarch.core.settings.Section;
@@ -30,6 +31,10 @@ final class TagsReader {
 
   private static Optional<Object> value(Section section, String name) {
     Object value = section.value(name).orElseThrow();
+    if (Signal.ofTag(name).isPresent()) {
+      section.warn(name, "is left out, because the agents use this name", "rename the tag");
+      return Optional.empty();
+    }
     boolean usable = value instanceof Boolean || value instanceof Number || value instanceof String;
     if (FLAGS.contains(name)) {
       usable = section.flag(name).isPresent();

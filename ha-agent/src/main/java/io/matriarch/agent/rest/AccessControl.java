@@ -65,11 +65,6 @@ final class AccessControl {
     return asked && request.encrypted() && !request.hasClientCertificate();
   }
 
-  /** The header {@code Authorization} that a client with these credentials sends. */
-  static String authorization(BasicCredentials credentials) {
-    return SCHEME + Base64.getEncoder().encodeToString(bytes(credentials));
-  }
-
   /** The refusal, if the header is not what the credentials demand. */
   private static Optional<Answer> refusal(Optional<String> header, BasicCredentials credentials) {
     if (header.isEmpty()) {

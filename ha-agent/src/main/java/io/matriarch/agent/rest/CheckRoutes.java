@@ -7,19 +7,24 @@ import io.matriarch.agent.check.Observations;
 import io.matriarch.agent.check.Report;
 import io.matriarch.agent.config.RestSection;
 import io.matriarch.agent.config.TlsSection;
+import io.matriarch.agent.peers.Peers;
+import io.matriarch.agent.peers.Roster;
+import io.matriarch.agent.status.MetricsText;
+import io.matriarch.agent.status.StatusJson;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.store.StoreServers;
 import io.matriarch.core.tls.PemException;
 import io.matriarch.core.tls.PemFile;
+import io.matriarch.core.wire.MemberStatusCodec;
 import io.matriarch.core.wire.Versions;
-import java.net.URI;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -60,7 +65,7 @@ final class CheckRoutes implements AutoCloseable {
   private final Supplier<Optional<ClusterView>> lastView;
   private final Roster roster;
   private final Ticker ticker;
-  private final Supplier<Supplier<PeerAccess>> access;
+  private final Peers peers;
   private final BoundedWaits waits = new BoundedWaits(WAITING_AT_MOST);
   private final Shared<Report> report = new Shared<>(REPORT_LIFE, this::check);
   private final Shared<Map<String, Object>> inspection =
@@ -74,22 +79,18 @@ final class CheckRoutes implements AutoCloseable {
 
   private volatile boolean apiOpen;
   private volatile List<X509Certificate> shown = List.of();
-  private Optional<Map.Entry<Supplier<PeerAccess>, PeerClient>> client = Optional.empty();
 
-  /**
-   * @param access gives another supplier whenever the certificates for calling members change
-   */
   CheckRoutes(
       NodeView node,
       Supplier<Optional<ClusterView>> lastView,
       Roster roster,
       Ticker ticker,
-      Supplier<Supplier<PeerAccess>> access) {
+      Peers peers) {
     this.node = node;
     this.lastView = lastView;
     this.roster = roster;
     this.ticker = ticker;
-    this.access = access;
+    this.peers = peers;
     this.storeServers =
         new Shared<>(
             FACTS_LIFE, () -> blocking(() -> node.storeServers(INSPECTION), Optional.empty()));
@@ -130,7 +131,7 @@ final class CheckRoutes implements AutoCloseable {
   }
 
   private Answer document(Report checked) {
-    Map<String, Object> json = HaRoutes.nodeDocument(node.status());
+    Map<String, Object> json = StatusJson.nodeDocument(node.status());
     json.putAll(checked.document());
     return Answer.json(json);
   }
@@ -167,7 +168,7 @@ final class CheckRoutes implements AutoCloseable {
 
   private Answer facts(Map<String, Object> inspected) {
     NodeStatus status = node.status();
-    Map<String, Object> json = HaRoutes.nodeDocument(status);
+    Map<String, Object> json = StatusJson.nodeDocument(status);
     json.put("version", Versions.OURS);
     json.put("reads_store", status.view().isPresent());
     json.put("api_open", apiOpen);
@@ -263,21 +264,21 @@ final class CheckRoutes implements AutoCloseable {
   private CompletableFuture<MemberFacts> member(MemberRecord member) {
     CompletableFuture<byte[]> facts =
         member.native_()
-            ? get(() -> URI.create(member.apiUrl()).resolve("/ha/facts"))
+            ? get(member, Peers.Request.get("ha/facts", ANSWER))
             : CompletableFuture.completedFuture(new byte[0]);
-    return get(() -> URI.create(member.apiUrl()))
+    return get(member, Peers.Request.status(ANSWER))
         .thenCombine(facts, (status, told) -> read(member, status, told));
   }
 
   /** An answer under another name is none: addresses are used again. */
   static MemberFacts read(MemberRecord member, byte[] status, byte[] facts) {
     String name = member.name().value();
+    Optional<MemberStatus> told =
+        object(status).flatMap(json -> MemberStatusCodec.decode(member, json));
     return new MemberFacts(
         member,
-        PeerAnswer.parse(member.name(), status),
-        object(status)
-            .filter(json -> json.containsKey("state") && PeerAnswer.isOf(member.name(), json))
-            .orElse(Map.of()),
+        told.map(PeerStatus::of).orElse(PeerStatus.unreachable(member.name())),
+        object(status).filter(json -> told.isPresent()).orElse(Map.of()),
         object(facts).filter(json -> name.equals(json.get("node"))).orElse(Map.of()));
   }
 
@@ -285,29 +286,10 @@ final class CheckRoutes implements AutoCloseable {
     return Json.object(new String(body, StandardCharsets.UTF_8));
   }
 
-  /** The body of any answer; an empty one if none comes in time. */
-  private CompletableFuture<byte[]> get(Supplier<URI> address) {
-    try {
-      CompletableFuture<HttpResponse<byte[]>> request = client().get(address.get(), ANSWER);
-      return request
-          .handle((response, failure) -> failure == null ? response.body() : new byte[0])
-          .completeOnTimeout(new byte[0], ANSWER.toMillis(), TimeUnit.MILLISECONDS)
-          .whenComplete((body, failure) -> request.cancel(true));
-    } catch (IllegalArgumentException noUsableAddress) {
-      return CompletableFuture.completedFuture(new byte[0]);
-    }
-  }
-
-  /** Made when first needed, and not shared with elections, whose questions must never wait. */
-  private synchronized PeerClient client() {
-    Supplier<PeerAccess> now = access.get();
-    if (client.filter(made -> made.getKey().equals(now)).isEmpty()) {
-      PeerAccess fresh = now.get();
-      PeerClient kept = client.map(Map.Entry::getValue).orElseGet(() -> new PeerClient(fresh));
-      kept.reconfigure(fresh);
-      client = Optional.of(Map.entry(now, kept));
-    }
-    return client.orElseThrow().getValue();
+  private CompletableFuture<byte[]> get(MemberRecord member, Peers.Request request) {
+    return peers
+        .call(member, request)
+        .thenApply(reply -> reply.body().getBytes(StandardCharsets.UTF_8));
   }
 
   private <T> CompletableFuture<T> blocking(Supplier<T> work, T unknown) {
@@ -329,7 +311,6 @@ final class CheckRoutes implements AutoCloseable {
   @Override
   public synchronized void close() {
     threads.shutdownNow();
-    client.ifPresent(made -> made.getValue().close());
   }
 
   /** One result for all who ask while it is being made, and for a while after that. */

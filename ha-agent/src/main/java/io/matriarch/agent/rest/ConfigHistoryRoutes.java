@@ -1,5 +1,6 @@
 package io.matriarch.agent.rest;
 
+import io.matriarch.agent.status.StatusJson;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.ConfigHistory;
 import io.matriarch.core.api.NodeStatus;
@@ -42,7 +43,7 @@ final class ConfigHistoryRoutes {
 
   static Map<String, Object> document(NodeView node) {
     ConfigHistory history = node.configHistory();
-    Map<String, Object> json = HaRoutes.nodeDocument(node.status());
+    Map<String, Object> json = StatusJson.nodeDocument(node.status());
     json.put("changes", history.changes().stream().map(ConfigHistoryRoutes::change).toList());
     json.putAll(Json.object(history.toJson()).orElseThrow());
     return json;

@@ -1,5 +1,6 @@
 package io.matriarch.agent.rest;
 
+import io.matriarch.agent.peers.Addressee;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.NodeName;
@@ -25,17 +26,23 @@ record Envelope(ClusterId cluster, NodeName from) {
 
   /** The answer to a question that is meant for somebody else. */
   static Optional<Answer> refusal(Request request, Supplier<NodeStatus> own) {
-    if (request.header(TO).isEmpty()) {
+    boolean other =
+        Addressee.isOther(
+            request::header, () -> own.get().name().value(), () -> own.get().cluster().scope());
+    if (!other && request.header(TO).isEmpty()) {
       return Optional.empty();
     }
     NodeStatus status = own.get();
     boolean meant =
-        request.header(TO).get().equals(ascii(status.name().value()))
+        !other
+            && request.header(TO).get().equals(ascii(status.name().value()))
             && request.header(CLUSTER).orElse("").equals(ascii(status.cluster().basePath()));
     return meant
         ? Optional.empty()
         : Optional.of(
-            Answer.text(421, "this is " + status.name() + " of " + status.cluster().basePath()));
+            Answer.text(
+                Addressee.MISDIRECTED,
+                "this is " + status.name() + " of " + status.cluster().basePath()));
   }
 
   private static String ascii(String name) {

@@ -1,5 +1,7 @@
 package io.matriarch.agent.rest;
 
+import io.matriarch.agent.status.FailoverReport;
+import io.matriarch.agent.status.StatusJson;
 import io.matriarch.core.api.Explanation;
 import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.NodeStatus;
@@ -45,7 +47,7 @@ final class HaRoutes {
   /** Why the node does what it does. */
   static Map<String, Object> explanation(StatusNow at) {
     Explanation why = at.status().why();
-    Map<String, Object> json = nodeDocument(at.status());
+    Map<String, Object> json = StatusJson.nodeDocument(at.status());
     json.put("state", StateNames.text(at.status().state()));
     json.put("role", RoleNames.text(at.status().role()));
     json.put("rule", why.rule());
@@ -120,7 +122,7 @@ final class HaRoutes {
 
   /** What the node decided and did. */
   static Map<String, Object> journal(NodeStatus status, List<JournalEntry> entries) {
-    Map<String, Object> json = nodeDocument(status);
+    Map<String, Object> json = StatusJson.nodeDocument(status);
     json.put("entries", entries.stream().map(HaRoutes::entry).toList());
     return json;
   }
@@ -136,14 +138,6 @@ final class HaRoutes {
     if (!entry.facts().isEmpty()) {
       json.put("facts", entry.facts());
     }
-    return json;
-  }
-
-  /** How each document of one node begins. */
-  static Map<String, Object> nodeDocument(NodeStatus status) {
-    Map<String, Object> json = new LinkedHashMap<>();
-    json.put("cluster", status.cluster().scope());
-    json.put("node", status.name().value());
     return json;
   }
 }

@@ -1,5 +1,9 @@
 package io.matriarch.agent.rest;
 
+import io.matriarch.agent.peers.Addressee;
+import io.matriarch.agent.peers.FailsafeRequest;
+import io.matriarch.agent.peers.PeerClient;
+import io.matriarch.agent.peers.PeerLeaseClient;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.MemberRecord;
@@ -10,6 +14,7 @@ import io.matriarch.core.peer.FailsafeVote;
 import io.matriarch.core.peer.PeerLeaseGateway;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.peer.ReviewGateway;
+import io.matriarch.core.wire.MemberStatusCodec;
 import io.matriarch.core.wire.ReviewCodec;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -59,8 +64,8 @@ public final class HttpPeerGateway implements PeerLeaseGateway, ReviewGateway {
   }
 
   HttpPeerGateway(PeerAccess access, Optional<String> ownInstance) {
-    this.client = new PeerClient(access);
-    this.peerLeases = new PeerLeaseClient(access);
+    this.client = new PeerClient(access.caller());
+    this.peerLeases = new PeerLeaseClient(access.caller());
     this.ownInstance = ownInstance;
   }
 
@@ -70,8 +75,8 @@ public final class HttpPeerGateway implements PeerLeaseGateway, ReviewGateway {
    * @param next what to say of oneself, and whom to trust
    */
   public void reconfigure(PeerAccess next) {
-    client.reconfigure(next);
-    peerLeases.reconfigure(next);
+    client.reconfigure(next.caller());
+    peerLeases.reconfigure(next.caller());
   }
 
   /**
@@ -114,8 +119,7 @@ public final class HttpPeerGateway implements PeerLeaseGateway, ReviewGateway {
           (response, failure) ->
               answer.complete(
                   failure == null
-                      ? PeerAnswer.parse(
-                          envelope.map(own -> own.cluster().scope()), name, response.body())
+                      ? read(member, response.body()).orElse(unreachable)
                       : unreachable));
       // The client's own limit ends with the headers; a body may trickle in for ever.
       answer.completeOnTimeout(unreachable, timeout.toMillis(), TimeUnit.MILLISECONDS);
@@ -124,6 +128,17 @@ public final class HttpPeerGateway implements PeerLeaseGateway, ReviewGateway {
       answer.complete(unreachable);
     }
     return answer;
+  }
+
+  /** The answer of a namesake in another cluster is none. */
+  private Optional<PeerStatus> read(MemberRecord member, byte[] body) {
+    Addressee meant =
+        new Addressee(
+            Optional.of(member.name().value()), envelope.map(own -> own.cluster().scope()));
+    return Json.object(new String(body, StandardCharsets.UTF_8))
+        .filter(json -> meant.otherAuthor(json).isEmpty())
+        .flatMap(json -> MemberStatusCodec.decode(member, json))
+        .map(PeerStatus::of);
   }
 
   /** Any HTTP answer counts, also Patroni's, unless the own API gives it. */

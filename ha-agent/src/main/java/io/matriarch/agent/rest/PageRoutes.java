@@ -1,5 +1,9 @@
 package io.matriarch.agent.rest;
 
+import io.matriarch.agent.page.MemberSurvey;
+import io.matriarch.agent.page.Overview;
+import io.matriarch.agent.peers.Peers;
+import io.matriarch.agent.peers.Reply;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.model.MemberRecord;
 import java.io.IOException;
@@ -25,7 +29,11 @@ final class PageRoutes {
           + " require-trusted-types-for 'script'";
 
   private final NodeView node;
+  private final StatusRoutes status;
+  private final RollingDriver rolling;
   private final MemberSurvey survey;
+  private final Peers peers;
+  private final BoundedWaits restarts = new BoundedWaits(32);
   private final BiFunction<String, String, Route> table;
   private final CommandHandler commands;
   private volatile boolean acts;
@@ -34,9 +42,18 @@ final class PageRoutes {
   /**
    * @param table finds the route of a method and path, which then carries an action out
    */
-  PageRoutes(NodeView node, MemberSurvey survey, BiFunction<String, String, Route> table) {
+  PageRoutes(
+      NodeView node,
+      StatusRoutes status,
+      RollingDriver rolling,
+      MemberSurvey survey,
+      Peers peers,
+      BiFunction<String, String, Route> table) {
     this.node = node;
+    this.status = status;
+    this.rolling = rolling;
     this.survey = survey;
+    this.peers = peers;
     this.table = table;
     this.commands = new CommandHandler(node);
   }
@@ -45,8 +62,21 @@ final class PageRoutes {
     return List.of(
         Route.get(PATH, request -> page()),
         new Route("POST", PATH, Route.Guard.PAGE, this::act),
-        Route.open("GET", "ha/overview", request -> survey.overview().thenApply(this::answer)),
-        Route.open("GET", MemberSurvey.PATH, request -> survey.own().thenApply(Answer::json)));
+        Route.open(
+            "GET", "ha/overview", request -> survey.overview(this::own).thenApply(this::answer)),
+        Route.open("GET", MemberSurvey.PATH, request -> own().thenApply(Answer::json)));
+  }
+
+  /** Made apart from the node's thread. */
+  private CompletionStage<Map<String, Object>> own() {
+    return status
+        .fresh()
+        .thenApplyAsync(
+            at ->
+                MemberSurvey.answer(
+                    at,
+                    node.journal(),
+                    rolling.progress(StoredRun.of(at.status()).flatMap(StoredRun::run))));
   }
 
   /** The page offers its actions only while the API has credentials. */
@@ -85,7 +115,30 @@ final class PageRoutes {
             .orElseThrow(
                 () ->
                     new RefusedRequest(Answer.plain(404, "member: name a member of the cluster")));
-    return survey.restart(member, request.objectText());
+    Peers.Request restart =
+        Peers.Request.post("restart", request.objectText(), CommandHandler.LONGEST);
+    Answer unknown =
+        Answer.plain(502, member.name() + " gave no answer; the restart may be under way");
+    return restarts
+        .await(CommandHandler.LONGEST, () -> peers.call(member, restart))
+        .orElseThrow(() -> new RefusedRequest(Answer.plain(503, "too many commands are waiting")))
+        .thenApply(reply -> reply.flatMap(ended -> relayed(member, ended)).orElse(unknown));
+  }
+
+  private Optional<Answer> relayed(MemberRecord member, Reply reply) {
+    if (reply.undelivered()) {
+      return Optional.of(
+          Answer.plain(502, member.name() + " was not restarted: " + reply.failure()));
+    }
+    int code = reply.code().orElse(0);
+    if (code == 401 || code == 403) {
+      return Optional.of(
+          Answer.plain(
+              502,
+              "%s refuses the agent of %s: %s; members must be allowed to call each other"
+                  .formatted(member.name(), node.status().name(), reply.body())));
+    }
+    return code == 0 ? Optional.empty() : Optional.of(Answer.plain(code, reply.body()));
   }
 
   /** One document with script and style inside, so that it works below any path of a proxy. */

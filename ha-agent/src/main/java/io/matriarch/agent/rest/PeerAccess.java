@@ -1,10 +1,9 @@
 package io.matriarch.agent.rest;
 
-import io.matriarch.agent.client.ClusterClient;
-import io.matriarch.agent.client.ClusterClientBuilder;
 import io.matriarch.agent.config.BasicCredentials;
 import io.matriarch.agent.config.CtlSection;
 import io.matriarch.agent.config.RestSection;
+import io.matriarch.agent.peers.Caller;
 import io.matriarch.agent.tls.TlsFileException;
 import io.matriarch.core.tls.Identity;
 import io.matriarch.core.tls.PemException;
@@ -16,12 +15,10 @@ import javax.net.ssl.SSLContext;
 /** How the REST APIs of peers are asked: who asks, and whom TLS trusts. Immutable. */
 public final class PeerAccess {
 
-  private final SSLContext tls;
-  private final Optional<BasicCredentials> credentials;
+  private final Caller caller;
 
   private PeerAccess(SSLContext tls, Optional<BasicCredentials> credentials) {
-    this.tls = tls;
-    this.credentials = credentials;
+    this.caller = new Caller(Optional.of(() -> tls), credentials);
   }
 
   /** {@return access without credentials; certificates are not verified} */
@@ -68,18 +65,7 @@ public final class PeerAccess {
     }
   }
 
-  /** A client that calls members with this access. */
-  ClusterClientBuilder client() {
-    ClusterClientBuilder builder = ClusterClient.builder().tls(() -> tls);
-    return credentials.map(c -> builder.credentials(c.username(), c.password())).orElse(builder);
-  }
-
-  SSLContext tls() {
-    return tls;
-  }
-
-  /** The header {@code Authorization}, if there are credentials. */
-  Optional<String> authorization() {
-    return credentials.map(AccessControl::authorization);
+  Caller caller() {
+    return caller;
   }
 }

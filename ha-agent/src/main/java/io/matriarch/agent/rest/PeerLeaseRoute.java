@@ -1,5 +1,6 @@
 package io.matriarch.agent.rest;
 
+import io.matriarch.agent.peers.PeerLeaseClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -9,10 +10,10 @@ import java.util.concurrent.CompletionStage;
 
 /** {@code POST /ha/peer-lease}: passes a message of fast failover to the node, unread. */
 final class PeerLeaseRoute {
-  static final String PATH = "/ha/peer-lease";
+  static final String PATH = PeerLeaseClient.PATH;
 
   /** Bytes, of a message and of an answer. */
-  static final int LONGEST = 4 << 10;
+  static final int LONGEST = PeerLeaseClient.LONGEST;
 
   private static final int WAITING_AT_MOST = 64;
   private static final Duration TIMEOUT = Duration.ofSeconds(5);

@@ -1,6 +1,8 @@
 package io.matriarch.agent.rest;
 
 import io.matriarch.agent.config.RestSection;
+import io.matriarch.agent.page.MemberSurvey;
+import io.matriarch.agent.peers.Peers;
 import io.matriarch.agent.tls.TlsFileException;
 import io.matriarch.core.api.HaNode;
 import io.matriarch.core.api.SystemTicker;
@@ -21,17 +23,20 @@ public final class RestServer implements AutoCloseable {
   private final String instance = UUID.randomUUID().toString();
   private final RestThreads threads;
   private final ExchangeHandler exchanges;
+  private final Peers peers;
   private final RollingDriver rolling;
   private final CheckRoutes check;
   private final MemberSurvey survey;
   private volatile Listener listener;
   private volatile RestSection section;
+  private boolean accessIsGiven;
   private boolean closed;
 
   private RestServer(RestSection section, Listener listener, NodeView node, Ticker ticker) {
     this.threads = new RestThreads(section.threadPoolSize());
     Router router = new Router(node, ticker, instance);
     this.exchanges = new ExchangeHandler(router, threads, section);
+    this.peers = router.peers();
     this.rolling = router.rolling();
     this.check = router.check();
     check.served(section, listener.tls());
@@ -123,7 +128,7 @@ public final class RestServer implements AutoCloseable {
       throws IOException {
     Optional<ServerTls> tls = ServerTls.read(section).map(ServerTls::of);
     RestServer rest = new RestServer(section, Listener.bind(section, tls), node, ticker);
-    rest.rolling.callMembersAs(rest::ownAccess);
+    rest.callWithOwnCredentials();
     rest.serve(rest.listener);
     rest.rolling.watch();
     rest.survey.watch();
@@ -155,6 +160,7 @@ public final class RestServer implements AutoCloseable {
       exchanges.reconfigure(next);
       check.served(next, listener.tls());
       section = next;
+      callWithOwnCredentials();
     } catch (TlsFileException e) {
       LOG.error("the REST API keeps all of its settings: {}", e.getMessage());
     } catch (IOException e) {
@@ -168,18 +174,25 @@ public final class RestServer implements AutoCloseable {
   }
 
   /**
-   * Sets how a rolling restart and a check call the members. By default it sends this API's own
-   * credentials, and neither shows nor verifies a certificate. Does not block.
+   * Sets how the page, a rolling restart and a check call the members. By default it sends this
+   * API's own credentials, and neither shows nor verifies a certificate. Does not block.
    *
    * @param access what to say of oneself, and whom to trust
    */
   public void callMembersAs(PeerAccess access) {
-    rolling.callMembersAs(() -> access);
+    synchronized (peers) {
+      accessIsGiven = true;
+      peers.callAs(access.caller());
+    }
   }
 
-  /** Takes no lock: its callers hold theirs, which {@link #close} waits for. */
-  private PeerAccess ownAccess() {
-    return section.authentication().map(PeerAccess::as).orElseGet(PeerAccess::open);
+  private void callWithOwnCredentials() {
+    synchronized (peers) {
+      if (!accessIsGiven) {
+        peers.callAs(
+            section.authentication().map(PeerAccess::as).orElseGet(PeerAccess::open).caller());
+      }
+    }
   }
 
   /** {@return the port that was bound} */
@@ -199,6 +212,7 @@ public final class RestServer implements AutoCloseable {
     rolling.close();
     check.close();
     survey.close();
+    peers.close();
     listener.stop();
     threads.close();
   }

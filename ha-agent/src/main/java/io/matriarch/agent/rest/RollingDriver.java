@@ -1,11 +1,14 @@
 package io.matriarch.agent.rest;
 
 import io.matriarch.agent.client.ClusterClient;
+import io.matriarch.agent.client.ClusterClientBuilder;
 import io.matriarch.agent.client.ClusterException;
 import io.matriarch.agent.client.ClusterState;
 import io.matriarch.agent.client.Member;
 import io.matriarch.agent.client.Outcome;
 import io.matriarch.agent.client.RollingRestart.State;
+import io.matriarch.agent.peers.Caller;
+import io.matriarch.agent.peers.Peers;
 import io.matriarch.agent.rolling.Blame;
 import io.matriarch.agent.rolling.Planner;
 import io.matriarch.agent.rolling.Run;
@@ -69,7 +72,7 @@ final class RollingDriver implements AutoCloseable {
 
   private final NodeView node;
   private final Ticker ticker;
-  private volatile Supplier<PeerAccess> access = PeerAccess::open;
+  private final Peers peers;
   private volatile String waiting = "";
 
   // Guarded by this.
@@ -81,19 +84,10 @@ final class RollingDriver implements AutoCloseable {
   private Optional<Thread> thread = Optional.empty();
   private boolean closed;
 
-  RollingDriver(NodeView node, Ticker ticker) {
+  RollingDriver(NodeView node, Ticker ticker, Peers peers) {
+    this.peers = peers;
     this.node = node;
     this.ticker = ticker;
-  }
-
-  /** The supplier is asked once for each run: most agents never need a TLS context for this. */
-  void callMembersAs(Supplier<PeerAccess> next) {
-    access = next;
-  }
-
-  /** How members are called; another supplier after each change. */
-  Supplier<PeerAccess> access() {
-    return access;
   }
 
   /** Follows the stored configuration until {@link #close}. */
@@ -192,7 +186,7 @@ final class RollingDriver implements AutoCloseable {
   /** The state of the thread. A write that fails is planned again from the next read. */
   private final class Worker {
     private final Map<NodeName, Boolean> capable = new HashMap<>();
-    private Optional<Map.Entry<Supplier<PeerAccess>, ClusterClient>> client = Optional.empty();
+    private Optional<Map.Entry<Caller, ClusterClient>> client = Optional.empty();
     private Optional<Call> call = Optional.empty();
     private String lastProblem = "";
     private String refusal = "";
@@ -421,14 +415,18 @@ final class RollingDriver implements AutoCloseable {
 
     /** Reads the cluster, where a command needs that, from any member that was listed at first. */
     private ClusterClient client(ClusterState cluster) {
-      Supplier<PeerAccess> now = access;
+      Caller now = peers.caller();
       if (client.filter(made -> made.getKey().equals(now)).isEmpty()) {
         String[] addresses =
             cluster.members().stream()
                 .map(Member::apiUrl)
                 .filter(address -> address.startsWith("http"))
                 .toArray(String[]::new);
-        client = Optional.of(Map.entry(now, now.get().client().members(addresses).build()));
+        ClusterClientBuilder builder = ClusterClient.builder().members(addresses);
+        now.tls().ifPresent(builder::tls);
+        now.credentials()
+            .ifPresent(login -> builder.credentials(login.username(), login.password()));
+        client = Optional.of(Map.entry(now, builder.build()));
       }
       return client.orElseThrow().getValue();
     }

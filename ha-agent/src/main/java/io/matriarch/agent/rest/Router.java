@@ -1,5 +1,8 @@
 package io.matriarch.agent.rest;
 
+import io.matriarch.agent.page.MemberSurvey;
+import io.matriarch.agent.peers.Peers;
+import io.matriarch.agent.peers.Roster;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Ticker;
 import java.io.IOException;
@@ -18,6 +21,7 @@ final class Router {
 
   private final NodeView node;
   private final StatusRoutes status;
+  private final Peers peers;
   private final RollingDriver rolling;
   private final CheckRoutes check;
   private final MemberSurvey survey;
@@ -32,10 +36,13 @@ final class Router {
   Router(NodeView node, Ticker ticker, String instance) {
     this.node = node;
     this.status = new StatusRoutes(node, this::lastView, ticker, instance);
-    this.rolling = new RollingDriver(node, ticker);
-    this.check = new CheckRoutes(node, this::lastView, roster, ticker, rolling::access);
-    this.survey = new MemberSurvey(node, ticker, status, rolling, this::lastView, roster);
-    this.page = new PageRoutes(node, survey, (method, path) -> table.get(key(method, path)));
+    this.peers = Peers.ofAgent(PeerAccess.open().caller(), () -> node.status().cluster().scope());
+    this.rolling = new RollingDriver(node, ticker, peers);
+    this.check = new CheckRoutes(node, this::lastView, roster, ticker, peers);
+    this.survey = new MemberSurvey(node::status, this::lastView, roster, peers, ticker);
+    this.page =
+        new PageRoutes(
+            node, status, rolling, survey, peers, (method, path) -> table.get(key(method, path)));
     Stream.of(
             status.routes(),
             new ClusterRoutes(node, this::lastView).routes(),
@@ -49,6 +56,10 @@ final class Router {
             new HaRoutes(node, status::now).routes())
         .flatMap(List::stream)
         .forEach(route -> table.put(key(route.method(), route.path()), route));
+  }
+
+  Peers peers() {
+    return peers;
   }
 
   RollingDriver rolling() {

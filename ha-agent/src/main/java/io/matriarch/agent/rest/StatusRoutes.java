@@ -1,5 +1,8 @@
 package io.matriarch.agent.rest;
 
+import io.matriarch.agent.status.HealthRules;
+import io.matriarch.agent.status.Metrics;
+import io.matriarch.agent.status.StatusJson;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.api.StatusNow;
 import io.matriarch.core.model.ClusterView;

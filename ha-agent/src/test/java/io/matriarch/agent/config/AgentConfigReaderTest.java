@@ -120,4 +120,12 @@ class AgentConfigReaderTest {
                 + " failover_priority: 0. Defaulting to nofailover: False");
     assertThat(config.tags().nofailover()).isFalse();
   }
+
+  @Test
+  void aTagWithTheNameOfASignalIsLeftOut() throws Exception {
+    AgentConfig config = ExampleYaml.with("zone: north", "zone: north\n  stale: false");
+
+    assertThat(config.tags().values()).containsKey("zone").doesNotContainKey("stale");
+    assertThat(config.warnings()).singleElement().asString().contains("tags.stale", "rename");
+  }
 }

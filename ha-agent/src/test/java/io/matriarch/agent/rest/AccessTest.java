@@ -68,7 +68,11 @@ class AccessTest {
     node.failsafe = CompletableFuture.completedFuture(new FailsafeAnswer.Disabled());
     HttpResponse<String> right =
         http.send(
-            method, path, "{\"name\":\"a\"}", "Authorization", AccessControl.authorization(ADMIN));
+            method,
+            path,
+            "{\"name\":\"a\"}",
+            "Authorization",
+            PeerAccess.as(ADMIN).caller().authorization().orElseThrow());
     assertThat(right.statusCode()).isNotIn(401, 403);
   }
 
@@ -120,7 +124,12 @@ class AccessTest {
         });
 
     HttpResponse<String> answer =
-        http.send("POST", "/reload", "", "Authorization", AccessControl.authorization(ADMIN));
+        http.send(
+            "POST",
+            "/reload",
+            "",
+            "Authorization",
+            PeerAccess.as(ADMIN).caller().authorization().orElseThrow());
 
     assertThat(answer.statusCode()).isEqualTo(403);
     assertThat(answer.body()).isEqualTo("Access is denied");

@@ -81,7 +81,7 @@ class EmbeddedApiTest {
                       "/switchover",
                       null,
                       "Authorization",
-                      PeerAccess.as(operator).authorization().orElseThrow())
+                      PeerAccess.as(operator).caller().authorization().orElseThrow())
                   .statusCode())
           .isEqualTo(200);
     }

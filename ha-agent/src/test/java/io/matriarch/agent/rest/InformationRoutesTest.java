@@ -3,13 +3,15 @@ package io.matriarch.agent.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.api.NodeStatus;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
+import io.matriarch.core.wire.MemberStatusCodec;
 import java.io.IOException;
 import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -87,8 +89,11 @@ class InformationRoutesTest {
   }
 
   private PeerStatus asPeersReadIt() throws Exception {
-    return PeerAnswer.parse(
-        NodeName.of("b"), http.get("/patroni").body().getBytes(StandardCharsets.UTF_8));
+    return PeerStatus.of(
+        MemberStatusCodec.decode(
+                MemberRecord.addressOnly(NodeName.of("b"), ""),
+                Json.object(http.get("/patroni").body()).orElseThrow())
+            .orElseThrow());
   }
 
   @Test

@@ -2,6 +2,9 @@ package io.matriarch.agent.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.matriarch.agent.status.FailoverReport;
+import io.matriarch.agent.status.HealthRules;
+import io.matriarch.agent.status.StatusJson;
 import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.StatusNow;
 import io.matriarch.core.config.Json;
@@ -132,7 +135,7 @@ class OpenApiTest {
     assertThat(fields("Explanation")).isEqualTo(HaRoutes.explanation(at).keySet());
     assertThat(fields("ConfigHistory"))
         .isEqualTo(ConfigHistoryRoutes.document(new FixedNode(at.status())).keySet());
-    Map<String, Object> check = HaRoutes.nodeDocument(at.status());
+    Map<String, Object> check = StatusJson.nodeDocument(at.status());
     check.putAll(new CheckedCluster().report().document());
     assertThat(fields("Check")).isEqualTo(check.keySet());
     assertThat(fields("Rules")).isEqualTo(HaRoutes.rules().keySet());

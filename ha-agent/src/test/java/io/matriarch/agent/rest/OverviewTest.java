@@ -2,6 +2,9 @@ package io.matriarch.agent.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.matriarch.agent.page.Headline;
+import io.matriarch.agent.page.LeaderChanges;
+import io.matriarch.agent.page.Overview;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.NodeName;

@@ -45,6 +45,10 @@ public final class Clusters implements AutoCloseable {
     stores.add(store);
     ClusterClientBuilder builder =
         ClusterClient.builder().store(store, new SystemTicker()).tls(access::tls);
+    // With a group or a part of the namespace in it, the path is not the members' scope.
+    if (!path.contains("/")) {
+      builder.scope(path);
+    }
     access.username().ifPresent(name -> builder.credentials(name, access.password()));
     return builder.build();
   }

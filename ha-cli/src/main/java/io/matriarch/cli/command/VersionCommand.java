@@ -3,10 +3,9 @@ package io.matriarch.cli.command;
 import io.matriarch.agent.client.ClusterException;
 import io.matriarch.agent.client.Member;
 import io.matriarch.cli.cluster.Cluster;
-import io.matriarch.core.config.Json;
+import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.wire.Versions;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -51,15 +50,14 @@ final class VersionCommand implements Runnable {
 
   private static String versions(Cluster cluster, Member member) {
     try {
-      Map<String, Object> status = cluster.document(member, "/patroni");
-      Map<String, Object> agent = Json.asObject(status.get("patroni")).orElse(Map.of());
+      MemberStatus status = cluster.client().status(member);
       String own =
           Cluster.published(member).native_()
               ? "Matriarch " + Versions.OURS
-              : "Patroni " + agent.getOrDefault("version", "unknown");
+              : "Patroni " + (status.version().isEmpty() ? "unknown" : status.version());
       return own
-          + (status.get("server_version") instanceof Number number
-              ? " PostgreSQL " + text(number.intValue())
+          + (status.serverVersion().isPresent()
+              ? " PostgreSQL " + text(status.serverVersion().getAsInt())
               : "");
     } catch (ClusterException silent) {
       return "failed to get version: " + silent.getMessage();

@@ -37,6 +37,7 @@ import java.util.Optional;
  * @param failsafeActive a leader that has lost the store asked this node to stand still
  * @param scheduledRestart a restart of this node's resource that waits for its time
  * @param why explanation of the last decision
+ * @param configuring the node is applying a configuration, so more restarts may become pending
  */
 public record NodeStatus(
     ClusterId cluster,
@@ -54,7 +55,65 @@ public record NodeStatus(
     ClusterConfig config,
     boolean failsafeActive,
     Optional<ScheduledRestart> scheduledRestart,
-    Explanation why) {
+    Explanation why,
+    boolean configuring) {
+
+  /**
+   * A node that is applying no configuration.
+   *
+   * @param cluster as there
+   * @param name as there
+   * @param tags as there
+   * @param at as there
+   * @param state as there
+   * @param role as there
+   * @param report as there
+   * @param lookedAt as there
+   * @param view as there
+   * @param storeLastSeen as there
+   * @param leading as there
+   * @param writableUntil as there
+   * @param config as there
+   * @param failsafeActive as there
+   * @param scheduledRestart as there
+   * @param why as there
+   */
+  public NodeStatus(
+      ClusterId cluster,
+      NodeName name,
+      Tags tags,
+      MonoTime at,
+      RunState state,
+      Role role,
+      Optional<ResourceReport> report,
+      MonoTime lookedAt,
+      Optional<ClusterView> view,
+      Optional<Instant> storeLastSeen,
+      boolean leading,
+      MonoTime writableUntil,
+      ClusterConfig config,
+      boolean failsafeActive,
+      Optional<ScheduledRestart> scheduledRestart,
+      Explanation why) {
+    this(
+        cluster,
+        name,
+        tags,
+        at,
+        state,
+        role,
+        report,
+        lookedAt,
+        view,
+        storeLastSeen,
+        leading,
+        writableUntil,
+        config,
+        failsafeActive,
+        scheduledRestart,
+        why,
+        false);
+  }
 
   /**
    * {@return whether the node may act as leader at this instant}
@@ -88,7 +147,8 @@ public record NodeStatus(
             config,
             failsafeActive,
             scheduledRestart,
-            why);
+            why,
+            configuring);
   }
 
   /** {@return whether fast failover is in force, by the last view of the store} */

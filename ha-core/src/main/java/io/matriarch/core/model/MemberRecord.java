@@ -163,4 +163,16 @@ public record MemberRecord(
   public Optional<ReplicationSource> asSource() {
     return ReplicationSource.fromConnUrl(name, connUrl);
   }
+
+  /**
+   * {@return whether the record is known to be Patroni's} One without a version may be anybody's.
+   */
+  public boolean runsPatroni() {
+    return !native_ && !version.isEmpty();
+  }
+
+  /** {@return the signals among its tags} Patroni has none, whatever its tags are called. */
+  public Signals signals() {
+    return runsPatroni() ? Signals.NONE : Signals.of(tags);
+  }
 }

@@ -8,6 +8,8 @@ import java.util.OptionalLong;
 
 /**
  * Tags of a member: a few have a meaning for the cluster, all others are the operator's own.
+ * Published tags also carry the agent's {@link Signals}. A node leaves out a configured tag that
+ * has the name of a {@link Signal}, and logs a warning.
  *
  * @param values tag name to a {@link Boolean}, {@link Number} or {@link String}, in the order given
  */

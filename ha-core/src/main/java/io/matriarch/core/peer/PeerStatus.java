@@ -1,7 +1,9 @@
 package io.matriarch.core.peer;
 
+import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
+import io.matriarch.core.model.Signals;
 import io.matriarch.core.model.Tags;
 import java.util.Optional;
 
@@ -33,5 +35,28 @@ public record PeerStatus(
    */
   public static PeerStatus unreachable(NodeName name) {
     return new PeerStatus(name, false, false, Optional.empty(), Tags.NONE, false, Optional.empty());
+  }
+
+  /**
+   * {@return the part of an answer that elections go by} Unreachable if the server did not answer.
+   *
+   * @param status the whole answer
+   */
+  public static PeerStatus of(MemberStatus status) {
+    return status.wal().isEmpty()
+        ? unreachable(status.name())
+        : new PeerStatus(
+            status.name(),
+            true,
+            status.runsAsPrimary(),
+            status.lsn().map(lsn -> new Position(status.timeline().orElse(0), lsn.bytes())),
+            status.signals().addTo(status.tags()),
+            status.watchdogFailed(),
+            status.streaming());
+  }
+
+  /** {@return the signals among its tags} */
+  public Signals signals() {
+    return Signals.of(tags);
   }
 }

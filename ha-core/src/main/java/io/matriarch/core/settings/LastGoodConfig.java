@@ -8,6 +8,8 @@ import io.matriarch.core.config.Values;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Signal;
+import io.matriarch.core.model.Signals;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.wire.SyncCodec;
 import java.util.ArrayList;
@@ -120,7 +122,7 @@ public final class LastGoodConfig {
   }
 
   private static Map<String, Object> kept(Tags tags) {
-    return Json.asObject(tags.values().get(KEPT)).orElse(Map.of());
+    return Signals.of(tags).object(Signal.KEPT_SETTINGS);
   }
 
   private static ClusterConfig with(ClusterConfig used, String text, List<ConfigProblem> problems) {

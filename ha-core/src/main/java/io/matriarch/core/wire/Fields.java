@@ -1,7 +1,11 @@
 package io.matriarch.core.wire;
 
+import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Values;
+import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.NodeName;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -25,5 +29,18 @@ final class Fields {
     } catch (IllegalArgumentException notAName) {
       return Optional.empty();
     }
+  }
+
+  /** In PostgreSQL's notation. */
+  static Optional<Lsn> lsn(Object field) {
+    return Optional.of(text(field))
+        .filter(text -> text.matches("\\p{XDigit}{1,8}/\\p{XDigit}{1,8}"))
+        .map(Lsn::parse);
+  }
+
+  static List<Map<String, Object>> objects(Object field) {
+    return Json.asArray(field).orElse(List.of()).stream()
+        .flatMap(entry -> Json.asObject(entry).stream())
+        .toList();
   }
 }

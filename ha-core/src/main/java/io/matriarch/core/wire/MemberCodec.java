@@ -65,10 +65,14 @@ public final class MemberCodec {
    * @return the member
    */
   public static MemberRecord decode(NodeName name, String text) {
-    Map<String, Object> fields =
+    return decode(
+        name,
         MemberAddress.isLegacy(text)
             ? MemberAddress.legacyFields(text)
-            : Json.object(text).orElse(Map.of());
+            : Json.object(text).orElse(Map.of()));
+  }
+
+  static MemberRecord decode(NodeName name, Map<String, Object> fields) {
     return new MemberRecord(
         name,
         MemberAddress.connUrl(fields),

@@ -1,28 +1,24 @@
 package io.matriarch.postgres.datasource;
 
-import io.matriarch.core.config.Json;
-import io.matriarch.core.config.Values;
 import io.matriarch.core.model.Endpoint;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.ReplicationSource;
+import io.matriarch.core.model.RunState;
+import io.matriarch.core.wire.ClusterCodec;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
-import java.util.stream.Stream;
 
 /**
- * What a member answers to {@code GET /cluster}. What cannot be understood is left out.
+ * The part of a member's answer to {@code GET /cluster} that routes connections.
  *
  * @param scope name of the cluster
  * @param paused the cluster is in maintenance mode
  */
 record ClusterAnswer(Optional<String> scope, List<Member> members, boolean paused) {
-  private static final Set<String> LEADS = Set.of("leader", "master");
-  private static final Set<String> RUNS = Set.of("running", "streaming", "in archive recovery");
 
   /**
    * One member.
@@ -38,45 +34,29 @@ record ClusterAnswer(Optional<String> scope, List<Member> members, boolean pause
       long timeline,
       OptionalLong lag) {}
 
+  /** An error lists nobody. */
   static ClusterAnswer of(Map<String, Object> document) {
-    List<Member> members =
-        Json.asArray(document.get("members")).orElse(List.of()).stream()
-            .flatMap(entry -> Json.asObject(entry).stream())
-            .flatMap(ClusterAnswer::member)
-            .toList();
-    return new ClusterAnswer(
-        Optional.ofNullable(document.get("scope")).map(Object::toString),
-        members,
-        Values.bool(document.get("pause")).orElse(false));
+    return ClusterCodec.decode(document)
+        .map(
+            cluster ->
+                new ClusterAnswer(
+                    cluster.scope(),
+                    cluster.members().stream().map(ClusterAnswer::member).toList(),
+                    cluster.paused()))
+        .orElseGet(() -> new ClusterAnswer(Optional.empty(), List.of(), false));
   }
 
-  private static Stream<Member> member(Map<String, Object> fields) {
-    String name = Objects.toString(fields.get("name"), "");
-    if (name.isBlank() || name.indexOf('/') >= 0) {
-      return Stream.empty();
-    }
-    boolean leads = LEADS.contains(Objects.toString(fields.get("role"), ""));
-    boolean balanced =
-        Json.asObject(fields.get("tags"))
-            .flatMap(tags -> Values.bool(tags.get("noloadbalance")))
-            .map(excluded -> !excluded)
-            .orElse(true);
-    return Stream.of(
-        new Member(
-            NodeName.of(name),
-            leads,
-            !leads && balanced && RUNS.contains(Objects.toString(fields.get("state"), "")),
-            api(Objects.toString(fields.get("api_url"), "")),
-            server(name, fields),
-            Values.integer(fields.get("timeline"), "").orElse(0),
-            Values.integer(fields.get("lag"), "")));
-  }
-
-  private static Optional<ReplicationSource> server(String name, Map<String, Object> fields) {
-    OptionalLong port = Values.integer(fields.get("port"), "");
-    return fields.get("host") instanceof String host && port.isPresent()
-        ? Optional.of(new ReplicationSource(NodeName.of(name), host, (int) port.getAsLong()))
-        : Optional.empty();
+  private static Member member(ClusterCodec.Listed listed) {
+    MemberRecord fields = listed.fields();
+    boolean leads = listed.role().equals("leader");
+    return new Member(
+        fields.name(),
+        leads,
+        !leads && !fields.tags().noloadbalance() && fields.state() == RunState.RUNNING,
+        api(fields.apiUrl()),
+        fields.asSource(),
+        fields.timeline().orElse(0),
+        listed.lagBytes());
   }
 
   private static Optional<URI> api(String url) {

@@ -1,7 +1,9 @@
 package io.matriarch.postgres.sql;
 
 import io.matriarch.core.model.Lsn;
+import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.postgres.parameters.StandbyNames;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +41,8 @@ import java.util.stream.Stream;
  * @param standbyNames for whom commits wait: {@code synchronous_standby_names}
  * @param standbyNamesOf the member that has set these, by its slot's name; empty: none
  * @param archiver how it archives
+ * @param replayDelay {@code recovery_min_apply_delay}
+ * @param commitsWait it is a primary whose {@code synchronous_commit} waits for the named standbys
  */
 public record ServerStatus(
     boolean inRecovery,
@@ -64,7 +68,9 @@ public record ServerStatus(
     List<Map<String, Object>> senders,
     String standbyNames,
     String standbyNamesOf,
-    Archiver archiver) {
+    Archiver archiver,
+    Duration replayDelay,
+    boolean commitsWait) {
 
   /**
    * The server's archiving.
@@ -84,6 +90,19 @@ public record ServerStatus(
 
   public boolean streaming() {
     return receiverState.equals("streaming");
+  }
+
+  /**
+   * Commits wait for more standbys than there are. One whose state is hidden may be synchronous.
+   */
+  public boolean commitsBlocked() {
+    long confirming =
+        senders.stream()
+            .map(sender -> sender.getOrDefault("sync_state", "sync"))
+            .filter(Set.of("sync", "quorum")::contains)
+            .count();
+    return commitsWait
+        && confirming < StandbyNames.parse(standbyNames).map(SyncStandbys::count).orElse(1);
   }
 
   /** Those that stream from here, for status pages. */

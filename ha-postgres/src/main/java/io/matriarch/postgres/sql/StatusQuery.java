@@ -8,6 +8,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -79,6 +80,11 @@ public final class StatusQuery {
                        WHERE NOT s.recovery AND current_setting('archive_mode') <> 'off'),
                       false) AS archiving_fails
            , pg_size_bytes(current_setting('wal_segment_size')) AS segment_bytes
+           , extract(epoch FROM current_setting('recovery_min_apply_delay')::interval) * 1000
+               AS replay_delay_ms
+           , CASE WHEN s.recovery OR current_setting('synchronous_standby_names') = '' THEN false
+               ELSE (SELECT reset_val NOT IN ('off', 'local') FROM pg_settings
+                      WHERE name = 'synchronous_commit') END AS commits_wait
         FROM (SELECT pg_is_in_recovery() AS recovery OFFSET 0) s
         LEFT JOIN pg_stat_get_wal_receiver() w ON true
       """
@@ -120,7 +126,9 @@ public final class StatusQuery {
           new ServerStatus.Archiver(
               row.getString("archive_mode"),
               row.getBoolean("archiving_fails"),
-              row.getLong("segment_bytes")));
+              row.getLong("segment_bytes")),
+          Duration.ofMillis(Math.round(row.getDouble("replay_delay_ms"))),
+          row.getBoolean("commits_wait"));
     }
   }
 

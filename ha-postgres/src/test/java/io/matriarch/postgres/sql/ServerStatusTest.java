@@ -3,6 +3,7 @@ package io.matriarch.postgres.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.model.Lsn;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -50,11 +51,27 @@ class ServerStatusTest {
     assertThat(status.reached()).isEqualTo(Map.of("b", 9000L, "c", 16392L));
   }
 
+  @Test
+  void commitsAreBlockedWhileFewerStandbysAreSynchronousThanTheyWaitFor() {
+    Map<String, Object> async = Map.of("sync_state", "async");
+    Map<String, Object> quorum = Map.of("sync_state", "quorum");
+
+    assertThat(primary(List.of(async), "nobody", true).commitsBlocked()).isTrue();
+    assertThat(primary(List.of(async), "nobody", false).commitsBlocked()).isFalse();
+    assertThat(primary(List.of(quorum, async), "ANY 2 (b,c)", true).commitsBlocked()).isTrue();
+    assertThat(primary(List.of(quorum, quorum), "ANY 2 (*)", true).commitsBlocked()).isFalse();
+  }
+
   private static Map<String, Object> sender(String name, String state, long confirmed) {
     return Map.of("application_name", name, "state", state, "confirmed", confirmed);
   }
 
   private static ServerStatus withSenders(List<Map<String, Object>> senders) {
+    return primary(senders, "", false);
+  }
+
+  private static ServerStatus primary(
+      List<Map<String, Object>> senders, String names, boolean waits) {
     Lsn none = new Lsn(0);
     return new ServerStatus(
         false,
@@ -78,8 +95,10 @@ class ServerStatusTest {
         new TreeMap<>(),
         List.of(),
         senders,
+        names,
         "",
-        "",
-        new ServerStatus.Archiver("off", false, 16 << 20));
+        new ServerStatus.Archiver("off", false, 16 << 20),
+        Duration.ZERO,
+        waits);
   }
 }

@@ -3,10 +3,13 @@ package io.matriarch.testkit.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.matriarch.core.api.Command;
 import io.matriarch.core.api.ExitReason;
 import io.matriarch.core.api.HaNode;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Tags;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -189,5 +192,17 @@ class NodeRuntimeTest {
 
     assertThat(herd.store.leader()).contains(primary);
     assertThat(herd.resources.get(primary).writable()).isTrue();
+  }
+
+  @Test
+  @DisplayName("an embedder's tag with the name of a signal is left out")
+  void aTagIsNoSignal() {
+    herd.add("a");
+    HaNode node = herd.nodes.get(awaitPrimary());
+
+    node.submit(new Command.Reload(new Tags(Map.of("stale", true, "zone", "north"))));
+
+    await().atMost(SOON).until(() -> node.status().tags().values().containsKey("zone"));
+    assertThat(node.status().tags().values()).containsOnlyKeys("zone");
   }
 }

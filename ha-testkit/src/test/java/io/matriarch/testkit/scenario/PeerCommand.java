@@ -3,6 +3,7 @@ package io.matriarch.testkit.scenario;
 import io.matriarch.core.internal.election.Copy;
 import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.peer.PeerStatus;
 import java.util.List;
@@ -49,7 +50,8 @@ final class PeerCommand implements Command {
               List.of(),
               epochs.get(),
               Optional.empty());
-      return new Tags(Map.of(Copy.TAG, copy.tag(), "nofailover", words.has("nofailover")));
+      return new Tags(
+          Map.of(Signal.EPOCHS.tag(), copy.tag(), "nofailover", words.has("nofailover")));
     }
     if (words.has("streams_from_primary")) {
       return new Tags(Map.of("streams_from_primary", true));

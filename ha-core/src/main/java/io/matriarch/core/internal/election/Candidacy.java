@@ -3,15 +3,15 @@ package io.matriarch.core.internal.election;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.model.Signal;
+import io.matriarch.core.model.Signals;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -22,23 +22,6 @@ import java.util.Optional;
  * primary would each see the other ahead. Equals may both claim: the store lets one of them win.
  */
 public final class Candidacy {
-  /** The tag with which a member answers while its copy is unusable. */
-  public static final String SPOILED = "spoiled";
-
-  /**
-   * The tag with which a member answers in a synchronous election. It says that its position is the
-   * end of its WAL; other agents may tell only how far they have replayed.
-   */
-  public static final String VOTING = "voting";
-
-  /** The tag with which a voter says that its copy may be from a snapshot. */
-  public static final String RESTARTED = "restarted";
-
-  /** The tag of a member whose higher timeline lacks the last commits of a planned stop. */
-  public static final String ABANDONED = "abandoned_timeline";
-
-  /** The tag with which a replica says that it may have more WAL than its answer tells. */
-  public static final String STALE = "stale";
 
   private static final Duration READING_WAL = Duration.ofSeconds(5);
 
@@ -46,9 +29,7 @@ public final class Candidacy {
 
   /** The tags of a replica that answers from a look which is older than the question. */
   public static Tags stale(Tags tags) {
-    Map<String, Object> values = new LinkedHashMap<>(tags.values());
-    values.put(STALE, true);
-    return new Tags(values);
+    return Signals.of(tags).with(Signal.STALE).addTo(tags);
   }
 
   public static Verdict judge(Situation s) {
@@ -161,7 +142,7 @@ public final class Candidacy {
   private static boolean restsOnRestartedVoter(Situation s) {
     List<PeerStatus> sure =
         s.survey().answers().values().stream()
-            .filter(peer -> !peer.tags().values().containsKey(RESTARTED))
+            .filter(peer -> !peer.signals().has(Signal.RESTARTED))
             .toList();
     return SyncMembers.votes(s, sure).filter(votes -> votes.missing() > 0).isPresent();
   }
@@ -206,7 +187,7 @@ public final class Candidacy {
 
   /** The position of a copy that work has spoiled says nothing about commits. */
   static boolean tellsItsCopy(PeerStatus peer) {
-    return peer.reachable() && !peer.tags().values().containsKey(SPOILED);
+    return peer.reachable() && !peer.signals().has(Signal.SPOILED);
   }
 
   static boolean isBehindMe(Situation s, PeerStatus peer) {
@@ -223,7 +204,7 @@ public final class Candidacy {
   }
 
   private static String whyNot(Situation s, PeerStatus peer) {
-    if (peer.tags().values().containsKey(ABANDONED)) {
+    if (peer.signals().has(Signal.ABANDONED_TIMELINE)) {
       return "is on an abandoned timeline";
     }
     if (SyncMembers.passedOver(s, peer.name())) {
@@ -240,7 +221,7 @@ public final class Candidacy {
 
   private static boolean couldLead(Situation s, PeerStatus peer) {
     return OtherCandidates.farEnough(s, peer)
-        && !peer.tags().values().containsKey(ABANDONED)
+        && !peer.signals().has(Signal.ABANDONED_TIMELINE)
         && !SyncMembers.passedOver(s, peer.name())
         && !Eligibility.excludedByFailsafe(s, peer.name());
   }
@@ -254,7 +235,7 @@ public final class Candidacy {
     if (peer.reachable() && peer.primary()) {
       return Optional.of(peer.name() + " is still alive as primary");
     }
-    if (peer.tags().values().containsKey(UnledPrimary.TAG)) {
+    if (peer.signals().has(Signal.STREAMS_FROM_PRIMARY)) {
       return Optional.of(peer.name() + " still streams from a primary");
     }
     if (!counts(peer) || !couldLead(s, peer)) {

@@ -5,6 +5,7 @@ import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.Epochs.Opening;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.ResourceReport.HistoryEntry;
 import io.matriarch.core.wire.EpochsCodec;
@@ -27,8 +28,6 @@ import java.util.Optional;
  * @param rank the newest opening that it is known to contain, and how far it has that leader's WAL
  */
 public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Position rank) {
-  /** The tag with which a member tells its epochs when it is asked. */
-  public static final String TAG = "epochs";
 
   private static final String RANK = "rank";
   private static final Position NO_RANK = new Position(0, 0);
@@ -57,7 +56,7 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
 
   /** Empty if the answer tells of no usable WAL. */
   public static Optional<Copy> of(PeerStatus peer, Position own) {
-    Object tag = peer.tags().values().get(TAG);
+    Object tag = peer.signals().values().get(Signal.EPOCHS);
     Optional<Epochs> epochs = EpochsCodec.decode(tag);
     return peer.position()
         .filter(position -> Candidacy.tellsItsCopy(peer) && position.offset() > 0)
@@ -96,7 +95,7 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
     return false;
   }
 
-  /** The value of {@link #TAG}. */
+  /** The value of {@link Signal#EPOCHS}. */
   public Map<String, Object> tag() {
     Map<String, Object> fields = EpochsCodec.encode(epochs.orElseThrow());
     fields.put(RANK, List.of(rank.epoch(), rank.offset()));

@@ -6,6 +6,7 @@ import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.FollowRequest;
@@ -68,8 +69,7 @@ public final class Fetching {
   private static boolean isWanted(Situation s, PeerStatus peer, Copy copy) {
     long timeline = Math.max(s.clusterTimeline(), s.position().orElseThrow().epoch());
     return (s.epoch().isPresent() && copy.epochs().isPresent())
-        || (copy.position().epoch() <= timeline
-            && !peer.tags().values().containsKey(Candidacy.ABANDONED));
+        || (copy.position().epoch() <= timeline && !peer.signals().has(Signal.ABANDONED_TIMELINE));
   }
 
   /** Votes are missing, and this member's would count if its WAL were known to be here. */

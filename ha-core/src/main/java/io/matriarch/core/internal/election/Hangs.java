@@ -8,11 +8,6 @@ import java.time.Duration;
 
 /** When a resource that makes no progress is given up, and for whom. */
 public final class Hangs {
-  /** The tag that a member publishes while its resource hangs. */
-  public static final String TAG = "hung";
-
-  /** The attribute of a report, and the tag, of a member that has no room for more WAL. */
-  public static final String DISK_FULL = "disk_full";
 
   private Hangs() {}
 

@@ -8,6 +8,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.ResourceReport;
 import java.time.Duration;
@@ -26,7 +27,7 @@ public final class OtherCandidates {
   public static boolean anyCouldLead(Situation s) {
     return s.survey().answers().values().stream()
         .filter(peer -> mayLead(s, peer))
-        .filter(peer -> !peer.tags().values().containsKey(Hangs.DISK_FULL))
+        .filter(peer -> !peer.signals().has(Signal.DISK_FULL))
         .anyMatch(peer -> farEnough(s, peer));
   }
 

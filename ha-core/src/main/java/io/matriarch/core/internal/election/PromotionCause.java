@@ -8,6 +8,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
+import io.matriarch.core.model.Signal;
 import java.util.Optional;
 
 /**
@@ -90,7 +91,7 @@ public final class PromotionCause {
   }
 
   private static boolean hangs(MemberRecord member) {
-    return member.tags().values().containsKey(Hangs.TAG);
+    return member.signals().has(Signal.HUNG);
   }
 
   private static boolean answers(Situation s, NodeName member) {

@@ -2,7 +2,6 @@ package io.matriarch.core.internal.election;
 
 import io.matriarch.core.api.NodeSettings;
 import io.matriarch.core.config.ClusterConfig;
-import io.matriarch.core.config.Json;
 import io.matriarch.core.internal.state.Capabilities;
 import io.matriarch.core.internal.state.Continuity;
 import io.matriarch.core.internal.state.Fetched;
@@ -16,7 +15,8 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
-import io.matriarch.core.model.Tags;
+import io.matriarch.core.model.Signal;
+import io.matriarch.core.model.Signals;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.Divergence;
@@ -27,7 +27,6 @@ import io.matriarch.core.wire.EpochsCodec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -77,21 +76,18 @@ public final class Rehearsal {
     if (view.member(peer.name()).filter(MemberRecord::native_).isEmpty()) {
       return peer;
     }
-    Map<String, Object> tags = new LinkedHashMap<>(peer.tags().values());
-    tags.put(Candidacy.VOTING, true);
-    Json.asObject(tags.get(Copy.TAG))
-        .map(LinkedHashMap::new)
-        .ifPresent(
-            epochs -> {
-              epochs.put("closed", Long.MAX_VALUE);
-              tags.put(Copy.TAG, epochs);
-            });
+    Signals signals = peer.signals().with(Signal.VOTING);
+    if (signals.has(Signal.EPOCHS)) {
+      Map<String, Object> epochs = signals.object(Signal.EPOCHS);
+      epochs.put("closed", Long.MAX_VALUE);
+      signals = signals.with(Signal.EPOCHS, epochs);
+    }
     return new PeerStatus(
         peer.name(),
         peer.reachable(),
         peer.primary(),
         peer.position(),
-        new Tags(tags),
+        signals.addTo(peer.tags()),
         peer.watchdogFailed(),
         peer.streaming());
   }
@@ -153,7 +149,7 @@ public final class Rehearsal {
         NodeSettings.of(new ClusterId("any", "any"), self.name(), "", "", "{}")
             .withTags(self.tags());
     Optional<Epochs> epochs =
-        EpochsCodec.decode(self.tags().values().get(Copy.TAG))
+        EpochsCodec.decode(self.signals().values().get(Signal.EPOCHS))
             .or(() -> view.member(self.name()).flatMap(MemberRecord::epochs));
     NodeState empty =
         NodeState.initial(settings, ANY_STORE, config, now)
@@ -171,7 +167,7 @@ public final class Rehearsal {
           .filter(any -> epochs.isPresent())
           .ifPresent(end -> fetched.put(peer.name(), new Fetched(end, Divergence.IN_LINE, now)));
     }
-    boolean intact = !self.tags().values().containsKey(Candidacy.RESTARTED);
+    boolean intact = !self.signals().has(Signal.RESTARTED);
     Continuity continuity =
         new Continuity(intact, 0, false, view.sync(), Optional.empty(), Optional.empty());
     return new Situation(

@@ -8,6 +8,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.ResourceReport;
 import java.util.ArrayList;
@@ -49,7 +50,7 @@ public final class SwitchoverPreflight {
     if (!peer.reachable()) {
       return Optional.of("does not answer");
     }
-    if (peer.tags().values().containsKey(Hangs.TAG)) {
+    if (peer.signals().has(Signal.HUNG)) {
       return Optional.of("hangs");
     }
     if (peer.tags().nofailover()) {
@@ -63,7 +64,7 @@ public final class SwitchoverPreflight {
 
   private static Optional<String> measured(Situation s, PeerStatus peer) {
     FailoverPolicy policy = s.state().config().failover();
-    if (peer.tags().values().containsKey(ResourceReport.REPLAY_BLOCKED)) {
+    if (peer.signals().has(Signal.REPLAY_BLOCKED)) {
       return Optional.of("is far behind in replay, which waits for a query there; end that query");
     }
     if (!OtherCandidates.closeEnough(s, peer)) {

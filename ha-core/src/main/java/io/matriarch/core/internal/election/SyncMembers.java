@@ -12,6 +12,7 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.ResourceReport;
@@ -28,9 +29,6 @@ import java.util.Optional;
 public final class SyncMembers {
   /** How long a member that is not listed leaves the election to those that are. */
   static final Duration LISTED_FIRST = Duration.ofSeconds(5);
-
-  /** The tag with which a listed member asks to be unlisted, so that it may discard its data. */
-  public static final String DISCARDING = "discarding";
 
   private static final String MAY_LACK = "I may lack acknowledged commits: ";
 
@@ -281,7 +279,7 @@ public final class SyncMembers {
   /** A member that has yet to read of the mode tells no epochs, and has closed nothing. */
   private static boolean tellsEpochs(Situation s, Sync sync, PeerStatus peer) {
     return sync.copyOf(peer.name().value()).isEmpty()
-        || peer.tags().values().containsKey(Copy.TAG)
+        || peer.signals().has(Signal.EPOCHS)
         || s.member(peer.name()).filter(member -> member.epochs().isEmpty()).isPresent();
   }
 

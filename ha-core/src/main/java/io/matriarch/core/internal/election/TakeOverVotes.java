@@ -1,6 +1,7 @@
 package io.matriarch.core.internal.election;
 
 import io.matriarch.core.model.Role;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
@@ -15,8 +16,6 @@ import java.util.Optional;
  * After a ttl the election is an ordinary one.
  */
 public final class TakeOverVotes {
-  /** The tag with which a replica answers that confirms to nobody. */
-  public static final String DETACHED = "detached";
 
   /** With quorum 0 a listed standby needs no votes, and is not held up while it takes over. */
   private static final Duration UNOPPOSED = Duration.ofSeconds(1);
@@ -59,7 +58,7 @@ public final class TakeOverVotes {
   }
 
   private static boolean closes(Situation s, PeerStatus peer) {
-    return s.epoch().isPresent() && peer.tags().values().containsKey(Copy.TAG);
+    return s.epoch().isPresent() && peer.signals().has(Signal.EPOCHS);
   }
 
   static boolean applies(Situation s) {
@@ -81,6 +80,6 @@ public final class TakeOverVotes {
   }
 
   private static boolean isDetached(PeerStatus peer) {
-    return peer.tags().values().containsKey(DETACHED);
+    return peer.signals().has(Signal.DETACHED);
   }
 }

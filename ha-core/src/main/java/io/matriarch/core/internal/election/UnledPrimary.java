@@ -12,8 +12,6 @@ import java.util.stream.Stream;
  * pause, and only the streams of its replicas show that it is there.
  */
 public final class UnledPrimary {
-  /** The tag with which a replica answers that streams from such a primary. */
-  public static final String TAG = "streams_from_primary";
 
   private UnledPrimary() {}
 

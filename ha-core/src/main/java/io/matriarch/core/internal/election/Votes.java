@@ -3,6 +3,8 @@ package io.matriarch.core.internal.election;
 import io.matriarch.core.internal.state.Fetched;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
+import io.matriarch.core.model.Signal;
+import io.matriarch.core.model.Signals;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.Divergence;
@@ -71,9 +73,9 @@ public record Votes(long missing, List<String> awaited) {
   /** The vote of Patroni or an older agent, and every vote under a document of theirs. */
   private static boolean votesByTimeline(
       PeerStatus peer, Copy voter, Copy own, Sync sync, Optional<Fetched> result) {
-    Map<String, Object> tags = peer.tags().values();
+    Signals signals = peer.signals();
     int order = voter.position().compareTo(own.position());
-    if (tags.containsKey(Candidacy.STALE) || order > 0) {
+    if (signals.has(Signal.STALE) || order > 0) {
       return false;
     }
     // Only a copy that was compared is known to be on the voter's history.
@@ -83,6 +85,6 @@ public record Votes(long missing, List<String> awaited) {
             || result.filter(it -> it.reached(voter.position())).isPresent();
     // A listed member that is as far takes over itself, if it may.
     boolean yields = order < 0 || peer.tags().nofailover();
-    return own.isListedIn(sync) || (related && yields && tags.containsKey(Candidacy.VOTING));
+    return own.isListedIn(sync) || (related && yields && signals.has(Signal.VOTING));
   }
 }

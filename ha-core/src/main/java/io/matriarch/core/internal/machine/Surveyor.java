@@ -1,7 +1,6 @@
 package io.matriarch.core.internal.machine;
 
 import io.matriarch.core.internal.effect.PeerEffect;
-import io.matriarch.core.internal.election.Copy;
 import io.matriarch.core.internal.election.Fetching;
 import io.matriarch.core.internal.election.Hangs;
 import io.matriarch.core.internal.election.Situation;
@@ -16,6 +15,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.wire.EpochsCodec;
 import io.matriarch.core.wire.PeerLeaseCodec;
@@ -93,7 +93,7 @@ final class Surveyor {
   static void answered(Draft draft, PeerEvent.Answered event) {
     if (event.surveyId() == draft.survey.id()) {
       draft.survey = draft.survey.answered(event.status(), draft.now);
-      EpochsCodec.decode(event.status().tags().values().get(Copy.TAG))
+      EpochsCodec.decode(event.status().signals().values().get(Signal.EPOCHS))
           .ifPresent(epochs -> draft.sync = draft.sync.heardOf(epochs.seen()));
       heed(draft);
     }

@@ -3,9 +3,7 @@ package io.matriarch.core.internal.maintenance;
 import io.matriarch.core.config.ConfigProblem;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.SynchronousReplication.Mode;
-import io.matriarch.core.internal.election.Candidacy;
 import io.matriarch.core.internal.election.Copy;
-import io.matriarch.core.internal.election.Hangs;
 import io.matriarch.core.internal.election.RequiredPosition;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
@@ -20,6 +18,8 @@ import io.matriarch.core.model.ParameterChange;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
+import io.matriarch.core.model.Signal;
+import io.matriarch.core.model.Signals;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.DataState;
@@ -36,8 +36,6 @@ import java.util.TreeMap;
 
 /** What a node says of itself, to the store and on its status pages. */
 public final class MemberRecordFactory {
-  /** An attribute of the resource's report, and the tag by which member lists show it. */
-  private static final String ABANDONED_SLOTS = "abandoned_slots";
 
   private static final int MOST_SLOTS_LISTED = 10;
   private static final int MOST_SETTINGS_LISTED = 10;
@@ -62,7 +60,7 @@ public final class MemberRecordFactory {
         runState,
         role(state),
         Versions.PROTOCOL,
-        published(state),
+        published(state).addTo(ownTags(state)),
         positions ? number(position.map(Position::offset)) : OptionalLong.empty(),
         positions && replica ? report.get().received() : OptionalLong.empty(),
         positions && replica ? report.get().replayed() : OptionalLong.empty(),
@@ -88,7 +86,7 @@ public final class MemberRecordFactory {
    * refused a moment ago is not waited for either.
    */
   public static Tags tags(NodeState state) {
-    Tags configured = published(state);
+    Situation s = new Situation(state, state.now());
     boolean mustNotLead =
         state
             .resource()
@@ -104,46 +102,21 @@ public final class MemberRecordFactory {
     boolean restarted = !state.sync().continuity().intact() && (voting || mayBeCounted(state));
     boolean abandoned =
         state.leadership().leaderlessSince().isPresent()
-            && RequiredPosition.waitsOnAbandonedTimeline(new Situation(state, state.now()));
+            && RequiredPosition.waitsOnAbandonedTimeline(s);
     Optional<Copy> copy =
         state.capabilities().epochs() && state.config().synchronous().mode() != Mode.OFF
-            ? new Situation(state, state.now()).copy()
+            ? s.copy()
             : Optional.empty();
-    boolean unled = UnledPrimary.feedsThisNode(new Situation(state, state.now()));
-    if (!mustNotLead
-        && !refused
-        && !voting
-        && !hung
-        && !restarted
-        && !abandoned
-        && !unled
-        && copy.isEmpty()) {
-      return configured;
-    }
-    Map<String, Object> values = new LinkedHashMap<>(configured.values());
-    if (voting) {
-      values.put(Candidacy.VOTING, true);
-    }
-    if (voting && TakeOverVotes.detached(new Situation(state, state.now()))) {
-      values.put(TakeOverVotes.DETACHED, true);
-    }
-    copy.ifPresent(own -> values.put(Copy.TAG, own.tag()));
-    if (unled) {
-      values.put(UnledPrimary.TAG, true);
-    }
-    if (restarted) {
-      values.put(Candidacy.RESTARTED, true);
-    }
-    if (abandoned) {
-      values.put(Candidacy.ABANDONED, true);
-    }
-    if (mustNotLead || refused || hung) {
-      values.put("nofailover", true);
-    }
-    if (mustNotLead) {
-      values.put(Candidacy.SPOILED, true);
-    }
-    return new Tags(values);
+    Tags own = ownTags(state);
+    return published(state)
+        .with(Signal.VOTING, voting)
+        .with(Signal.DETACHED, voting && TakeOverVotes.detached(s))
+        .with(Signal.EPOCHS, copy.map(Copy::tag).orElse(null))
+        .with(Signal.STREAMS_FROM_PRIMARY, UnledPrimary.feedsThisNode(s))
+        .with(Signal.RESTARTED, restarted)
+        .with(Signal.ABANDONED_TIMELINE, abandoned)
+        .with(Signal.SPOILED, mustNotLead)
+        .addTo(mustNotLead || refused || hung ? with(own, "nofailover", true) : own);
   }
 
   /**
@@ -155,9 +128,24 @@ public final class MemberRecordFactory {
         && new Situation(state, state.now()).running(Role.REPLICA);
   }
 
-  /** No commit is to wait for a replica that is about to stop, and lists show how far a copy is. */
-  private static Tags published(NodeState state) {
+  /** No commit is to wait for a replica that is about to stop. */
+  private static Tags ownTags(NodeState state) {
     Tags tags = state.settings().tags();
+    return state.sync().leavingSince().isPresent()
+        ? with(with(tags, "nosync", true), "sync_priority", 0)
+        : tags;
+  }
+
+  private static Tags with(Tags tags, String name, Object value) {
+    Map<String, Object> values = new LinkedHashMap<>(tags.values());
+    values.put(name, value);
+    return new Tags(values);
+  }
+
+  /** The signals that the record in the store has too. */
+  private static Signals published(NodeState state) {
+    Map<String, Object> reported =
+        state.resource().report().map(ResourceReport::attributes).orElse(Map.of());
     Optional<String> copied =
         state
             .tasks()
@@ -165,48 +153,25 @@ public final class MemberRecordFactory {
             .filter(task -> makesCopy(task.spec()))
             .map(task -> task.stage().replaceFirst(".*\\b(\\d+ %).*", "$1"))
             .filter(share -> share.matches("\\d+ %"));
-    boolean leaving = state.sync().leavingSince().isPresent();
     Optional<List<String>> abandoned =
-        state
-            .resource()
-            .report()
-            .flatMap(report -> Json.asObject(report.attributes().get(ABANDONED_SLOTS)))
-            .map(slots -> slots.keySet().stream().limit(MOST_SLOTS_LISTED).toList())
-            .filter(names -> !names.isEmpty());
-    Optional<String> recovery = recovery(state);
-    Map<String, Object> settings = unusedSettings(state);
-    if (!leaving
-        && copied.isEmpty()
-        && recovery.isEmpty()
-        && abandoned.isEmpty()
-        && settings.isEmpty()
-        && !hangs(state)) {
-      return tags;
-    }
-    Map<String, Object> values = new LinkedHashMap<>(tags.values());
-    copied.ifPresent(share -> values.put("copied", share));
-    abandoned.ifPresent(names -> values.put(ABANDONED_SLOTS, names));
-    values.putAll(settings);
-    if (hangs(state)) {
-      values.put(Hangs.TAG, true);
-    }
-    recovery.ifPresent(progress -> values.put(ResourceReport.RECOVERY, progress));
-    if (leaving) {
-      values.put("nosync", true);
-      values.put("sync_priority", 0);
-      if (SyncMembers.waitsToDiscard(new Situation(state, state.now()))) {
-        values.put(SyncMembers.DISCARDING, true);
-      }
-    }
-    return new Tags(values);
+        Json.asObject(reported.get(Signal.ABANDONED_SLOTS.tag()))
+            .map(slots -> slots.keySet().stream().limit(MOST_SLOTS_LISTED).toList());
+    boolean discarding =
+        state.sync().leavingSince().isPresent()
+            && SyncMembers.waitsToDiscard(new Situation(state, state.now()));
+    Object blocked = reported.get(ResourceReport.REPLAY_BLOCKED);
+    return unusedSettings(state, reported)
+        .with(Signal.COPIED, copied.orElse(null))
+        .with(Signal.ABANDONED_SLOTS, abandoned.orElse(null))
+        .with(Signal.DISK_FULL, reported.get(Signal.DISK_FULL.tag()))
+        .with(Signal.REPLAY_BLOCKED, blocked != null && !blocked.equals(false))
+        .with(Signal.HUNG, hangs(state))
+        .with(Signal.RECOVERY, recovery(state).orElse(null))
+        .with(Signal.DISCARDING, discarding);
   }
 
-  /** The tags that tell which configured values are not in force and why, and of blocked replay. */
-  private static Map<String, Object> unusedSettings(NodeState state) {
-    Map<String, Object> reported =
-        state.resource().report().map(ResourceReport::attributes).orElse(Map.of());
-    Map<String, Object> tags = new TreeMap<>();
-    tags.compute(Hangs.DISK_FULL, (key, absent) -> reported.get(key));
+  /** Which configured values are not in force, and why. */
+  private static Signals unusedSettings(NodeState state, Map<String, Object> reported) {
     List<Object> ignored = new ArrayList<>();
     Map<String, Object> kept = new TreeMap<>();
     for (ConfigProblem problem : LastGoodConfig.unusable(state.config())) {
@@ -216,21 +181,17 @@ public final class MemberRecordFactory {
       }
     }
     Json.asArray(reported.get(ResourceReport.IGNORED_SETTINGS)).ifPresent(ignored::addAll);
-    if (!ignored.isEmpty()) {
-      tags.put(
-          ResourceReport.IGNORED_SETTINGS, ignored.stream().limit(MOST_SETTINGS_LISTED).toList());
-    }
-    if (!kept.isEmpty()) {
-      tags.put(LastGoodConfig.KEPT, kept);
-    }
-    tags.compute(ResourceReport.REPLAY_BLOCKED, (key, absent) -> reported.get(key));
-    if (reported.containsKey(ResourceReport.FAILED_START)) {
-      for (String name :
-          List.of(ResourceReport.FAILED_START, ResourceReport.FAILED_START_PARAMETERS)) {
-        tags.compute(name, (key, absent) -> reported.get(key));
-      }
-    }
-    return tags;
+    Signals signals =
+        Signals.NONE
+            .with(
+                Signal.IGNORED_SETTINGS,
+                List.copyOf(ignored.subList(0, Math.min(ignored.size(), MOST_SETTINGS_LISTED))))
+            .with(Signal.KEPT_SETTINGS, kept)
+            .with(Signal.FAILED_START, reported.get(ResourceReport.FAILED_START));
+    return signals.has(Signal.FAILED_START)
+        ? signals.with(
+            Signal.FAILED_START_PARAMETERS, reported.get(ResourceReport.FAILED_START_PARAMETERS))
+        : signals;
   }
 
   private static boolean hangs(NodeState state) {

@@ -20,7 +20,9 @@ import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.sync.SyncPlanner;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.model.SyncStandbys;
+import io.matriarch.core.model.Tags;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.settings.LastGoodConfig;
 import io.matriarch.core.wire.SyncCodec;
@@ -43,6 +45,7 @@ final class DecisionLog implements StepLog {
   private Duration keptTtl = Duration.ZERO;
   private String last = "";
   private final Map<String, String> failing = new HashMap<>();
+  private Tags tags = Tags.NONE;
   private boolean commitsBlocked;
   private MonoTime lastAt = MonoTime.MIN;
 
@@ -59,6 +62,7 @@ final class DecisionLog implements StepLog {
     store(before, after);
     config(before, after);
     ttl(after);
+    tags(after.settings().tags());
     refusal(before, after);
     strictMode(after);
     duties.stepped(before, event, after);
@@ -85,6 +89,19 @@ final class DecisionLog implements StepLog {
 
   private static Optional<String> members(NodeState state) {
     return state.store().view().flatMap(ClusterView::sync).map(Versioned::value);
+  }
+
+  private void tags(Tags configured) {
+    if (!configured.equals(tags)) {
+      tags = configured;
+      tags.values().keySet().stream()
+          .filter(name -> Signal.ofTag(name).isPresent())
+          .forEach(
+              name ->
+                  log.warn(
+                      "tags.{} is left out, because the agents use this name; rename the tag",
+                      name));
+    }
   }
 
   private void strictMode(NodeState after) {

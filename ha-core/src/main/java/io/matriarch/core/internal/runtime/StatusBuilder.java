@@ -90,7 +90,8 @@ final class StatusBuilder implements Supplier<NodeStatus> {
         state.config(),
         agreed || state.now().isBefore(state.promises().failsafeUntil()),
         state.requests().scheduledRestart(),
-        explain(state, situation, step.wakeAt(), refusal));
+        explain(state, situation, step.wakeAt(), refusal),
+        state.resource().configuring().isPresent());
   }
 
   private static Explanation explain(

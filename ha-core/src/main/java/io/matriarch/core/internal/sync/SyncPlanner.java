@@ -14,6 +14,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.resource.Confirmations;
@@ -294,7 +295,7 @@ public final class SyncPlanner {
   private static boolean leaves(MemberRecord member) {
     return member.state() == RunState.CREATING_REPLICA
         || (member.epochs().isPresent()
-            ? member.tags().values().containsKey(SyncMembers.DISCARDING)
+            ? member.signals().has(Signal.DISCARDING)
             : member.tags().nosync());
   }
 

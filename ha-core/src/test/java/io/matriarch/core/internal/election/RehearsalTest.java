@@ -8,6 +8,7 @@ import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.peer.PeerStatus;
@@ -59,7 +60,7 @@ class RehearsalTest {
     NodeName name = NodeName.of(member);
     Position end = new Position(1, lsn);
     Copy own = Copy.of(name, end, List.of(), new Epochs(copy, 3, 0, OPENING), OPENING);
-    Tags tags = new Tags(Map.of(Copy.TAG, own.tag()));
+    Tags tags = new Tags(Map.of(Signal.EPOCHS.tag(), own.tag()));
     return new PeerStatus(name, true, false, Optional.of(end), tags, false, Optional.of(true));
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.wire.SyncCodec.Sync;
@@ -37,7 +38,7 @@ class VotesTest {
   }
 
   private static long missing(Position voter, boolean nofailover) {
-    Tags tags = new Tags(Map.of(Candidacy.VOTING, true, "nofailover", nofailover));
+    Tags tags = new Tags(Map.of(Signal.VOTING.tag(), true, "nofailover", nofailover));
     PeerStatus answer =
         new PeerStatus(
             NodeName.of("b"), true, false, Optional.of(voter), tags, false, Optional.empty());

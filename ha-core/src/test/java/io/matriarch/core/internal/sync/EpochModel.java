@@ -16,6 +16,7 @@ import io.matriarch.core.model.Epochs.Opening;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.Divergence;
@@ -601,7 +602,7 @@ final class EpochModel {
   }
 
   private static PeerStatus answer(Copy copy) {
-    Tags tags = new Tags(Map.of(Copy.TAG, copy.tag()));
+    Tags tags = new Tags(Map.of(Signal.EPOCHS.tag(), copy.tag()));
     return new PeerStatus(
         copy.name(), true, false, Optional.of(copy.position()), tags, false, Optional.empty());
   }

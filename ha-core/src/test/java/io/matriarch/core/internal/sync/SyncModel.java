@@ -1,12 +1,12 @@
 package io.matriarch.core.internal.sync;
 
-import io.matriarch.core.internal.election.Candidacy;
 import io.matriarch.core.internal.election.Votes;
 import io.matriarch.core.internal.state.SyncState;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.peer.PeerStatus;
@@ -466,7 +466,7 @@ final class SyncModel {
         true,
         false,
         Optional.of(position(wal)),
-        new Tags(Map.of(Candidacy.VOTING, true)),
+        new Tags(Map.of(Signal.VOTING.tag(), true)),
         false,
         Optional.empty());
   }

@@ -2,7 +2,6 @@ package io.matriarch.testkit.sim.check;
 
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.effect.LeaseEffect;
-import io.matriarch.core.internal.election.Candidacy;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.event.Event;
@@ -12,6 +11,7 @@ import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.wire.FailsafeCodec;
 import io.matriarch.testkit.sim.node.SimNode;
@@ -170,7 +170,7 @@ public final class ElectionChecker implements Checker {
 
   private boolean mayLead(PeerStatus status) {
     long published = store.image().status().position();
-    return !status.tags().values().containsKey(Candidacy.ABANDONED)
+    return !status.signals().has(Signal.ABANDONED_TIMELINE)
         && status.position().filter(p -> published - p.offset() <= maximumLag).isPresent();
   }
 

@@ -1,9 +1,9 @@
 package io.matriarch.testkit.sim.check;
 
-import io.matriarch.core.internal.election.Candidacy;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.event.PeerEvent;
 import io.matriarch.core.internal.machine.Step;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.Reporter;
@@ -44,7 +44,7 @@ public final class VoteChecker implements Checker {
   private static boolean understates(SimPostgres server, PeerStatus answer) {
     return server.phase() == ServerPhase.RUNNING
         && server.standby()
-        && !answer.tags().values().containsKey(Candidacy.STALE)
+        && !answer.signals().has(Signal.STALE)
         && Reporter.report(server, true).received().isEmpty()
         && answer
             .position()

@@ -1,4 +1,4 @@
-package io.matriarch.agent.rest;
+package io.matriarch.agent.status;
 
 import io.matriarch.core.api.FastFailover;
 import io.matriarch.core.api.NodeStatus;
@@ -26,7 +26,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /** The cluster as its members see it, field by field in the order that readers are used to. */
-final class ClusterJson {
+public final class ClusterJson {
   private final ClusterView view;
   private final ClusterConfig config;
 
@@ -36,7 +36,7 @@ final class ClusterJson {
   }
 
   /** Of a status that has a view. */
-  static Map<String, Object> document(NodeStatus status) {
+  public static Map<String, Object> document(NodeStatus status) {
     ClusterView view = status.view().orElseThrow();
     ClusterConfig config =
         view.config()

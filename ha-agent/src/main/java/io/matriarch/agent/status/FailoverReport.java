@@ -1,4 +1,4 @@
-package io.matriarch.agent.rest;
+package io.matriarch.agent.status;
 
 import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.JournalEntry.Phase;
@@ -23,7 +23,7 @@ import java.util.Optional;
  * @param complete the node's own part is over: it is writable, or streams from the new leader
  * @param steps in order; each phase once, at its first time
  */
-record FailoverReport(
+public record FailoverReport(
     Optional<String> oldLeader, Optional<String> newLeader, boolean complete, List<Step> steps) {
 
   /**
@@ -34,28 +34,33 @@ record FailoverReport(
    * @param after since the first step
    * @param times how often it happened before the change was over
    */
-  record Step(Phase phase, JournalEntry entry, Duration after, int times) {}
+  public record Step(Phase phase, JournalEntry entry, Duration after, int times) {}
 
-  FailoverReport {
+  public FailoverReport {
     steps = List.copyOf(steps);
   }
 
   /** From the first step to the last. */
-  Duration total() {
+  public Duration total() {
     return steps.get(steps.size() - 1).after();
   }
 
   /** Empty if the journal knows of no change. */
-  static Optional<FailoverReport> of(NodeName self, List<JournalEntry> journal) {
+  public static Optional<FailoverReport> of(NodeName self, List<JournalEntry> journal) {
+    return all(self, journal).stream().reduce((earlier, later) -> later);
+  }
+
+  /** All changes that the journal knows of, the oldest first. */
+  public static List<FailoverReport> all(NodeName self, List<JournalEntry> journal) {
     FailoverReader reader = new FailoverReader(self.value());
     journal.forEach(reader::read);
-    return reader.last();
+    return reader.all();
   }
 
   /** With nulls if the node knows of no change. */
-  static Map<String, Object> document(NodeStatus status, List<JournalEntry> journal) {
+  public static Map<String, Object> document(NodeStatus status, List<JournalEntry> journal) {
     Optional<FailoverReport> report = of(status.name(), journal);
-    Map<String, Object> json = HaRoutes.nodeDocument(status);
+    Map<String, Object> json = StatusJson.nodeDocument(status);
     json.put("old_leader", report.flatMap(FailoverReport::oldLeader).orElse(null));
     json.put("new_leader", report.flatMap(FailoverReport::newLeader).orElse(null));
     json.put("complete", report.map(FailoverReport::complete).orElse(null));
@@ -64,7 +69,7 @@ record FailoverReport(
     return json;
   }
 
-  List<Map<String, Object>> phases() {
+  public List<Map<String, Object>> phases() {
     List<Map<String, Object>> phases = new ArrayList<>();
     Duration before = Duration.ZERO;
     for (Step step : steps) {

@@ -1,8 +1,9 @@
-package io.matriarch.agent.rest;
+package io.matriarch.agent.status;
 
 import io.matriarch.core.api.FastFailover;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.api.StatusNow;
+import io.matriarch.core.config.Json;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
@@ -11,6 +12,7 @@ import io.matriarch.core.wire.RestartCodec;
 import io.matriarch.core.wire.RoleNames;
 import io.matriarch.core.wire.StateNames;
 import io.matriarch.core.wire.Versions;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -23,15 +25,15 @@ import java.util.concurrent.atomic.AtomicReference;
  * The status document, field by field in the order that its readers are used to. Rendered once per
  * snapshot: thread safe, and cheap for a load balancer that asks often.
  */
-final class StatusJson {
+public final class StatusJson {
   // Names under which a resource's report carries what only status pages want.
-  static final String POSTMASTER_START_TIME = "postmaster_start_time";
+  public static final String POSTMASTER_START_TIME = "postmaster_start_time";
   static final String SERVER_VERSION = "server_version";
   static final String REPLAYED_TIMESTAMP = "replayed_timestamp";
   static final String REPLAY_PAUSED = "replay_paused";
   static final String SLOTS_AHEAD = "logical_slots_ahead";
   static final String ARCHIVE_GAP = "archive_gap";
-  static final String ABANDONED_SLOTS = "abandoned_slots";
+  public static final String ABANDONED_SLOTS = "abandoned_slots";
   static final String SYNCHRONOUS = "synchronous";
   static final String REPLICATION = "replication";
   private static final String LATEST_END = "latest_end_lsn";
@@ -39,24 +41,23 @@ final class StatusJson {
   /** The fact that leading depends on a watchdog which cannot be used. */
   private static final String WATCHDOG_MISSING = "WATCHDOG_MISSING";
 
-  /** While the node awaits this, its pending restart may be incomplete. */
-  private static final String CONFIGURING = "configuration of the resource";
-
   private record Rendered(NodeStatus status, StatusNow.Trust trust, byte[] body) {}
 
   private final AtomicReference<Rendered> last = new AtomicReference<>();
 
-  byte[] body(StatusNow at) {
+  public byte[] body(StatusNow at) {
     Rendered rendered = last.get();
     StatusNow.Trust trust = at.trust();
     if (rendered == null || rendered.status() != at.status() || rendered.trust() != trust) {
-      rendered = new Rendered(at.status(), trust, SpacedJson.bytes(document(at)));
+      rendered =
+          new Rendered(
+              at.status(), trust, Json.spaced(document(at)).getBytes(StandardCharsets.UTF_8));
       last.set(rendered);
     }
     return rendered.body();
   }
 
-  static Map<String, Object> document(StatusNow at) {
+  public static Map<String, Object> document(StatusNow at) {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("state", StateNames.text(at.state()));
     Optional<ResourceReport> answering = at.answering();
@@ -82,7 +83,7 @@ final class StatusJson {
     if (at.status().why().facts().contains(WATCHDOG_MISSING)) {
       json.put("watchdog_failed", true);
     }
-    if (at.status().why().awaiting().contains(CONFIGURING)) {
+    if (at.status().configuring()) {
       json.put("configuring", true);
     }
     return json;
@@ -100,6 +101,8 @@ final class StatusJson {
     report.replicationState().ifPresent(state -> json.put("replication_state", state));
     value(report, SYNCHRONOUS).ifPresent(figures -> json.put(SYNCHRONOUS, figures));
     value(report, "logical_slots").ifPresent(names -> json.put("logical_slots", names));
+    value(report, "commits_blocked").ifPresent(flag -> json.put("commits_blocked", flag));
+    value(report, "replay_delay_ms").ifPresent(delay -> json.put("replay_delay_ms", delay));
     value(report, SLOTS_AHEAD).ifPresent(names -> json.put(SLOTS_AHEAD, names));
     value(report, ARCHIVE_GAP).ifPresent(gap -> json.put(ARCHIVE_GAP, gap));
     value(report, REPLICATION).ifPresent(peers -> json.put(REPLICATION, peers));
@@ -139,7 +142,7 @@ final class StatusJson {
   }
 
   /** Adds nothing while the setting is off, so such a cluster answers as Patroni does. */
-  static void fastFailover(Map<String, Object> json, FastFailover fast) {
+  public static void fastFailover(Map<String, Object> json, FastFailover fast) {
     if (fast.wanted()) {
       json.put(
           "fast_failover",
@@ -167,7 +170,7 @@ final class StatusJson {
     return received > 0 ? received : report.replayed().orElse(0);
   }
 
-  static Optional<Object> value(ResourceReport report, String name) {
+  public static Optional<Object> value(ResourceReport report, String name) {
     return Optional.ofNullable(report.attributes().get(name));
   }
 
@@ -176,5 +179,13 @@ final class StatusJson {
     return report.attributes().get(LATEST_END) instanceof Number n
         ? OptionalLong.of(n.longValue())
         : OptionalLong.empty();
+  }
+
+  /** How each document below {@code /ha} begins. */
+  public static Map<String, Object> nodeDocument(NodeStatus status) {
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("cluster", status.cluster().scope());
+    json.put("node", status.name().value());
+    return json;
   }
 }

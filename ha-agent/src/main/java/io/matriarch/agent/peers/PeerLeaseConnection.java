@@ -1,4 +1,4 @@
-package io.matriarch.agent.rest;
+package io.matriarch.agent.peers;
 
 import io.matriarch.core.model.Endpoint;
 import io.matriarch.core.net.HostNames;
@@ -18,8 +18,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One HTTP connection to a member's {@link PeerLeaseRoute}. Used by one thread at a time. Its calls
- * have no deadline of their own: {@link #close}, from any thread, ends them.
+ * One HTTP connection to a member's {@link PeerLeaseClient#PATH}. Used by one thread at a time. Its
+ * calls have no deadline of their own: {@link #close}, from any thread, ends them.
  */
 final class PeerLeaseConnection {
   private static final int LONGEST_HEAD = 32 << 10;
@@ -32,12 +32,12 @@ final class PeerLeaseConnection {
   private final String host;
   private final int port;
   private final boolean encrypted;
-  private final PeerAccess access;
+  private final Caller access;
   private InputStream in = InputStream.nullInputStream();
   private OutputStream out = OutputStream.nullOutputStream();
 
   /** Does not connect yet. */
-  PeerLeaseConnection(Endpoint place, boolean encrypted, PeerAccess access) throws IOException {
+  PeerLeaseConnection(Endpoint place, boolean encrypted, Caller access) throws IOException {
     this.host = place.host();
     this.port = place.port() > 0 ? place.port() : encrypted ? 443 : 80;
     this.encrypted = encrypted;
@@ -60,7 +60,7 @@ final class PeerLeaseConnection {
     Matcher length = LENGTH.matcher(head);
     int code = status.lookingAt() ? Integer.parseInt(status.group(1)) : 0;
     int bytes = length.find() ? Integer.parseInt(length.group(1)) : Integer.MAX_VALUE;
-    if (code != 200 || bytes > PeerLeaseRoute.LONGEST) {
+    if (code != 200 || bytes > PeerLeaseClient.LONGEST) {
       close();
       // A proxy says 502 or 504 of a member that is silent.
       boolean notReady = code == 502 || code == 503 || code == 504;
@@ -81,7 +81,13 @@ final class PeerLeaseConnection {
     socket.setTcpNoDelay(true);
     socket.connect(new InetSocketAddress(address, port));
     if (encrypted) {
-      socket = access.tls().getSocketFactory().createSocket(socket, host, port, true);
+      socket =
+          access
+              .tls()
+              .orElseThrow()
+              .get()
+              .getSocketFactory()
+              .createSocket(socket, host, port, true);
     }
     in = new BufferedInputStream(socket.getInputStream());
     out = socket.getOutputStream();
@@ -89,7 +95,7 @@ final class PeerLeaseConnection {
 
   private String request(String message) {
     return "POST "
-        + PeerLeaseRoute.PATH
+        + PeerLeaseClient.PATH
         + " HTTP/1.1\r\nHost: "
         + (host.contains(":") ? "[" + host + "]" : host)
         + ":"
@@ -129,8 +135,8 @@ final class PeerLeaseConnection {
   }
 
   @SuppressWarnings("ReferenceEquality") // a reload makes a new one
-  boolean isMadeWith(PeerAccess current) {
-    return access == current;
+  boolean isMadeWith(Caller current) {
+    return access.equals(current);
   }
 
   /** Closes below TLS, whose own farewell could block. */

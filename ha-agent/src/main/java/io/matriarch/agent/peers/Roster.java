@@ -1,4 +1,4 @@
-package io.matriarch.agent.rest;
+package io.matriarch.agent.peers;
 
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
@@ -13,13 +13,13 @@ import java.util.Map;
  * is missed until it is back, a new one has joined, or the agent is reloaded. Thread safe; its lock
  * is held only for moments.
  */
-final class Roster {
+public final class Roster {
   private Map<NodeName, MemberRecord> listed = Map.of();
 
   /** The one that left first is the first. */
   private final Map<NodeName, MemberRecord> missing = new LinkedHashMap<>();
 
-  synchronized void note(ClusterView view) {
+  public synchronized void note(ClusterView view) {
     Map<NodeName, MemberRecord> now = view.members();
     long joined =
         now.keySet().stream()
@@ -32,11 +32,11 @@ final class Roster {
   }
 
   /** Each with the last record that it had. */
-  synchronized List<MemberRecord> missing() {
+  public synchronized List<MemberRecord> missing() {
     return List.copyOf(missing.values());
   }
 
-  synchronized void forgetMissing() {
+  public synchronized void forgetMissing() {
     missing.clear();
   }
 }

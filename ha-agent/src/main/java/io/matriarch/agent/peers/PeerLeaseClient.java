@@ -1,4 +1,4 @@
-package io.matriarch.agent.rest;
+package io.matriarch.agent.peers;
 
 import io.matriarch.core.model.Endpoint;
 import io.matriarch.core.net.HostNames;
@@ -23,7 +23,12 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>{@link PeerClient} would not do: its few threads also look names up, for every request.
  */
-final class PeerLeaseClient implements AutoCloseable {
+public final class PeerLeaseClient implements AutoCloseable {
+  public static final String PATH = "/ha/peer-lease";
+
+  /** Bytes, of a message and of an answer. */
+  public static final int LONGEST = 4 << 10;
+
   /** To one member. Only a silent name server holds a thread beyond its message's time. */
   private static final int MOST_UNDER_WAY = 16;
 
@@ -37,22 +42,22 @@ final class PeerLeaseClient implements AutoCloseable {
   /** The one that was used last comes first. */
   private final Deque<Idle> idle = new ArrayDeque<>();
 
-  private PeerAccess access;
+  private Caller access;
 
   private record Idle(String apiUrl, PeerLeaseConnection connection, long sinceNanos) {}
 
-  PeerLeaseClient(PeerAccess access) {
+  public PeerLeaseClient(Caller access) {
     this.access = access;
   }
 
   /** Asks with these credentials and certificates from now on. */
-  synchronized void reconfigure(PeerAccess next) {
+  public synchronized void reconfigure(Caller next) {
     access = next;
     closeIdle();
   }
 
   /** See {@link io.matriarch.core.peer.PeerLeaseGateway#exchange}. */
-  synchronized CompletionStage<Optional<String>> exchange(
+  public synchronized CompletionStage<Optional<String>> exchange(
       String apiUrl, String message, Duration timeout) {
     Optional<Endpoint> place = Endpoint.of(apiUrl);
     if (place.isEmpty()) {

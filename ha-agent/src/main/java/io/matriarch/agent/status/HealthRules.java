@@ -1,4 +1,4 @@
-package io.matriarch.agent.rest;
+package io.matriarch.agent.status;
 
 import io.matriarch.core.api.StatusNow;
 import io.matriarch.core.config.Values;
@@ -13,7 +13,7 @@ import java.util.OptionalLong;
  * Which status code a health check or a probe gets. The first rule that fits a health check's path
  * decides; most look for a word anywhere in it.
  */
-final class HealthRules {
+public final class HealthRules {
   private static final int YES = 200;
   private static final int NO = 503;
 
@@ -25,7 +25,7 @@ final class HealthRules {
     this.query = query;
   }
 
-  static int code(String path, Map<String, String> query, StatusNow at) {
+  public static int code(String path, Map<String, String> query, StatusNow at) {
     if (at.hung()) {
       return NO;
     }
@@ -47,12 +47,12 @@ final class HealthRules {
   }
 
   /** What container platforms ask before they restart it. */
-  static int liveness(StatusNow at) {
+  public static int liveness(StatusNow at) {
     return answer(at.alive());
   }
 
   /** What they ask before they send clients. */
-  static int readiness(Map<String, String> query, StatusNow at) {
+  public static int readiness(Map<String, String> query, StatusNow at) {
     return answer((at.leads() && !at.hung()) || new HealthRules(at, query).replicaIsReady());
   }
 

@@ -1,4 +1,4 @@
-package io.matriarch.agent.rest;
+package io.matriarch.agent.status;
 
 import io.matriarch.core.api.FastFailover;
 import io.matriarch.core.api.NodeStatus;
@@ -26,7 +26,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** What there is to measure of a node, under the names that dashboards know. */
-final class Metrics {
+public final class Metrics {
   private static final String STATES =
       "Values: 0=initdb, 1=initdb_failed, 2=custom_bootstrap, 3=custom_bootstrap_failed,"
           + " 4=creating_replica, 5=running, 6=starting, 7=bootstrap_starting, 8=start_failed,"
@@ -51,7 +51,7 @@ final class Metrics {
   /**
    * @param lastView what the store said last
    */
-  static String text(StatusNow at, Optional<ClusterView> lastView, long suspensions) {
+  public static String text(StatusNow at, Optional<ClusterView> lastView, long suspensions) {
     Metrics metrics = new Metrics(at);
     metrics.server();
     metrics.replication();

@@ -1,40 +1,40 @@
-package io.matriarch.agent.rest;
+package io.matriarch.agent.status;
 
 import java.util.Collection;
 
 /** Prometheus' text format. Every metric carries the same two labels. */
-final class MetricsText {
+public final class MetricsText {
   private static final String PREFIX = "patroni_";
 
   private final StringBuilder text = new StringBuilder();
   private final String labels;
 
-  MetricsText(String scope, String name) {
+  public MetricsText(String scope, String name) {
     this.labels = "{scope=\"" + escaped(scope) + "\",name=\"" + escaped(name) + "\"} ";
   }
 
-  void gauge(String name, String help, Object value) {
+  public void gauge(String name, String help, Object value) {
     metric(name, help, "", "gauge", value);
   }
 
   /** One or zero. */
-  void flag(String name, String help, boolean holds) {
+  public void flag(String name, String help, boolean holds) {
     metric(name, help, "", "gauge", holds ? 1 : 0);
   }
 
   /**
    * @param comment a line of its own for readers
    */
-  void gauge(String name, String help, String comment, Object value) {
+  public void gauge(String name, String help, String comment, Object value) {
     metric(name, help, "# " + comment + "\n", "gauge", value);
   }
 
-  void counter(String name, String help, Object value) {
+  public void counter(String name, String help, Object value) {
     metric(name, help, "", "counter", value);
   }
 
   /** A one for each of these values of a third label. */
-  void flags(String name, String help, String label, Collection<String> values) {
+  public void flags(String name, String help, String label, Collection<String> values) {
     String full = PREFIX + name;
     text.append("# HELP ").append(full).append(' ').append(help).append('\n');
     text.append("# TYPE ").append(full).append(" gauge\n");

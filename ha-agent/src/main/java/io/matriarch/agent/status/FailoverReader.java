@@ -1,4 +1,4 @@
-package io.matriarch.agent.rest;
+package io.matriarch.agent.status;
 
 import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.JournalEntry.Phase;
@@ -76,12 +76,7 @@ final class FailoverReader {
     this.self = self;
   }
 
-  /** The last change that the entries read so far tell of. */
-  Optional<FailoverReport> last() {
-    return last.map(Change::report);
-  }
-
-  /** All of them, the oldest first. */
+  /** The changes that the entries read so far tell of, the oldest first. */
   List<FailoverReport> all() {
     return all.stream().map(Change::report).toList();
   }

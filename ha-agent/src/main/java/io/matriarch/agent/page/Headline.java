@@ -1,10 +1,13 @@
-package io.matriarch.agent.rest;
+package io.matriarch.agent.page;
 
 import io.matriarch.agent.client.RollingRestart;
-import io.matriarch.agent.rest.Overview.Member;
+import io.matriarch.agent.page.Overview.Member;
 import io.matriarch.agent.rolling.Run;
+import io.matriarch.agent.status.SyncMembership;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.SynchronousReplication;
+import io.matriarch.core.model.MemberStatus;
+import io.matriarch.core.model.Role;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -15,8 +18,8 @@ import java.util.function.Predicate;
  * tells what a loss of the primary would do.
  */
 @SuppressWarnings("AnnotateFormatMethod") // the annotation would be a dependency
-record Headline(Level level, String text) {
-  enum Level {
+public record Headline(Level level, String text) {
+  public enum Level {
     OK,
     /** A planned change is under way. */
     BUSY,
@@ -27,7 +30,7 @@ record Headline(Level level, String text) {
 
   private static final int MOST_NAMES = 3;
 
-  static Headline of(Overview cluster) {
+  public static Headline of(Overview cluster) {
     List<Member> writers = cluster.members().stream().filter(Member::writes).toList();
     if (writers.size() > 1) {
       return critical("%s each run as a primary: all but the leader must stop.", names(writers));
@@ -49,8 +52,7 @@ record Headline(Level level, String text) {
   }
 
   private static Headline withoutStore(Overview cluster, List<Member> writers) {
-    List<Member> connected =
-        cluster.members().stream().filter(member -> member.says("store_answers")).toList();
+    List<Member> connected = cluster.members().stream().filter(Member::readsStore).toList();
     if (connected.stream().anyMatch(member -> !member.name().equals(cluster.self()))) {
       return warning(
           "%s cannot reach the store, but %s can: open the page there.",
@@ -78,7 +80,7 @@ record Headline(Level level, String text) {
     if (cluster.config().paused()) {
       return critical("No member leads: the cluster is paused, and waits to be resumed.");
     }
-    if (cluster.members().stream().allMatch(member -> member.role().equals("uninitialized"))) {
+    if (cluster.members().stream().allMatch(member -> member.role() == Role.UNINITIALIZED)) {
       return of(Level.BUSY, "No member has data yet: the cluster waits for its bootstrap.");
     }
     return critical("No member leads: the cluster waits for a member that may take over.");
@@ -123,12 +125,12 @@ record Headline(Level level, String text) {
 
   /** A resource other than PostgreSQL lists no walsenders; then the store's list counts. */
   private static boolean hasSynchronousStandby(Overview cluster, Member leader) {
-    List<Object> states = leader.senders().map(sender -> sender.get("sync_state")).toList();
-    return states.isEmpty()
+    MemberStatus live = leader.live().orElseThrow();
+    return live.walSenders().isEmpty()
         ? cluster.members().stream()
             .anyMatch(
                 member -> cluster.streams(member) && cluster.sync(member) != SyncMembership.NONE)
-        : states.contains("sync") || states.contains("quorum");
+        : live.hasSynchronousStandby();
   }
 
   private static Headline led(Overview cluster, Member leader) {

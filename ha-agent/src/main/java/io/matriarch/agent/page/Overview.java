@@ -1,6 +1,8 @@
-package io.matriarch.agent.rest;
+package io.matriarch.agent.page;
 
 import io.matriarch.agent.rolling.Run;
+import io.matriarch.agent.status.StatusJson;
+import io.matriarch.agent.status.SyncMembership;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.Json;
@@ -10,9 +12,13 @@ import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.wire.FailoverCodec;
+import io.matriarch.core.wire.MemberStatusCodec;
 import io.matriarch.core.wire.RestartCodec;
 import io.matriarch.core.wire.RoleNames;
 import io.matriarch.core.wire.StateNames;
@@ -26,84 +32,75 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
  * The cluster for the page: the store's last view, corrected by what the members have just said.
  * Immutable.
  */
-final class Overview {
+public final class Overview {
   /**
    * One member.
    *
    * @param stored its last record in the store
    * @param listed the record has not expired
-   * @param answer of {@code GET /ha/member}; empty if there was none
+   * @param live its status; empty if it gave none
+   * @param answer of {@code GET /ha/member}, for the fields that only the page needs
    */
-  record Member(MemberRecord stored, boolean listed, Map<String, Object> answer) {
+  record Member(
+      MemberRecord stored,
+      boolean listed,
+      Optional<MemberStatus> live,
+      Map<String, Object> answer) {
     NodeName name() {
       return stored.name();
     }
 
     boolean answers() {
-      return !answer.isEmpty();
+      return live.isPresent();
     }
 
-    String role() {
-      return RoleNames.text(text("role").map(RoleNames::parse).orElse(stored.role()));
+    Role role() {
+      return live.map(MemberStatus::role).orElse(stored.role());
     }
 
     String state() {
-      return says("hung") ? "hung" : text("state").orElse(StateNames.text(stored.state()));
+      return hangs()
+          ? "hung"
+          : StateNames.text(live.map(MemberStatus::state).orElse(stored.state()));
+    }
+
+    private boolean hangs() {
+      return Boolean.TRUE.equals(answer.get("hung"));
+    }
+
+    boolean readsStore() {
+      return Boolean.TRUE.equals(answer.get("store_answers"));
     }
 
     boolean runs() {
-      return answers() && state().equals("running");
+      return !hangs() && live.filter(status -> status.state() == RunState.RUNNING).isPresent();
     }
 
     boolean writes() {
-      return runs() && role().equals("primary");
+      return runs() && role() == Role.PRIMARY;
     }
 
     /** Patroni 3.0 does not say how it replicates. */
     Optional<String> replication() {
-      return runs() ? text("replication_state") : Optional.empty();
-    }
-
-    boolean says(String flag) {
-      return Boolean.TRUE.equals(answer.get(flag));
+      return runs() ? live.flatMap(MemberStatus::replicationState) : Optional.empty();
     }
 
     Optional<String> text(String key) {
       return Optional.ofNullable(answer.get(key)).map(Object::toString);
     }
 
-    /** Written on a primary, else received or replayed. */
-    OptionalLong lsn() {
-      return answers()
-          ? furthest("location", "received_location", "replayed_location")
-          : stored.position();
+    Optional<Lsn> lsn() {
+      return answers() ? live.flatMap(MemberStatus::lsn) : boxed(stored.position()).map(Lsn::new);
     }
 
-    OptionalLong furthest(String... keys) {
-      Map<String, Object> xlog = Json.asObject(answer.get("xlog")).orElse(Map.of());
-      return List.of(keys).stream()
-          .mapToLong(key -> xlog.get(key) instanceof Number bytes ? bytes.longValue() : 0)
-          .filter(bytes -> bytes > 0)
-          .max();
-    }
-
-    /** Whether {@code pg_stat_replication} of this member has the other. */
     boolean feeds(Member other) {
-      return senders()
-          .anyMatch(sender -> other.name().value().equals(sender.get("application_name")));
-    }
-
-    Stream<Map<String, Object>> senders() {
-      return Json.asArray(answer.get(StatusJson.REPLICATION)).orElse(List.of()).stream()
-          .flatMap(sender -> Json.asObject(sender).stream())
-          .filter(sender -> !"backup".equals(sender.get("state")));
+      return live.flatMap(status -> status.walSenderTo(other.name())).isPresent();
     }
   }
 
@@ -116,7 +113,7 @@ final class Overview {
    * @param view the last one, also if the store is away now
    * @param known the members that the store lists, or listed lately
    */
-  Overview(
+  public Overview(
       NodeStatus status,
       Optional<ClusterView> view,
       List<MemberRecord> known,
@@ -136,7 +133,8 @@ final class Overview {
       boolean listed =
           member.name().equals(status.name())
               || view.flatMap(v -> v.member(member.name())).isPresent();
-      members.add(new Member(member, listed, answer));
+      Optional<MemberStatus> live = MemberStatusCodec.decode(member, answer);
+      members.add(new Member(member, listed, live, live.isPresent() ? answer : Map.of()));
     }
     members.sort(Comparator.comparing(Member::name));
   }
@@ -180,7 +178,12 @@ final class Overview {
   }
 
   Optional<Run> run() {
-    return StoredRun.of(status).flatMap(StoredRun::run);
+    return status
+        .view()
+        .flatMap(ClusterView::config)
+        .map(Versioned::value)
+        .flatMap(Json::object)
+        .flatMap(Run::in);
   }
 
   SyncMembership sync(Member member) {
@@ -229,27 +232,24 @@ final class Overview {
     return most > 0 && lag(member).orElse(0) > most;
   }
 
-  private OptionalLong behind(Member member, OptionalLong lsn) {
+  private OptionalLong behind(Member member, Optional<Lsn> lsn) {
     if (lsn.isEmpty() || !member.answers() || leads(member) || member.writes()) {
       return OptionalLong.empty();
     }
-    OptionalLong head = leader().filter(Member::runs).map(Member::lsn).orElse(OptionalLong.empty());
-    long end =
-        head.orElseGet(
-            () ->
-                LongStream.concat(
-                        members.stream()
-                            .filter(Member::answers)
-                            .flatMapToLong(m -> m.lsn().stream()),
-                        LongStream.of(view.map(known -> known.status().position()).orElse(0L)))
-                    .max()
-                    .orElseThrow());
-    return OptionalLong.of(Math.max(0, end - lsn.getAsLong()));
+    long published = view.map(known -> known.status().position()).orElse(0L);
+    long furthest =
+        members.stream()
+            .filter(Member::answers)
+            .flatMap(each -> each.lsn().stream())
+            .mapToLong(Lsn::bytes)
+            .reduce(published, Math::max);
+    long end = leader().filter(Member::runs).flatMap(Member::lsn).map(Lsn::bytes).orElse(furthest);
+    return OptionalLong.of(Math.max(0, end - lsn.get().bytes()));
   }
 
   /** The answer of {@code GET /ha/overview}. */
-  Map<String, Object> document() {
-    Map<String, Object> json = HaRoutes.nodeDocument(status);
+  public Map<String, Object> document() {
+    Map<String, Object> json = StatusJson.nodeDocument(status);
     Headline headline = Headline.of(this);
     json.put("at", at.toString());
     json.put("level", headline.level().name().toLowerCase(Locale.ROOT));
@@ -289,7 +289,7 @@ final class Overview {
     json.put("name", member.name());
     json.put("listed", member.listed());
     json.put("answers", member.answers());
-    json.put("role", member.role());
+    json.put("role", RoleNames.text(member.role()));
     json.put("state", member.state());
     json.put("replication_state", member.replication());
     json.put("source", source(member));
@@ -297,18 +297,18 @@ final class Overview {
     json.put("follows", follows(member));
     json.put("sync", sync(member).field());
     json.put(
-        "timeline", member.answers() ? member.answer().get("timeline") : boxed(stored.timeline()));
-    json.put("lsn", boxed(member.lsn()).map(Lsn::new));
+        "timeline", boxed(member.live().map(MemberStatus::timeline).orElse(stored.timeline())));
+    json.put("lsn", member.lsn());
     json.put("lag", boxed(lag(member)));
     json.put("lags", lags(member));
-    json.put(
-        "replay_paused",
-        Json.asObject(member.answer().get("xlog")).map(xlog -> xlog.get("paused")));
-    json.put("replay_lag", boxed(behind(member, member.furthest("replayed_location"))));
+    json.put("replay_paused", member.live().map(MemberStatus::replayPaused));
+    json.put("replay_lag", boxed(behind(member, member.live().flatMap(MemberStatus::replayLsn))));
     json.put("address", stored.asSource().map(server -> server.host() + ":" + server.port()));
     json.put("api_url", stored.apiUrl());
-    json.put("patroni", stored.native_() || stored.version().isEmpty() ? null : stored.version());
-    json.put("server_version", member.answer().get(StatusJson.SERVER_VERSION));
+    json.put("patroni", stored.runsPatroni() ? stored.version() : null);
+    json.put(
+        "server_version",
+        member.live().flatMap(live -> live.serverVersion().stream().boxed().findFirst()));
     json.put("pending_restart", stored.pendingRestart());
     json.put("pending_restart_reason", RestartCodec.reasons(stored.pendingRestartReason()));
     json.put("scheduled_restart", stored.scheduledRestart().map(RestartCodec::withoutStart));

@@ -1,4 +1,4 @@
-package io.matriarch.agent.rest;
+package io.matriarch.agent.peers;
 
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Values;
@@ -22,7 +22,7 @@ import java.util.function.Supplier;
  * One member is asked whether the leader may go on. Sent once more when the first attempt fails, or
  * has no answer after half of the time; the first answer of either counts.
  */
-final class FailsafeRequest {
+public final class FailsafeRequest {
   private static final String ACCEPTED = "Accepted";
   private static final int LONGEST_DETAIL = 80;
 
@@ -36,7 +36,7 @@ final class FailsafeRequest {
 
   private final AtomicInteger notFailed = new AtomicInteger(2);
 
-  FailsafeRequest(
+  public FailsafeRequest(
       NodeName member,
       Supplier<CompletableFuture<HttpResponse<byte[]>>> attempt,
       Duration timeout) {
@@ -48,7 +48,7 @@ final class FailsafeRequest {
   /**
    * @throws IllegalArgumentException nobody can be asked there
    */
-  static URI address(String apiUrl) {
+  public static URI address(String apiUrl) {
     URI published = URI.create(apiUrl);
     if (published.getRawAuthority() == null) {
       throw new IllegalArgumentException("no host in the address");
@@ -56,7 +56,7 @@ final class FailsafeRequest {
     return URI.create(published.getScheme() + "://" + published.getRawAuthority() + "/failsafe");
   }
 
-  static String body(FailsafePing ping) {
+  public static String body(FailsafePing ping) {
     Map<String, Object> body = new LinkedHashMap<>();
     body.put("name", ping.leader().value());
     body.put("conn_url", ping.connUrl());
@@ -67,7 +67,7 @@ final class FailsafeRequest {
   }
 
   /** Always completes normally, at the latest when the time is over. */
-  CompletionStage<FailsafeVote> ask() {
+  public CompletionStage<FailsafeVote> ask() {
     vote.completeOnTimeout(refused("no answer in time"), timeout.toMillis(), TimeUnit.MILLISECONDS);
     begin();
     if (!vote.isDone()) {

@@ -1,5 +1,6 @@
-package io.matriarch.agent.rest;
+package io.matriarch.agent.page;
 
+import io.matriarch.agent.status.FailoverReport;
 import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.NodeName;
@@ -19,7 +20,7 @@ import java.util.Optional;
  * The last changes of leader: their phases from the journals of all members, their causes from the
  * store's history. Members are put in order by their wall clocks.
  */
-final class LeaderChanges {
+public final class LeaderChanges {
   private static final int MOST = 5;
 
   /** Accounts of one change lie no further apart: a dead leader tells before its lease ends. */
@@ -93,9 +94,7 @@ final class LeaderChanges {
 
   /** The accounts of one member, each with the fields of {@code GET /ha/failover}. */
   static List<Map<String, Object>> told(NodeName self, List<JournalEntry> journal) {
-    FailoverReader reader = new FailoverReader(self.value());
-    journal.forEach(reader::read);
-    List<FailoverReport> all = reader.all();
+    List<FailoverReport> all = FailoverReport.all(self, journal);
     return all.stream()
         .skip(Math.max(0, all.size() - MOST))
         .map(
@@ -113,7 +112,8 @@ final class LeaderChanges {
    * @param told what each member sent as its result of {@link #told}; may be anything
    * @param history the store's document
    */
-  static List<Map<String, Object>> merged(Map<NodeName, Object> told, Optional<String> history) {
+  public static List<Map<String, Object>> merged(
+      Map<NodeName, Object> told, Optional<String> history) {
     List<Change> accounts = new ArrayList<>();
     told.forEach((member, all) -> objects(all).forEach(one -> accounts.add(account(member, one))));
     accounts.removeIf(account -> account.moments.isEmpty());

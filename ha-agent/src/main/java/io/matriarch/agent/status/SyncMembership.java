@@ -1,4 +1,4 @@
-package io.matriarch.agent.rest;
+package io.matriarch.agent.status;
 
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.config.ClusterConfig;
@@ -9,7 +9,7 @@ import io.matriarch.core.model.Versioned;
 import java.util.Arrays;
 
 /** Whether the leader, of whatever make, counts a node among its synchronous standbys. */
-enum SyncMembership {
+public enum SyncMembership {
   NONE(""),
   SYNC("sync_standby"),
   QUORUM("quorum_standby");
@@ -21,16 +21,16 @@ enum SyncMembership {
     this.field = field;
   }
 
-  String field() {
+  public String field() {
     return field;
   }
 
   /** Of the node itself, with its own configuration. */
-  static SyncMembership of(NodeStatus status) {
+  public static SyncMembership of(NodeStatus status) {
     return status.view().map(view -> of(view, status.config(), status.name())).orElse(NONE);
   }
 
-  static SyncMembership of(ClusterView view, ClusterConfig config, NodeName name) {
+  public static SyncMembership of(ClusterView view, ClusterConfig config, NodeName name) {
     if (view.sync().map(Versioned::value).filter(sync -> isListed(name, sync)).isEmpty()) {
       return NONE;
     }

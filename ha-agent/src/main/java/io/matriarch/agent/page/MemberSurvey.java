@@ -1,0 +1,143 @@
+package io.matriarch.agent.page;
+
+import io.matriarch.agent.peers.Peers;
+import io.matriarch.agent.peers.Roster;
+import io.matriarch.agent.status.StatusJson;
+import io.matriarch.core.api.JournalEntry;
+import io.matriarch.core.api.NodeStatus;
+import io.matriarch.core.api.StatusNow;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Ticker;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * Asks the members for the page. All open pages share one round, which costs each member one
+ * request and one status query, and the store nothing. Thread safe; never blocks.
+ */
+public final class MemberSurvey implements AutoCloseable {
+  /** Patroni and older agents take this path for a health check, and send their status. */
+  public static final String PATH = "ha/member";
+
+  private static final Duration ANSWER_WITHIN = Duration.ofSeconds(2);
+  private static final Duration ROUND_KEPT = Duration.ofSeconds(1);
+  private static final Duration BETWEEN_NOTES = Duration.ofSeconds(5);
+
+  private final Supplier<NodeStatus> node;
+  private final Supplier<Optional<ClusterView>> lastView;
+  private final Roster roster;
+  private final Peers peers;
+  private final Ticker ticker;
+  private volatile MonoTime roundEnded = MonoTime.MIN;
+  private volatile boolean closed;
+
+  // Guarded by this.
+  private Optional<CompletableFuture<Overview>> round = Optional.empty();
+
+  public MemberSurvey(
+      Supplier<NodeStatus> node,
+      Supplier<Optional<ClusterView>> lastView,
+      Roster roster,
+      Peers peers,
+      Ticker ticker) {
+    this.node = node;
+    this.lastView = lastView;
+    this.roster = roster;
+    this.peers = peers;
+    this.ticker = ticker;
+  }
+
+  /**
+   * Notes the members from the node's snapshot until {@link #close}, for a page that is first
+   * opened after a member or the store has gone. A node has no event for members.
+   */
+  public void watch() {
+    if (!closed) {
+      // The whole process shares this timer thread, so it must not wait for this object's lock.
+      CompletableFuture.delayedExecutor(BETWEEN_NOTES.toSeconds(), TimeUnit.SECONDS, Runnable::run)
+          .execute(this::noteAndWatch);
+    }
+  }
+
+  private void noteAndWatch() {
+    watch();
+    lastView.get().ifPresent(roster::note);
+  }
+
+  /** The members that are listed, and those that are missing. */
+  private List<MemberRecord> known(Optional<ClusterView> view) {
+    Map<NodeName, MemberRecord> all = new TreeMap<>();
+    roster.missing().forEach(member -> all.put(member.name(), member));
+    view.map(ClusterView::members).ifPresent(all::putAll);
+    return List.copyOf(all.values());
+  }
+
+  public Optional<MemberRecord> member(String name) {
+    return listed().stream().filter(member -> member.name().value().equals(name)).findFirst();
+  }
+
+  private List<MemberRecord> listed() {
+    return lastView.get().map(view -> List.copyOf(view.members().values())).orElse(List.of());
+  }
+
+  /** This node's status document, with its reasons and the changes of leader that it saw. */
+  public static Map<String, Object> answer(
+      StatusNow at, List<JournalEntry> journal, Optional<Map<String, Object>> rollingRestart) {
+    NodeStatus now = at.status();
+    Map<String, Object> json = StatusJson.document(at);
+    json.put("reason", now.why().reason());
+    json.put("task", now.why().task().orElse(null));
+    json.put("hung", at.hung());
+    json.put("store_answers", now.view().isPresent());
+    json.put("changes", LeaderChanges.told(now.name(), journal));
+    json.put("rolling_restart", rollingRestart.orElse(null));
+    return json;
+  }
+
+  /**
+   * Known within two seconds.
+   *
+   * @param own gives this node's {@link #answer}
+   */
+  public synchronized CompletionStage<Overview> overview(
+      Supplier<CompletionStage<Map<String, Object>>> own) {
+    if (round.isEmpty()
+        || (round.get().isDone() && ticker.now().hasReached(roundEnded.plus(ROUND_KEPT)))) {
+      round = Optional.of(ask(own.get()).whenComplete((any, failure) -> roundEnded = ticker.now()));
+    }
+    return round.get();
+  }
+
+  private CompletableFuture<Overview> ask(CompletionStage<Map<String, Object>> own) {
+    NodeName self = node.get().name();
+    // Also those whose record has expired: a primary without the store may still take writes.
+    List<MemberRecord> others =
+        known(lastView.get()).stream().filter(member -> !member.name().equals(self)).toList();
+    return peers
+        .callAll(others, Peers.Request.get(PATH, ANSWER_WITHIN))
+        .thenCombineAsync(
+            own,
+            (replies, ownAnswer) -> {
+              Map<NodeName, Map<String, Object>> answers = new TreeMap<>();
+              replies.forEach((name, reply) -> answers.put(name, reply.document()));
+              answers.put(self, ownAnswer);
+              Optional<ClusterView> view = lastView.get();
+              return new Overview(node.get(), view, known(view), answers, ticker.wallClock());
+            });
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+  }
+}

@@ -1,0 +1,214 @@
+package io.matriarch.agent.peers;
+
+import io.matriarch.agent.input.BoundedBody;
+import io.matriarch.core.net.HostNames;
+import io.matriarch.core.peer.PeerUrl;
+import io.matriarch.core.tls.TlsContexts;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** Asks peers plainly: directly, without redirects, from daemon threads. Thread safe. */
+public final class PeerClient implements AutoCloseable {
+  static final int LONGEST_ANSWER = 512 << 10;
+
+  /**
+   * The ways in which the users of this class differ.
+   *
+   * @param connect the wait for a connection, if that is shorter than the request's
+   * @param authorizesReads a GET carries the credentials too
+   */
+  record Options(
+      int threads, int longestAnswerBytes, Optional<Duration> connect, boolean authorizesReads) {}
+
+  private final Options options;
+  private final ThreadPoolExecutor threads;
+  private final Set<CompletableFuture<?>> underWay = ConcurrentHashMap.newKeySet();
+  private final HostNames names = new HostNames();
+
+  /** By whether they speak TLS. */
+  private final Map<Boolean, HttpClient> clients = new HashMap<>();
+
+  private Caller caller;
+
+  /** For the questions of elections. */
+  public PeerClient(Caller caller) {
+    this(caller, new Options(2, LONGEST_ANSWER, Optional.empty(), false));
+  }
+
+  PeerClient(Caller caller, Options options) {
+    this.caller = caller;
+    this.options = options;
+    this.threads = threads(options.threads());
+  }
+
+  synchronized Caller caller() {
+    return caller;
+  }
+
+  /** Asks with these credentials and certificates from now on. */
+  public synchronized void reconfigure(Caller next) {
+    caller = next;
+    clients.clear();
+  }
+
+  /**
+   * Sends a GET.
+   *
+   * @param timeout until the headers are there; a body may take longer
+   * @throws IllegalArgumentException nobody can be asked at this address
+   */
+  public CompletableFuture<HttpResponse<byte[]>> get(URI address, Duration timeout) {
+    return get(address, Map.of(), timeout);
+  }
+
+  /** The same with further headers. */
+  public CompletableFuture<HttpResponse<byte[]>> get(
+      URI address, Map<String, String> headers, Duration timeout) {
+    return send("GET", address, headers, Optional.empty(), timeout);
+  }
+
+  /** The same with a document, and with the own credentials. */
+  public CompletableFuture<HttpResponse<byte[]>> post(
+      URI address, Map<String, String> headers, String json, Duration timeout) {
+    return send("POST", address, headers, Optional.of(json), timeout);
+  }
+
+  CompletableFuture<HttpResponse<byte[]>> send(
+      String method,
+      URI address,
+      Map<String, String> headers,
+      Optional<String> json,
+      Duration timeout) {
+    HttpRequest.Builder request = HttpRequest.newBuilder().timeout(timeout);
+    boolean reads = method.equals("GET");
+    if (!reads) {
+      request.method(
+          method,
+          json.map(HttpRequest.BodyPublishers::ofString)
+              .orElseGet(HttpRequest.BodyPublishers::noBody));
+    }
+    if (!reads || options.authorizesReads()) {
+      caller().authorization().ifPresent(header -> request.header("Authorization", header));
+    }
+    json.ifPresent(any -> request.header("Content-Type", "application/json"));
+    headers.forEach(request::header);
+    return send(address, request::uri);
+  }
+
+  /** A host name that the client refuses is looked up before. */
+  private CompletableFuture<HttpResponse<byte[]>> send(
+      URI published, Function<URI, HttpRequest.Builder> request) {
+    URI address = names.toDial(published);
+    CompletableFuture<HttpResponse<byte[]>> answer;
+    if (address.getHost() != null || address.getRawAuthority() == null) {
+      answer = send(request.apply(address));
+    } else {
+      answer = new CompletableFuture<>();
+      CompletableFuture.supplyAsync(() -> request.apply(lookedUp(address)), threads)
+          .thenCompose(
+              made -> {
+                CompletableFuture<HttpResponse<byte[]>> sent = send(made);
+                answer.whenComplete((response, failure) -> sent.cancel(true));
+                return sent;
+              })
+          .whenComplete(
+              (response, failure) -> {
+                if (failure == null) {
+                  answer.complete(response);
+                } else {
+                  answer.completeExceptionally(failure);
+                }
+              });
+    }
+    underWay.add(answer);
+    answer.whenComplete(
+        (response, failure) -> {
+          underWay.remove(answer);
+          if (failure != null) {
+            names.failed(address);
+          }
+        });
+    return answer;
+  }
+
+  private CompletableFuture<HttpResponse<byte[]>> send(HttpRequest.Builder request) {
+    HttpRequest built = request.build();
+    return client(built.uri().toString())
+        .sendAsync(built, BoundedBody.ofAtMost(options.longestAnswerBytes()));
+  }
+
+  private static URI lookedUp(URI address) {
+    try {
+      return PeerUrl.forHttpClient(address);
+    } catch (UnknownHostException e) {
+      throw new CompletionException(e);
+    }
+  }
+
+  /** Asks the caller for its TLS context now if the address needs it, and throws as that does. */
+  void prepareFor(String address) {
+    client(address);
+  }
+
+  /** Made when first needed: a client costs megabytes, and reading certificates takes its time. */
+  private synchronized HttpClient client(String address) {
+    return clients.computeIfAbsent(address.regionMatches(true, 0, "https:", 0, 6), this::make);
+  }
+
+  private HttpClient make(boolean secured) {
+    HttpClient.Builder builder =
+        HttpClient.newBuilder()
+            .executor(threads)
+            .version(HttpClient.Version.HTTP_1_1)
+            .followRedirects(HttpClient.Redirect.NEVER)
+            .proxy(HttpClient.Builder.NO_PROXY);
+    options.connect().ifPresent(builder::connectTimeout);
+    if (secured) {
+      caller.tls().ifPresent(context -> builder.sslContext(context.get()));
+    } else {
+      // This context is never used. Without one, the client would load Java's trust store.
+      builder.sslContext(TlsContexts.unverifying(Optional.empty()));
+    }
+    return builder.build();
+  }
+
+  private static ThreadPoolExecutor threads(int count) {
+    ThreadPoolExecutor threads =
+        new ThreadPoolExecutor(
+            count,
+            count,
+            10,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            work -> {
+              Thread thread = Executors.defaultThreadFactory().newThread(work);
+              thread.setName("peer-client");
+              thread.setDaemon(true);
+              return thread;
+            });
+    threads.allowCoreThreadTimeOut(true);
+    return threads;
+  }
+
+  @Override
+  public void close() {
+    underWay.forEach(request -> request.cancel(true));
+    threads.shutdown();
+  }
+}
