@@ -1,5 +1,8 @@
 package io.matriarch.agent.client;
 
+import java.util.function.Function;
+import io.matriarch.core.api.CommandResult.Cause;
+import io.matriarch.agent.peers.Causes;
 import io.matriarch.core.store.OutcomeUnknownException;
 import io.matriarch.core.store.StoreException;
 import java.util.List;
@@ -9,20 +12,7 @@ import java.util.regex.Pattern;
 
 /** The end of a command: done, refused or unknown. Immutable. */
 public final class Outcome {
-  /** Members answer 5xx before and after they act. These sentences come only before. */
-  private static final Pattern NOT_BEGUN =
-      Pattern.compile(
-          String.join(
-              "|",
-              ".* already in progress",
-              ".*, can not reinitialize",
-              "restart conditions are not satisfied",
-              "Can't schedule restart in the paused state",
-              "DCS is not accessible",
-              "the DCS holds no valid configuration to be changed",
-              "too many commands are waiting",
-              "too much is being worked on: .*",
-              "this node has no configuration file .*"));
+  
 
   /** The caller's knowledge of the command's effect. */
   public enum Kind {
@@ -38,6 +28,7 @@ public final class Outcome {
   }
 
   private final Kind kind;
+ private final Cause cause;
   private final String message;
   private final List<String> reasons;
   private final OptionalInt status;
@@ -46,7 +37,11 @@ public final class Outcome {
 
   private Outcome(
       Kind kind, String message, List<String> reasons, OptionalInt status, boolean unanswered) {
-    this.kind = kind;
+ this(kind, Cause.NONE, message, reasons, status, unanswered);
+ }
+
+ private Outcome(Kind kind, Cause cause, String message, List<String> reasons, OptionalInt status, boolean unanswered) {
+ this.kind = kind; this.cause = cause;
     this.message = message;
     this.reasons = List.copyOf(reasons);
     this.status = status;
@@ -55,7 +50,7 @@ public final class Outcome {
   }
 
   private Outcome(Outcome plain, List<String> notes) {
-    this.kind = plain.kind;
+    this.kind = plain.kind; this.cause = plain.cause;
     this.message = plain.message;
     this.reasons = plain.reasons;
     this.status = plain.status;
@@ -96,26 +91,21 @@ public final class Outcome {
     return refused(failure.getMessage());
   }
 
-  static Outcome of(int status, String body, Optional<String> reasons) {
-    Kind kind = kind(status, body);
-    List<String> lines =
-        reasons.map(text -> List.of(text.split("; "))).orElseGet(() -> body.lines().toList());
-    return new Outcome(
-        kind, body, kind == Kind.DONE ? List.of() : lines, OptionalInt.of(status), false);
+  static Outcome of(int status, String body, Function<String, Optional<String>> headers) {
+    Cause cause = Causes.of(status, body, headers.apply(Causes.HEADER));
+    Kind kind = status < 300 ? Kind.DONE : hadNoEffect(status, body, cause) ? Kind.REFUSED : Kind.UNKNOWN;
+    List<String> lines = headers.apply(Causes.REASONS).map(Causes::decode).orElseGet(() -> body.lines().toList());
+    return new Outcome(kind, cause, body, kind == Kind.DONE ? List.of() : lines, OptionalInt.of(status), false);
   }
 
-  private static Kind kind(int status, String body) {
-    if (status < 300) {
-      return Kind.DONE;
-    }
-    // Patroni answers a write that timed out with the page of a conflict, and an exception during
-    // a restart with 400.
-    if ((status == 409 && isPage(body)) || body.startsWith("restart failed")) {
-      return Kind.UNKNOWN;
-    }
-    return status < 500 || status == 501 || NOT_BEGUN.matcher(body).matches()
-        ? Kind.REFUSED
-        : Kind.UNKNOWN;
+  /** Members answer 5xx before and after they act, so the cause counts before the status code. */
+  private static boolean hadNoEffect(int status, String body, Cause cause) {
+    return switch (cause) {
+      case NOT_BEGUN, BUSY, NOT_NEEDED, NOT_ALLOWED, NO_CANDIDATE -> true;
+      case START_FAILED, ABORTED, UNFINISHED -> false;
+      // Patroni answers a write that timed out with the page of a conflict.
+      case NONE -> status == 409 ? !isPage(body) : status < 500 || status == 501;
+    };
   }
 
   private static boolean isPage(String body) {
@@ -125,6 +115,14 @@ public final class Outcome {
   /** {@return done, refused or unknown} */
   public Kind kind() {
     return kind;
+  }
+
+  /**
+   * {@return why the member has not done it} Decide by this, not by the message. It is {@link
+   * Cause#NONE} if no member has answered, or the answer tells no cause.
+   */
+  public Cause cause() {
+    return cause;
   }
 
   /** {@return whether the kind is {@link Kind#DONE}} */

@@ -1,5 +1,7 @@
 package io.matriarch.agent.rest;
 
+import io.matriarch.core.api.CommandResult.Cause;
+import io.matriarch.agent.peers.Causes;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
@@ -33,6 +35,11 @@ record Answer(int code, Map<String, String> headers, byte[] body) {
   /** A sentence; clients are used to this type for it. */
   static Answer text(int code, String text) {
     return new Answer(code, TEXT, utf8(text));
+  }
+
+  /** The answer to a command that has had no effect, and may be sent again later. */
+  static Answer notBegun(String text) {
+    return text(503, text).withHeader(Causes.HEADER, Cause.NOT_BEGUN.name());
   }
 
   static Answer plain(int code, String text) {

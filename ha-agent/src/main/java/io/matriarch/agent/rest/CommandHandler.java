@@ -1,5 +1,6 @@
 package io.matriarch.agent.rest;
 
+import io.matriarch.agent.peers.Causes;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.config.ChangeReview;
@@ -32,15 +33,9 @@ final class CommandHandler {
   private static final Duration SHORTEST_MOVE = Duration.ofSeconds(10);
   private static final Duration STOPPING = Duration.ofMinutes(5);
 
-  /** Patroni's answers to a switchover or failover, which the node follows with its reasons. */
-  private static final Pattern WITH_REASONS =
-      Pattern.compile(
-          "(.*?no good candidates have been found|\\w+over failed): (.*)", Pattern.DOTALL);
+  
 
-  /** The reasons go into a header, because tools compare the whole text of these answers. */
-  private static final String REASONS = "Matriarch-Reasons";
-
-  /** The warnings about a change go into a header too, since the body is the configuration. */
+  /** The warnings about a change go into a header, since the body is the configuration. */
   private static final String NOTES = "Matriarch-Notes";
 
   private static final int LONGEST_NOTES = 3000;
@@ -56,7 +51,7 @@ final class CommandHandler {
     Duration deadline = deadline(command);
     return waits
         .await(deadline, () -> node.submit(command).exceptionally(e -> broken(command, e)))
-        .orElseThrow(() -> new RefusedRequest(Answer.text(503, "too many commands are waiting")))
+        .orElseThrow(() -> new RefusedRequest(Answer.notBegun("too many commands are waiting")))
         .thenApply(result -> answer(command, result.orElseGet(() -> unknown(command, deadline))));
   }
 
@@ -105,10 +100,13 @@ final class CommandHandler {
 
   private static Answer answer(Command command, CommandResult result) {
     int code = code(command, result.outcome());
-    Matcher parts = WITH_REASONS.matcher(result.text());
-    if (isMove(command) && parts.matches()) {
-      return Answer.text(code, parts.group(1))
-          .withHeader(REASONS, parts.group(2).replaceAll("[^ -~]", "?"));
+    if (code >= 300) {
+      // Tools compare the whole answer to a switchover with Patroni's.
+      Answer failure =
+          isMove(command) && !result.reasons().isEmpty()
+              ? Answer.text(code, result.summary()).withHeader(Causes.REASONS, Causes.encode(result.reasons()))
+              : Answer.text(code, result.text());
+      return failure.withHeader(Causes.HEADER, result.cause().name());
     }
     if (!hasDocument(command) || code != 200) {
       return Answer.text(code, result.text());

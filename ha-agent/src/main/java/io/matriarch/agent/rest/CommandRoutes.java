@@ -177,7 +177,7 @@ final class CommandRoutes {
   private Answer reload() {
     return node.reload()
         ? Answer.text(202, "reload scheduled")
-        : Answer.text(503, "this node has no configuration file that it could read again");
+        : Answer.notBegun("this node has no configuration file that it could read again");
   }
 
   /** Only the coordinator of a Citus cluster would do something about it. */

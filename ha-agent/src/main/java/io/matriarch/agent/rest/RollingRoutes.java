@@ -123,7 +123,7 @@ final class RollingRoutes {
   private CompletionStage<Answer> answer(Action action) {
     return waits
         .await(LONGEST, () -> attempt(action, ATTEMPTS))
-        .orElseThrow(() -> new RefusedRequest(Answer.text(503, "too many commands are waiting")))
+        .orElseThrow(() -> new RefusedRequest(Answer.notBegun("too many commands are waiting")))
         .thenApply(answer -> answer.orElseGet(() -> Answer.text(503, "no answer from the store")));
   }
 
@@ -137,7 +137,7 @@ final class RollingRoutes {
             status ->
                 StoredRun.of(status)
                     .map(action)
-                    .orElseGet(() -> now(Answer.text(503, "DCS is not accessible"))))
+                    .orElseGet(() -> now(Answer.notBegun("DCS is not accessible"))))
         .thenCompose(
             answer ->
                 answer.isPresent()

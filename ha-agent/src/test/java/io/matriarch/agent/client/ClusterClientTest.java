@@ -250,7 +250,7 @@ class ClusterClientTest {
         "504 | a proxy's timeout                       | UNKNOWN"
       })
   void onlyAnAnswerThatRulesOutAnEffectIsARefusal(int status, String body, Outcome.Kind kind) {
-    assertThat(Outcome.of(status, body, Optional.empty()).kind()).isEqualTo(kind);
+    assertThat(Outcome.of(status, body, header -> Optional.empty()).kind()).isEqualTo(kind);
   }
 
   @Test

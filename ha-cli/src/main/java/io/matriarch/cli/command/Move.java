@@ -1,5 +1,6 @@
 package io.matriarch.cli.command;
 
+import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.agent.client.ClusterClient;
 import io.matriarch.agent.client.Member;
 import io.matriarch.agent.client.Outcome;
@@ -84,7 +85,7 @@ record Move(
   private void failed(Session session, Outcome answer) {
     int status = Outcomes.status(answer);
     String title = action.substring(0, 1).toUpperCase(Locale.ROOT) + action.substring(1);
-    boolean unknown = answer.message().toLowerCase(Locale.ROOT).contains("status unknown");
+    boolean unknown = answer.cause() == Cause.UNFINISHED;
     session
         .terminal()
         .line(

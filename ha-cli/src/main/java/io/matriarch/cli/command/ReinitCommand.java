@@ -1,5 +1,6 @@
 package io.matriarch.cli.command;
 
+import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.agent.client.ClusterException;
 import io.matriarch.agent.client.Member;
 import io.matriarch.agent.client.Outcome;
@@ -76,7 +77,7 @@ final class ReinitCommand implements Runnable {
   }
 
   private boolean isInTheWay(Outcome answer) {
-    return !force && !answer.isDone() && answer.message().endsWith(" already in progress");
+    return !force && answer.cause() == Cause.BUSY;
   }
 
   private void await(Cluster cluster, List<Member> begun) {

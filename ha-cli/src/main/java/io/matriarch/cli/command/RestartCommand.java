@@ -1,5 +1,6 @@
 package io.matriarch.cli.command;
 
+import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.agent.client.Member;
 import io.matriarch.agent.client.Outcome;
 import io.matriarch.agent.client.RollingRestart;
@@ -29,7 +30,6 @@ import picocli.CommandLine.Parameters;
 @Command(name = "restart", description = "Restarts PostgreSQL on members, now or later.")
 final class RestartCommand implements Runnable {
   private static final String ACTION = "restart";
-  private static final String NOT_NEEDED = "restart conditions are not satisfied";
   private static final Duration LONGEST_REPLAY = Duration.ofSeconds(30);
   private static final Duration BETWEEN_LOOKS = Duration.ofMillis(200);
 
@@ -161,7 +161,7 @@ final class RestartCommand implements Runnable {
       }
       Outcome outcome = cluster.client().restart(member, conditions, Optional.empty());
       requests.answered(member, outcome).ifPresent(answer -> report(member, answer));
-      if (!outcome.isDone() && !outcome.message().equals(NOT_NEEDED)) {
+      if (!outcome.isDone() && outcome.cause() != Cause.NOT_NEEDED) {
         String left =
             order.stream()
                 .skip(i + 1L)

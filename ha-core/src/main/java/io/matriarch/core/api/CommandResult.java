@@ -8,12 +8,26 @@ import java.util.List;
  * @param outcome what the caller knows now
  * @param text one line for people, or the document asked for; never a secret
  * @param notes warnings about a change of the configuration, one line each
+ * @param cause why it is not done. Programs decide by this, since the text may change
+ * @param reasons the obstacles with which the text ends, such as each unfit candidate; may be empty
  */
-public record CommandResult(Outcome outcome, String text, List<String> notes) {
+public record CommandResult(Outcome outcome, String text, List<String> notes, Cause cause, List<String> reasons) {
 
-  /** Keeps a copy. */
+  /** Keeps copies. */
   public CommandResult {
     notes = List.copyOf(notes);
+    reasons = List.copyOf(reasons);
+  }
+
+  /**
+   * A result whose outcome tells all that is known of its cause.
+   *
+   * @param outcome what the caller knows now
+   * @param text one line for people, or the document asked for
+   * @param notes warnings about a change of the configuration
+   */
+  public CommandResult(Outcome outcome, String text, List<String> notes) {
+    this(outcome, text, notes, outcome == Outcome.UNKNOWN ? Cause.UNFINISHED : Cause.NONE, List.of());
   }
 
   /**
@@ -50,6 +64,48 @@ public record CommandResult(Outcome outcome, String text, List<String> notes) {
     UNKNOWN
   }
 
+  /** Why a command is not done. A minor release may add causes. */
+  public enum Cause {
+    /** The command is done, or no cause is told. */
+    NONE,
+    /** The member has not begun, for a cause that has no name of its own. */
+    NOT_BEGUN,
+    /** The member has not begun, because another task runs. */
+    BUSY,
+    /** The member has not begun, because the conditions of the restart do not hold. */
+    NOT_NEEDED,
+    /** The member's REST API does not admit the caller. */
+    NOT_ALLOWED,
+    /** No candidate can take over, so the leader stays. */
+    NO_CANDIDATE,
+    /** The server was stopped, and did not start with its settings. It may run with earlier ones. */
+    START_FAILED,
+    /** The restart, switchover or failover was begun, and has ended without success. */
+    ABORTED,
+    /** The member has stopped waiting for the end, which may still come. */
+    UNFINISHED
+  }
+
+  /**
+   * {@return this result with a cause, and with the reasons appended to its text}
+   *
+   * @param why the cause
+   * @param obstacles one line each; may be empty
+   */
+  public CommandResult because(Cause why, List<String> obstacles) {
+    return new CommandResult(outcome, summary() + ending(obstacles), notes, why, obstacles);
+  }
+
+  /** {@return the text without the reasons} */
+  public String summary() {
+    String ending = ending(reasons);
+    return text.endsWith(ending) ? text.substring(0, text.length() - ending.length()) : text;
+  }
+
+  private static String ending(List<String> reasons) {
+    return reasons.isEmpty() ? "" : ": " + String.join("; ", reasons);
+  }
+
   /**
    * {@return the result of what is {@link Outcome#DONE}}
    *
@@ -75,5 +131,24 @@ public record CommandResult(Outcome outcome, String text, List<String> notes) {
    */
   public static CommandResult failed(String text) {
     return new CommandResult(Outcome.FAILED, text);
+  }
+
+  /**
+   * {@return the result of a command that has {@link Outcome#FAILED} for a known cause}
+   *
+   * @param cause for programs
+   * @param text one line for people
+   */
+  public static CommandResult failed(Cause cause, String text) {
+    return failed(text).because(cause, List.of());
+  }
+
+  /**
+   * {@return the result of a command that has {@link Outcome#FAILED} without any effect}
+   *
+   * @param text one line for people
+   */
+  public static CommandResult notBegun(String text) {
+    return failed(Cause.NOT_BEGUN, text);
   }
 }

@@ -15,8 +15,13 @@ public sealed interface TaskEvent extends Event {
 
     /**
      * @param fatal repeating cannot help and the node should end
+     * @param atStart the server was launched, and ended by itself
      */
-    record Failed(String message, boolean fatal) implements Outcome {}
+    record Failed(String message, boolean fatal, boolean atStart) implements Outcome {
+      public Failed(String message, boolean fatal) {
+        this(message, fatal, false);
+      }
+    }
 
     /** Somebody who may do so forbade it; another node may be allowed to. */
     record Refused(String message) implements Outcome {}

@@ -31,7 +31,7 @@ final class CancelSwitchoverCommandHandler {
     Optional<ClusterView> view = draft.viewSince(request.askedAt());
     if (view.isEmpty()) {
       if (draft.storeFailedSince(request.askedAt())) {
-        draft.reply(replyId, CommandResult.failed(Draft.NO_STORE));
+        draft.reply(replyId, CommandResult.notBegun(Draft.NO_STORE));
       }
       return;
     }

@@ -45,7 +45,7 @@ final class CommandFold {
 
   private static void asked(Draft draft, long replyId, Command command) {
     if (draft.requests.pending().size() >= MOST_PENDING) {
-      draft.reply(replyId, CommandResult.failed("too much is being worked on: try again later"));
+      draft.reply(replyId, CommandResult.notBegun("too much is being worked on: try again later"));
     } else if (command instanceof Command.Move move) {
       SwitchoverCommandHandler.asked(draft, replyId, move);
     } else if (command instanceof Command.CancelMove) {

@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.machine;
 
+import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.CommandResult.Outcome;
@@ -19,12 +20,12 @@ final class ReinitializeCommandHandler {
     Optional<TaskSlot.Running> task = draft.tasks.running();
     boolean leading = draft.situation().lease().isPresent();
     if (leading || leader.filter(draft.settings.name()::equals).isPresent()) {
-      draft.reply(replyId, CommandResult.failed("I am the leader, can not reinitialize"));
+      draft.reply(replyId, CommandResult.notBegun("I am the leader, can not reinitialize"));
     } else if (leader.isEmpty()) {
-      draft.reply(replyId, CommandResult.failed("Cluster has no leader, can not reinitialize"));
+      draft.reply(replyId, CommandResult.notBegun("Cluster has no leader, can not reinitialize"));
     } else if (task.isPresent() && !request.force()) {
       draft.reply(
-          replyId, CommandResult.failed(task.get().spec().label() + " already in progress"));
+          replyId, CommandResult.failed(Cause.BUSY, task.get().spec().label() + " already in progress"));
     } else {
       PlanExecutor.cancel(draft, "reinitialize was requested");
       draft.requests =

@@ -1,5 +1,7 @@
 package io.matriarch.core.internal.machine;
 
+import java.util.List;
+import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.CommandResult.Outcome;
@@ -29,7 +31,7 @@ final class RestartCommandHandler {
   /** How long an order may wait until the rules can carry it out. */
   private static final Duration LONGEST_WAIT = Duration.ofSeconds(10);
 
-  private static final String FAILED = "restart failed";
+  
 
   private RestartCommandHandler() {}
 
@@ -38,9 +40,9 @@ final class RestartCommandHandler {
       draft.reply(replyId, schedule(draft, restart));
       return;
     }
-    Optional<String> obstacle = obstacle(draft, restart.conditions());
+    Optional<CommandResult> obstacle = obstacle(draft, restart.conditions());
     if (obstacle.isPresent()) {
-      draft.reply(replyId, CommandResult.failed(obstacle.get()));
+      draft.reply(replyId, obstacle.get());
     } else {
       begin(draft, replyId, restart.conditions());
     }
@@ -65,7 +67,7 @@ final class RestartCommandHandler {
       return wrong.get();
     }
     if (draft.config.paused()) {
-      return new CommandResult(Outcome.PAUSED, "Can't schedule restart in the paused state");
+      return new CommandResult(Outcome.PAUSED, "Can't schedule restart in the paused state").because(Cause.NOT_BEGUN, List.of());
     }
     if (draft.requests.scheduledRestart().isPresent()) {
       return new CommandResult(Outcome.CONFLICT, "Another restart is already scheduled");
@@ -81,23 +83,23 @@ final class RestartCommandHandler {
   }
 
   /** Why it cannot begin now. */
-  private static Optional<String> obstacle(Draft draft, RestartConditions conditions) {
+  private static Optional<CommandResult> obstacle(Draft draft, RestartConditions conditions) {
     Optional<TaskSlot.Running> task = draft.tasks.running();
     Optional<RunPhase> phase = draft.resource.report().map(ResourceReport::running);
     if (!fulfilled(draft, conditions)) {
-      return Optional.of("restart conditions are not satisfied");
+      return Optional.of(CommandResult.failed(Cause.NOT_NEEDED, "restart conditions are not satisfied"));
     }
     if (task.isPresent()) {
-      return Optional.of(task.get().spec().label() + " already in progress");
+      return Optional.of(CommandResult.failed(Cause.BUSY, task.get().spec().label() + " already in progress"));
     }
     if (draft.requests.restart().isPresent()) {
-      return Optional.of("restart already in progress");
+      return Optional.of(CommandResult.failed(Cause.BUSY, "restart already in progress"));
     }
     if (phase.filter(p -> p == RunPhase.STARTING).isPresent()) {
-      return Optional.of("postgres is still starting");
+      return Optional.of(CommandResult.notBegun("postgres is still starting"));
     }
     return phase.filter(RunPhase::alive).isEmpty() && !startable(draft)
-        ? Optional.of(FAILED + ": postgres is not running")
+        ? Optional.of(failed(Cause.NOT_BEGUN, "postgres is not running"))
         : Optional.empty();
   }
 
@@ -156,7 +158,7 @@ final class RestartCommandHandler {
         .restart()
         .filter(order -> !order.begun())
         .filter(order -> draft.reached(order.since().plus(LONGEST_WAIT)))
-        .ifPresent(order -> answer(draft, order, CommandResult.failed(FAILED + ": " + why(draft))));
+        .ifPresent(order -> answer(draft, order, failed(Cause.NOT_BEGUN, why(draft))));
   }
 
   /** A replica that gets no further; in pause people decide when it is restarted. */
@@ -214,27 +216,26 @@ final class RestartCommandHandler {
                 answer(
                     draft,
                     order,
-                    outcome instanceof TaskEvent.Outcome.Done
-                        ? restarted(lastStage)
-                        : CommandResult.failed(FAILED + reason(outcome))));
+                    result(outcome, lastStage)));
   }
 
-  private static CommandResult restarted(String lastStage) {
+  private static CommandResult result(TaskEvent.Outcome outcome, String lastStage) {
+    if (outcome instanceof TaskEvent.Outcome.Failed failure) {
+      return failed(failure.atStart() ? Cause.START_FAILED : Cause.ABORTED, failure.message());
+    }
+    if (outcome instanceof TaskEvent.Outcome.Refused refused) {
+      return failed(Cause.ABORTED, refused.message());
+    }
+    if (outcome instanceof TaskEvent.Outcome.Cancelled cancelled) {
+      return failed(Cause.ABORTED, cancelled.reason());
+    }
     return lastStage.startsWith(TaskStage.FELL_BACK)
-        ? CommandResult.failed(FAILED + ": " + lastStage.substring(TaskStage.FELL_BACK.length()))
+        ? failed(Cause.START_FAILED, lastStage.substring(TaskStage.FELL_BACK.length()))
         : CommandResult.done("restarted successfully");
   }
 
-  private static String reason(TaskEvent.Outcome outcome) {
-    if (outcome instanceof TaskEvent.Outcome.Failed failed) {
-      return ": " + failed.message();
-    }
-    if (outcome instanceof TaskEvent.Outcome.Refused refused) {
-      return ": " + refused.message();
-    }
-    return outcome instanceof TaskEvent.Outcome.Cancelled cancelled
-        ? ": " + cancelled.reason()
-        : "";
+  private static CommandResult failed(Cause cause, String reason) {
+    return CommandResult.failed("restart failed").because(cause, List.of(reason));
   }
 
   private static void answer(Draft draft, RestartOrder order, CommandResult result) {

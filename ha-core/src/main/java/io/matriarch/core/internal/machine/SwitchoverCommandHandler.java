@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.machine;
 
+import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.CommandResult.Outcome;
@@ -89,7 +90,7 @@ final class SwitchoverCommandHandler {
     Optional<ClusterView> view = draft.viewSince(moving.askedAt());
     if (view.isEmpty()) {
       if (draft.storeFailedSince(moving.askedAt())) {
-        draft.reply(replyId, CommandResult.failed(Draft.NO_STORE));
+        draft.reply(replyId, CommandResult.notBegun(Draft.NO_STORE));
       }
       return;
     }
@@ -140,8 +141,7 @@ final class SwitchoverCommandHandler {
           new CommandResult(
               Outcome.PRECONDITION_FAILED,
               SwitchoverRefusals.action(moving)
-                  + " is not possible: no good candidates have been found: "
-                  + String.join("; ", objections)));
+                  + " is not possible: no good candidates have been found").because(Cause.NO_CANDIDATE, objections));
       return;
     }
     Call call = draft.call(draft.config.timing().retryTimeout());
@@ -221,7 +221,7 @@ final class SwitchoverCommandHandler {
     } else if (!requested) {
       String reason = moving.obstacle().orElse("the request was withdrawn; see the leader's log");
       draft.reply(
-          replyId, CommandResult.failed(SwitchoverRefusals.title(moving) + " failed: " + reason));
+          replyId, CommandResult.failed(SwitchoverRefusals.title(moving) + " failed").because(Cause.ABORTED, List.of(reason)));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.runtime;
 
+import io.matriarch.core.resource.StartFailed;
 import io.matriarch.core.internal.effect.TaskEffect;
 import io.matriarch.core.internal.event.TaskEvent;
 import io.matriarch.core.internal.event.TaskEvent.Outcome;
@@ -95,7 +96,7 @@ final class TaskRunner implements AutoCloseable {
       outcome =
           running.cancelled.isPresent()
               ? new Outcome.Cancelled(running.cancelled.get())
-              : new Outcome.Failed(e.getMessage(), e.fatal());
+              : new Outcome.Failed(e.getMessage(), e.fatal(), e instanceof StartFailed);
     } catch (RuntimeException | Error e) {
       LOG.error("task {} failed unexpectedly", effect.spec().label(), e);
       outcome = new Outcome.Failed(e.toString(), false);

@@ -1,5 +1,6 @@
 package io.matriarch.postgres.tasks.lifecycle;
 
+import io.matriarch.core.resource.StartFailed;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Permit;
 import io.matriarch.core.model.Role;
@@ -139,7 +140,7 @@ public final class StartTask {
         break;
       }
       if (!instance.files().libraries().leaveOut(complaint.get())) {
-        throw new ResourceException(DID_NOT_START + ": " + complaint.get());
+        throw new StartFailed(DID_NOT_START + ": " + complaint.get());
       }
       failure = Optional.of(failure(complaint.get(), List.of(PreloadLibraries.PARAMETER)));
       instance.files().write(settings, ServerRole.of(asReplica), request.source(), major);
@@ -223,7 +224,7 @@ public final class StartTask {
       throws ResourceException, TaskCancelled, InterruptedException {
     Optional<String> complaint = tryLaunch(controlled, fencesSeen, task);
     if (complaint.isPresent()) {
-      throw new ResourceException(DID_NOT_START + ": " + complaint.get());
+      throw new StartFailed(DID_NOT_START + ": " + complaint.get());
     }
   }
 
