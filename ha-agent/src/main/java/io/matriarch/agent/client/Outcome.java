@@ -1,18 +1,16 @@
 package io.matriarch.agent.client;
 
-import java.util.function.Function;
-import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.agent.peers.Causes;
+import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.core.store.OutcomeUnknownException;
 import io.matriarch.core.store.StoreException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.regex.Pattern;
+import java.util.function.Function;
 
 /** The end of a command: done, refused or unknown. Immutable. */
 public final class Outcome {
-  
 
   /** The caller's knowledge of the command's effect. */
   public enum Kind {
@@ -28,7 +26,7 @@ public final class Outcome {
   }
 
   private final Kind kind;
- private final Cause cause;
+  private final Cause cause;
   private final String message;
   private final List<String> reasons;
   private final OptionalInt status;
@@ -37,11 +35,18 @@ public final class Outcome {
 
   private Outcome(
       Kind kind, String message, List<String> reasons, OptionalInt status, boolean unanswered) {
- this(kind, Cause.NONE, message, reasons, status, unanswered);
- }
+    this(kind, Cause.NONE, message, reasons, status, unanswered);
+  }
 
- private Outcome(Kind kind, Cause cause, String message, List<String> reasons, OptionalInt status, boolean unanswered) {
- this.kind = kind; this.cause = cause;
+  private Outcome(
+      Kind kind,
+      Cause cause,
+      String message,
+      List<String> reasons,
+      OptionalInt status,
+      boolean unanswered) {
+    this.kind = kind;
+    this.cause = cause;
     this.message = message;
     this.reasons = List.copyOf(reasons);
     this.status = status;
@@ -50,7 +55,8 @@ public final class Outcome {
   }
 
   private Outcome(Outcome plain, List<String> notes) {
-    this.kind = plain.kind; this.cause = plain.cause;
+    this.kind = plain.kind;
+    this.cause = plain.cause;
     this.message = plain.message;
     this.reasons = plain.reasons;
     this.status = plain.status;
@@ -93,9 +99,12 @@ public final class Outcome {
 
   static Outcome of(int status, String body, Function<String, Optional<String>> headers) {
     Cause cause = Causes.of(status, body, headers.apply(Causes.HEADER));
-    Kind kind = status < 300 ? Kind.DONE : hadNoEffect(status, body, cause) ? Kind.REFUSED : Kind.UNKNOWN;
-    List<String> lines = headers.apply(Causes.REASONS).map(Causes::decode).orElseGet(() -> body.lines().toList());
-    return new Outcome(kind, cause, body, kind == Kind.DONE ? List.of() : lines, OptionalInt.of(status), false);
+    Kind kind =
+        status < 300 ? Kind.DONE : hadNoEffect(status, body, cause) ? Kind.REFUSED : Kind.UNKNOWN;
+    List<String> lines =
+        headers.apply(Causes.REASONS).map(Causes::decode).orElseGet(() -> body.lines().toList());
+    return new Outcome(
+        kind, cause, body, kind == Kind.DONE ? List.of() : lines, OptionalInt.of(status), false);
   }
 
   /** Members answer 5xx before and after they act, so the cause counts before the status code. */

@@ -186,8 +186,7 @@ final class RestCalls {
           List.of(reply.failure()));
     }
     List<Object> notes = reply.header("Matriarch-Notes").flatMap(Json::array).orElse(List.of());
-    return Outcome.of(
-            reply.code().getAsInt(), reply.body().strip(), reply.header("Matriarch-Reasons"))
+    return Outcome.of(reply.code().getAsInt(), reply.body().strip(), reply::header)
         .noting(notes.stream().map(String::valueOf).toList());
   }
 }

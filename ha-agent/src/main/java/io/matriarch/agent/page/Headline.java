@@ -1,13 +1,12 @@
 package io.matriarch.agent.page;
 
-import io.matriarch.agent.client.RollingRestart;
 import io.matriarch.agent.page.Overview.Member;
-import io.matriarch.agent.rolling.Run;
 import io.matriarch.agent.status.SyncMembership;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.rolling.Run;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -136,8 +135,8 @@ public record Headline(Level level, String text) {
   private static Headline led(Overview cluster, Member leader) {
     String leads =
         leader.name() + (leader.writes() ? " takes writes" : " leads the standby cluster");
-    Optional<RollingRestart.State> run = cluster.run().map(Run::state);
-    if (run.equals(Optional.of(RollingRestart.State.RUNNING))) {
+    Optional<Run.State> run = cluster.run().map(Run::state);
+    if (run.equals(Optional.of(Run.State.RUNNING))) {
       return of(Level.BUSY, "%s while a rolling restart is under way.", leads);
     }
     List<Member> replicas =
@@ -151,7 +150,7 @@ public record Headline(Level level, String text) {
               if (cluster.config().paused()) {
                 return warning("%s, but the cluster is paused: there is no failover.", leads);
               }
-              if (run.equals(Optional.of(RollingRestart.State.FAILED))) {
+              if (run.equals(Optional.of(Run.State.FAILED))) {
                 return warning("%s, but a rolling restart has failed.", leads);
               }
               return of(

@@ -1,6 +1,5 @@
 package io.matriarch.agent.page;
 
-import io.matriarch.agent.rolling.Run;
 import io.matriarch.agent.status.StatusJson;
 import io.matriarch.agent.status.SyncMembership;
 import io.matriarch.core.api.NodeStatus;
@@ -17,6 +16,7 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Versioned;
+import io.matriarch.core.rolling.Run;
 import io.matriarch.core.wire.FailoverCodec;
 import io.matriarch.core.wire.MemberStatusCodec;
 import io.matriarch.core.wire.RestartCodec;

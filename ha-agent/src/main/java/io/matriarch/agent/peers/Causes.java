@@ -1,11 +1,12 @@
 package io.matriarch.agent.peers;
 
+import io.matriarch.core.api.CommandResult.Cause;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 import java.util.regex.Pattern;
-import io.matriarch.core.api.CommandResult.Cause;
+import java.util.stream.Stream;
+
 /**
  * Reads why a member has not carried a command out. Today's agents tell the cause in a header.
  * Patroni and earlier agents tell it only in sentences, which no other class knows.
@@ -55,7 +56,9 @@ public final class Causes {
     Stream<Cause> told =
         header.isPresent()
             ? Stream.of(Cause.values()).filter(cause -> cause.name().equals(header.get()))
-            : SENTENCES.stream().filter(row -> row.getValue().matcher(body).matches()).map(Map.Entry::getKey);
+            : SENTENCES.stream()
+                .filter(row -> row.getValue().matcher(body).matches())
+                .map(Map.Entry::getKey);
     return told.findFirst().orElse(Cause.NONE);
   }
 

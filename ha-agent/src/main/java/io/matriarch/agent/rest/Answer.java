@@ -1,7 +1,7 @@
 package io.matriarch.agent.rest;
 
-import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.agent.peers.Causes;
+import io.matriarch.core.api.CommandResult.Cause;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;

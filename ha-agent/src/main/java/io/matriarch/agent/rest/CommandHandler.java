@@ -11,8 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,8 +30,6 @@ final class CommandHandler {
 
   private static final Duration SHORTEST_MOVE = Duration.ofSeconds(10);
   private static final Duration STOPPING = Duration.ofMinutes(5);
-
-  
 
   /** The warnings about a change go into a header, since the body is the configuration. */
   private static final String NOTES = "Matriarch-Notes";
@@ -104,7 +100,8 @@ final class CommandHandler {
       // Tools compare the whole answer to a switchover with Patroni's.
       Answer failure =
           isMove(command) && !result.reasons().isEmpty()
-              ? Answer.text(code, result.summary()).withHeader(Causes.REASONS, Causes.encode(result.reasons()))
+              ? Answer.text(code, result.summary())
+                  .withHeader(Causes.REASONS, Causes.encode(result.reasons()))
               : Answer.text(code, result.text());
       return failure.withHeader(Causes.HEADER, result.cause().name());
     }

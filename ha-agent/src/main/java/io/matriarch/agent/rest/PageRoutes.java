@@ -4,8 +4,10 @@ import io.matriarch.agent.page.MemberSurvey;
 import io.matriarch.agent.page.Overview;
 import io.matriarch.agent.peers.Peers;
 import io.matriarch.agent.peers.Reply;
+import io.matriarch.agent.rolling.RollingDriver;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.rolling.StoredRun;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -76,7 +78,8 @@ final class PageRoutes {
                 MemberSurvey.answer(
                     at,
                     node.journal(),
-                    rolling.progress(StoredRun.of(at.status()).flatMap(StoredRun::run))));
+                    rolling.progress(
+                        at.status().view().flatMap(StoredRun::of).flatMap(StoredRun::run))));
   }
 
   /** The page offers its actions only while the API has credentials. */

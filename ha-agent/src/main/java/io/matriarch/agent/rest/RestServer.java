@@ -3,6 +3,7 @@ package io.matriarch.agent.rest;
 import io.matriarch.agent.config.RestSection;
 import io.matriarch.agent.page.MemberSurvey;
 import io.matriarch.agent.peers.Peers;
+import io.matriarch.agent.rolling.RollingDriver;
 import io.matriarch.agent.tls.TlsFileException;
 import io.matriarch.core.api.HaNode;
 import io.matriarch.core.api.SystemTicker;

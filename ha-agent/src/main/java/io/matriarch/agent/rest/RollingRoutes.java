@@ -1,13 +1,17 @@
 package io.matriarch.agent.rest;
 
+import io.matriarch.agent.client.ClusterState;
 import io.matriarch.agent.client.RollingRestart;
-import io.matriarch.agent.client.RollingRestart.State;
-import io.matriarch.agent.rolling.Run;
+import io.matriarch.agent.rolling.RollingDriver;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.UnknownSettings;
 import io.matriarch.core.config.Values;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Ticker;
+import io.matriarch.core.rolling.Run;
+import io.matriarch.core.rolling.Run.State;
+import io.matriarch.core.rolling.StoredRun;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -18,11 +22,10 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 
 /** Records, shows and cancels a rolling restart. {@link RollingDriver} carries it out. */
 final class RollingRoutes {
-  static final String PATH = "ha/rolling-restart";
+  static final String PATH = RollingDriver.ROUTE;
 
   private static final Set<String> KEYS = Set.of("members", "restart_pending", "timeout");
   private static final int WAITING_AT_MOST = 32;
@@ -31,26 +34,30 @@ final class RollingRoutes {
 
   private final NodeView node;
   private final RollingDriver driver;
+  private final Ticker ticker;
   private final BoundedWaits waits = new BoundedWaits(WAITING_AT_MOST);
 
   /** Empty if the configuration has changed since the read. */
-  private interface Action extends Function<StoredRun, CompletionStage<Optional<Answer>>> {}
+  private interface Action {
+    CompletionStage<Optional<Answer>> apply(ClusterState cluster, StoredRun stored);
+  }
 
-  RollingRoutes(NodeView node, RollingDriver driver) {
+  RollingRoutes(NodeView node, RollingDriver driver, Ticker ticker) {
     this.node = node;
     this.driver = driver;
+    this.ticker = ticker;
   }
 
   List<Route> routes() {
     return List.of(
-        Route.open("GET", PATH, request -> answer(this::show)),
+        Route.open("GET", PATH, request -> answer((cluster, stored) -> show(stored))),
         Route.guarded("POST", PATH, this::post),
-        Route.guarded("DELETE", PATH, request -> answer(this::cancel)));
+        Route.guarded("DELETE", PATH, request -> answer((cluster, stored) -> cancel(stored))));
   }
 
   private CompletionStage<Answer> post(Request request) throws IOException {
-    RollingRestart.Request wanted = read(request.optionalObject());
-    return answer(stored -> start(stored, wanted));
+    Run.Request wanted = read(request.optionalObject());
+    return answer((cluster, stored) -> start(cluster, stored, wanted));
   }
 
   private CompletionStage<Optional<Answer>> show(StoredRun stored) {
@@ -61,17 +68,18 @@ final class RollingRoutes {
             .orElseGet(() -> Answer.text(404, "no rolling restart is known")));
   }
 
-  private CompletionStage<Optional<Answer>> start(StoredRun stored, RollingRestart.Request wanted) {
+  private CompletionStage<Optional<Answer>> start(
+      ClusterState cluster, StoredRun stored, Run.Request wanted) {
     Optional<Run> running = stored.run().filter(run -> run.state() == State.RUNNING);
     if (running.isPresent()) {
       // The same request joins the run, so that it can be repeated after a lost answer.
-      RollingRestart.Request other = running.get().request();
+      Run.Request other = running.get().request();
       return now(
           other.members().equals(wanted.members()) && other.onlyPending() == wanted.onlyPending()
               ? accepted(running.get())
               : Answer.text(409, "another rolling restart is under way; wait, or cancel it"));
     }
-    Optional<String> obstacle = obstacle(stored, wanted);
+    Optional<String> obstacle = obstacle(cluster, wanted);
     if (obstacle.isPresent()) {
       return now(Answer.text(412, obstacle.get()));
     }
@@ -79,15 +87,15 @@ final class RollingRoutes {
     return write(stored, Optional.of(run), accepted(run));
   }
 
-  private static Optional<String> obstacle(StoredRun stored, RollingRestart.Request wanted) {
-    if (stored.cluster().isPaused()) {
+  private static Optional<String> obstacle(ClusterState cluster, Run.Request wanted) {
+    if (cluster.isPaused()) {
       return Optional.of("the cluster is paused; resume it, or restart members one by one");
     }
-    if (stored.cluster().leader().isEmpty()) {
+    if (cluster.leader().isEmpty()) {
       return Optional.of("This cluster has no leader");
     }
     return wanted.members().stream()
-        .filter(name -> stored.cluster().member(name.value()).isEmpty())
+        .filter(name -> cluster.member(name.value()).isEmpty())
         .findFirst()
         .map(name -> name + " is not a member of cluster");
   }
@@ -108,8 +116,7 @@ final class RollingRoutes {
 
   private CompletionStage<Optional<Answer>> write(
       StoredRun stored, Optional<Run> run, Answer done) {
-    return driver
-        .write(stored, run, Map.of())
+    return node.submit(stored.replacedBy(run, ticker.wallClock()))
         .thenApply(
             result ->
                 result.outcome() == CommandResult.Outcome.CONFLICT
@@ -135,8 +142,12 @@ final class RollingRoutes {
     return node.reread()
         .thenCompose(
             status ->
-                StoredRun.of(status)
-                    .map(action)
+                status
+                    .view()
+                    .flatMap(StoredRun::of)
+                    .map(
+                        stored ->
+                            action.apply(ClusterState.of(status.view().orElseThrow()), stored))
                     .orElseGet(() -> now(Answer.notBegun("DCS is not accessible"))))
         .thenCompose(
             answer ->
@@ -153,7 +164,7 @@ final class RollingRoutes {
     return Answer.json(202, SpacedJson.bytes(run.progress("")));
   }
 
-  private static RollingRestart.Request read(Map<String, Object> body) {
+  private static Run.Request read(Map<String, Object> body) {
     for (String key : body.keySet()) {
       if (!KEYS.contains(key)) {
         throw refused(key + ": is not known; " + UnknownSettings.remedy(key, KEYS));
@@ -177,7 +188,7 @@ final class RollingRoutes {
         Values.integer(timeout, "s")
             .orElseThrow(() -> refused("timeout: '" + timeout + "' is no time; write seconds"));
     try {
-      return new RollingRestart.Request(members, pending, Duration.ofSeconds(seconds));
+      return new Run.Request(members, pending, Duration.ofSeconds(seconds));
     } catch (IllegalArgumentException outOfRange) {
       throw refused(outOfRange.getMessage());
     }

@@ -3,6 +3,7 @@ package io.matriarch.agent.rest;
 import io.matriarch.agent.page.MemberSurvey;
 import io.matriarch.agent.peers.Peers;
 import io.matriarch.agent.peers.Roster;
+import io.matriarch.agent.rolling.RollingDriver;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Ticker;
 import java.io.IOException;
@@ -37,7 +38,17 @@ final class Router {
     this.node = node;
     this.status = new StatusRoutes(node, this::lastView, ticker, instance);
     this.peers = Peers.ofAgent(PeerAccess.open().caller(), () -> node.status().cluster().scope());
-    this.rolling = new RollingDriver(node, ticker, peers);
+    this.rolling =
+        new RollingDriver(
+            new RollingDriver.Node(
+                node::status,
+                node::reread,
+                node::nextConfigChange,
+                node::configHistory,
+                node::submit),
+            peers,
+            roster,
+            ticker);
     this.check = new CheckRoutes(node, this::lastView, roster, ticker, peers);
     this.survey = new MemberSurvey(node::status, this::lastView, roster, peers, ticker);
     this.page =
@@ -51,7 +62,7 @@ final class Router {
             new PeerLeaseRoute(node).routes(),
             new CommandRoutes(node).routes(),
             page.routes(),
-            new RollingRoutes(node, rolling).routes(),
+            new RollingRoutes(node, rolling, ticker).routes(),
             check.routes(),
             new HaRoutes(node, status::now).routes())
         .flatMap(List::stream)

@@ -1,2 +1,2 @@
-/** Plans a rolling restart. Internal: the agent, the command line and the chart's job use it. */
+/** Performs the rolling restart that {@code io.matriarch.core.rolling} decides. */
 package io.matriarch.agent.rolling;

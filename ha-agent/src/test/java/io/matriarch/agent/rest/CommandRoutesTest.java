@@ -1,11 +1,11 @@
 package io.matriarch.agent.rest;
 
-import io.matriarch.core.api.CommandResult.Cause;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
+import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.core.api.CommandResult.Outcome;
 import io.matriarch.core.api.ConfigHistory;
 import io.matriarch.core.config.Json;
@@ -100,19 +100,27 @@ class CommandRoutesTest {
   @Test
   void whyThereIsNoCandidateStandsBesideTheRefusal() throws Exception {
     String refusal = "switchover is not possible: no good candidates have been found";
-    node.result = () -> CompletableFuture.completedFuture(new CommandResult(Outcome.PRECONDITION_FAILED, refusal).because(Cause.NO_CANDIDATE, List.of("c does not stream", "d: is away")));
+    node.result =
+        () ->
+            CompletableFuture.completedFuture(
+                new CommandResult(Outcome.PRECONDITION_FAILED, refusal)
+                    .because(Cause.NO_CANDIDATE, List.of("c does not stream", "d: is away")));
 
     HttpResponse<String> answer = http.send("POST", "/switchover", "{\"leader\":\"a\"}");
 
     assertThat(answer.body()).isEqualTo(refusal);
     assertThat(answer.headers().firstValue("Matriarch-Reasons"))
         .contains("c does not stream; d: is away");
-assertThat(answer.headers().firstValue("Matriarch-Cause")).contains("NO_CANDIDATE");
+    assertThat(answer.headers().firstValue("Matriarch-Cause")).contains("NO_CANDIDATE");
   }
 
   @Test
   void whyASwitchoverFailedStandsBesideTheAnswer() throws Exception {
-    node.result = () -> CompletableFuture.completedFuture(CommandResult.failed("Switchover failed").because(Cause.ABORTED, List.of("c does not stream")));
+    node.result =
+        () ->
+            CompletableFuture.completedFuture(
+                CommandResult.failed("Switchover failed")
+                    .because(Cause.ABORTED, List.of("c does not stream")));
 
     HttpResponse<String> answer = http.send("POST", "/switchover", "{\"leader\":\"a\"}");
 

@@ -12,6 +12,7 @@ import io.matriarch.agent.client.RollingRestart.State;
 import io.matriarch.agent.status.StatusJson;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
+import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.core.api.FailsafeAnswer;
 import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.NodeStatus;
@@ -109,19 +110,19 @@ class RollingRestartTest {
 
     assertThat(end.state()).isEqualTo(State.DONE);
     assertThat(end.steps()).containsExactly("restart b", "switch over from c to b");
+    assertThat(end.message()).isEqualTo("restarted b, c; a is down and was not restarted");
   }
 
   @Test
   void aChangeThatDoesNotStartIsTakenBackAndNobodyElseIsRestarted() throws Exception {
-    restart = node -> CommandResult.failed("restart failed: PostgreSQL did not start: FATAL: no");
+    restart = node -> CommandResult.failed(Cause.START_FAILED, "any words: FATAL: no");
 
     RollingRestart end = run(Request.PENDING);
 
     assertThat(end.state()).isEqualTo(State.FAILED);
     assertThat(end.steps()).containsExactly("restart b");
     assertThat(end.message())
-        .isEqualTo(
-            "b: PostgreSQL did not start: FATAL: no; the change of huge_pages is taken back");
+        .isEqualTo("b: any words: FATAL: no; the change of huge_pages is taken back");
     assertThat(config).contains("{\"parameters\":{\"huge_pages\":\"try\"}}");
     assertThat(client.cancelRollingRestart().isDone()).isTrue();
     assertThat(config).doesNotContain("rolling_restart");
@@ -129,7 +130,7 @@ class RollingRestartTest {
 
   @Test
   void aStepThatTakesTooLongFailsWithTheMembersRefusal() throws Exception {
-    restart = node -> CommandResult.failed("reinitialize already in progress");
+    restart = node -> CommandResult.failed(Cause.BUSY, "reinitialize already in progress");
 
     RollingRestart end = run(new Request(Set.of(), true, Duration.ofSeconds(4)));
 

@@ -1,18 +1,17 @@
 package io.matriarch.cli.command;
 
 import io.matriarch.agent.client.ClusterException;
-import io.matriarch.agent.rolling.Planner;
-import io.matriarch.agent.rolling.Snapshot;
-import io.matriarch.agent.rolling.Step;
 import io.matriarch.cli.CtlException;
 import io.matriarch.cli.cluster.Cluster;
 import io.matriarch.cli.terminal.Terminal;
 import io.matriarch.core.config.ChangeReview;
 import io.matriarch.core.config.ConfigChange;
 import io.matriarch.core.model.MemberReview;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.settings.InvisibleCharacters;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /** Has a change judged for {@code edit-config}, and prints the result. */
@@ -63,14 +62,22 @@ record ChangeReport(Terminal terminal, Cluster cluster, ConfigChange change) {
     if (review.members().isEmpty()) {
       terminal.line("The agents take this change over by themselves; nothing needs a restart.");
     }
-    review.members().forEach((name, member) -> terminal.line(name + ": " + effect(member)));
-    List<Step> order = Planner.order(Snapshot.of(cluster.state()), review.restarts());
-    if (!order.isEmpty()) {
-      terminal.line("Order of restart --rolling --pending:");
-    }
-    for (int i = 0; i < order.size(); i++) {
-      terminal.line("  " + (i + 1) + ". " + order.get(i));
-    }
+    review
+        .members()
+        .forEach(
+            (name, member) ->
+                terminal.line(name + ": " + newRole(name).orElseGet(() -> effect(member))));
+    new RollingPreview(terminal, cluster).show(review.restarts());
+  }
+
+  /** The key standby_cluster changes the leader's role, which no review of parameters shows. */
+  private Optional<String> newRole(NodeName member) {
+    boolean standby = change.result().standbyCluster().isPresent();
+    return cluster
+        .state()
+        .leaderName()
+        .filter(leader -> leader.equals(member) && standby != cluster.isStandbyCluster())
+        .map(leader -> standby ? "restarts as standby leader" : "is promoted");
   }
 
   private static String effect(MemberReview review) {

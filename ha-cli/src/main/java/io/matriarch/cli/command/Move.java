@@ -1,11 +1,11 @@
 package io.matriarch.cli.command;
 
-import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.agent.client.ClusterClient;
 import io.matriarch.agent.client.Member;
 import io.matriarch.agent.client.Outcome;
 import io.matriarch.cli.CtlException;
 import io.matriarch.cli.cluster.Cluster;
+import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.wire.Timestamps;

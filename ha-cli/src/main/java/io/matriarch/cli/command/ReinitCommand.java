@@ -1,12 +1,13 @@
 package io.matriarch.cli.command;
 
-import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.agent.client.ClusterException;
 import io.matriarch.agent.client.Member;
 import io.matriarch.agent.client.Outcome;
 import io.matriarch.cli.CtlException;
 import io.matriarch.cli.cluster.Cluster;
 import io.matriarch.core.api.Command.Reinitialize;
+import io.matriarch.core.api.CommandResult.Cause;
+import io.matriarch.core.model.RunState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,9 +99,11 @@ final class ReinitCommand implements Runnable {
 
   private static boolean isComplete(Cluster cluster, Member member) {
     try {
-      Object state = cluster.document(member, "/patroni").get("state");
-      return state != null && !state.equals("creating replica");
+      return cluster.client().status(member).state() != RunState.CREATING_REPLICA;
     } catch (ClusterException e) {
+      if (e.httpStatus().isPresent()) {
+        return false;
+      }
       throw new CtlException(e.getMessage());
     }
   }

@@ -1,22 +1,23 @@
 package io.matriarch.cli.command;
 
-import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.agent.client.Member;
 import io.matriarch.agent.client.Outcome;
 import io.matriarch.agent.client.RollingRestart;
-import io.matriarch.agent.rolling.Planner;
-import io.matriarch.agent.rolling.Server;
-import io.matriarch.agent.rolling.Snapshot;
 import io.matriarch.cli.CtlException;
 import io.matriarch.cli.cluster.Cluster;
 import io.matriarch.cli.cluster.RoleFilter;
+import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.core.config.Values;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.RestartConditions;
+import io.matriarch.core.rolling.Planner;
+import io.matriarch.core.rolling.Server;
+import io.matriarch.core.rolling.Snapshot;
 import java.time.Duration;
 import java.time.OffsetDateTime;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
@@ -122,6 +123,7 @@ final class RestartCommand implements Runnable {
     } catch (IllegalArgumentException outOfRange) {
       throw new CtlException("--" + outOfRange.getMessage());
     }
+    new RollingPreview(session.terminal(), cluster).warn(request);
     choice.confirm(chosen, Optional.empty());
     Outcomes.require(cluster.client().startRollingRestart(request));
     new RollingProgress(session).follow(cluster);
@@ -152,7 +154,9 @@ final class RestartCommand implements Runnable {
   private void restart(Cluster cluster, List<Member> due, RestartConditions conditions) {
     Set<NodeName> names = due.stream().map(Member::name).collect(Collectors.toSet());
     List<Server> order =
-        Planner.inPlace(Snapshot.of(cluster.state()), server -> names.contains(server.name()));
+        Planner.inPlace(
+            Snapshot.of(cluster.view(), cluster.state().config(), Map.of()),
+            server -> names.contains(server.name()));
     MemberRequests requests = new MemberRequests(session, ACTION);
     for (int i = 0; i < order.size(); i++) {
       Member member = cluster.member(order.get(i).name().value()).orElseThrow();
@@ -180,7 +184,9 @@ final class RestartCommand implements Runnable {
     long deadline = System.nanoTime() + LONGEST_REPLAY.toNanos();
     Optional<Lsn> mark = Optional.empty();
     do {
-      Snapshot now = Snapshot.look(cluster.client(), cluster.state());
+      Snapshot now =
+          Snapshot.of(
+              cluster.view(), cluster.state().config(), cluster.client().statuses(cluster.state()));
       mark = mark.or(() -> now.leader().filter(Server::ready).map(Server::lsn));
       Server server = now.server(replica.name()).orElseThrow();
       if (!server.running() || mark.filter(lsn -> server.lsn().compareTo(lsn) >= 0).isPresent()) {

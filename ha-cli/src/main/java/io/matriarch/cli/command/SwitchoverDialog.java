@@ -4,8 +4,8 @@ import io.matriarch.agent.client.ClusterException;
 import io.matriarch.agent.client.Member;
 import io.matriarch.cli.CtlException;
 import io.matriarch.cli.cluster.Cluster;
-import io.matriarch.core.config.Json;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.rolling.LostSlots;
 import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Optional;
@@ -68,7 +68,7 @@ record SwitchoverDialog(Session session, String action, boolean force) {
    * Says which of the leader's logical slots a candidate lacks. Patroni members do not tell theirs.
    */
   void warnOfLostSlots(Cluster cluster, Optional<String> candidate) {
-    List<Object> slots =
+    List<String> slots =
         cluster.leader().flatMap(leader -> logicalSlots(cluster, leader)).orElse(List.of());
     for (Member member : cluster.members()) {
       if (slots.isEmpty()
@@ -77,29 +77,15 @@ record SwitchoverDialog(Session session, String action, boolean force) {
           || !candidate.map(member.name().value()::equals).orElse(true)) {
         continue;
       }
-      Optional<List<Object>> theirs = logicalSlots(cluster, member);
-      String lost =
-          slots.stream()
-              .filter(slot -> !theirs.orElse(List.of()).contains(slot))
-              .map(String::valueOf)
-              .collect(Collectors.joining(", "));
-      if (!lost.isEmpty()) {
-        session
-            .terminal()
-            .error(
-                "Warning: these logical slots %s not survive a %s to %s: %s"
-                    .formatted(
-                        theirs.isPresent() ? "would" : "might", action, member.name(), lost));
-      }
+      LostSlots.warning(action, slots, member.name(), logicalSlots(cluster, member))
+          .ifPresent(line -> session.terminal().error("Warning: " + line));
     }
   }
 
-  private static Optional<List<Object>> logicalSlots(Cluster cluster, Member member) {
+  private static Optional<List<String>> logicalSlots(Cluster cluster, Member member) {
     try {
       return Cluster.published(member).native_()
-          ? Optional.of(cluster.document(member, "/patroni"))
-              .filter(status -> !status.isEmpty())
-              .map(status -> Json.asArray(status.get("logical_slots")).orElse(List.of()))
+          ? Optional.of(cluster.client().status(member).logicalSlots())
           : Optional.empty();
     } catch (ClusterException silent) {
       return Optional.empty();

@@ -6,16 +6,18 @@ import static java.util.stream.Collectors.toSet;
 import io.matriarch.agent.client.ClusterClient;
 import io.matriarch.agent.client.ClusterException;
 import io.matriarch.agent.client.ClusterState;
-import io.matriarch.agent.client.RollingRestart.State;
-import io.matriarch.agent.rolling.Planner;
-import io.matriarch.agent.rolling.Run;
-import io.matriarch.agent.rolling.Snapshot;
-import io.matriarch.agent.rolling.Step;
 import io.matriarch.cli.tls.LazyTls;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.ConfigChange;
 import io.matriarch.core.config.Json;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.rolling.Planner;
+import io.matriarch.core.rolling.Run;
+import io.matriarch.core.rolling.Run.State;
+import io.matriarch.core.rolling.Snapshot;
+import io.matriarch.core.rolling.Step;
+import io.matriarch.core.wire.MemberCodec;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.util.List;
@@ -60,10 +62,26 @@ public final class RollOutMain {
           .isPresent()) {
         return line(new Step.Wait("the end of the rolling restart"));
       }
-      return line(Planner.replacing(Snapshot.look(client, cluster), outdated));
+      return line(Planner.replacing(snapshot(client, cluster), outdated));
     } catch (ClusterException unread) {
       return line(new Step.Wait("the list of members: " + unread.getMessage()));
     }
+  }
+
+  private static Snapshot snapshot(ClusterClient client, ClusterState cluster) {
+    List<MemberRecord> members =
+        cluster.members().stream()
+            .map(
+                member ->
+                    MemberCodec.decode(
+                        member.name(), Json.compact(Map.of("tags", member.tags().values()))))
+            .toList();
+    return Snapshot.listed(
+        members,
+        cluster.leaderName(),
+        cluster.synchronousSet(),
+        cluster.config(),
+        client.statuses(cluster));
   }
 
   private static String line(Step step) {

@@ -72,11 +72,42 @@ class RestartCommandTest {
     assertThat(run(0, "restart", "batman", "pg1", "--rolling", "--force").printed())
         .containsOnlyOnce(" restart pg1\n")
         .endsWith("  waiting for pg1 to stream\nSuccess: restarted pg1\n");
-    assertThat(batman.api(1).requests().get(0)).contains("\"members\":[\"pg1\"]");
+    assertThat(batman.api(1).requests())
+        .filteredOn(request -> request.startsWith("POST"))
+        .singleElement()
+        .asString()
+        .contains("\"members\":[\"pg1\"]");
+  }
+
+  @Test
+  void a_rolling_restart_warns_before_it_asks() {
+    allRun(",\"logical_slots\":[\"feed\"]");
+
+    assertThat(run(1, "restart", "batman", "--rolling").errors())
+        .contains(
+            "Warning: these logical slots might not survive a switchover to pg1: feed\n",
+            "Warning: the leader pg0 will restart in place");
+    assertThat(batman.api(0).requests()).containsExactly("GET /patroni");
+  }
+
+  private void allRun(String onPrimary) {
+    batman
+        .api(0)
+        .answers(
+            "GET /patroni", 200, "{\"state\":\"running\",\"role\":\"primary\"" + onPrimary + "}");
+    for (int i = 1; i <= 2; i++) {
+      batman
+          .api(i)
+          .answers(
+              "GET /patroni",
+              200,
+              "{\"state\":\"running\",\"role\":\"replica\",\"replication_state\":\"streaming\"}");
+    }
   }
 
   @Test
   void a_rolling_restart_that_fails_is_an_error() {
+    allRun("");
     batman.allAnswer("POST" + ROLLING, 202, "{}");
     batman.allAnswer("GET" + ROLLING, 200, progress("failed", "pg1: FATAL: no"));
 
@@ -86,6 +117,7 @@ class RestartCommandTest {
 
   @Test
   void a_rolling_restart_that_cannot_be_is_refused() {
+    allRun("");
     assertThat(run(1, "restart", "batman", "--rolling", "--force").errors())
         .isEqualTo("Error: no member knows rolling restarts; upgrade the agents\n");
     assertThat(run(1, "restart", "batman", "--rolling", "--any").errors())

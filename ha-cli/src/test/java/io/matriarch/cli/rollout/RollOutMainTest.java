@@ -4,16 +4,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import io.matriarch.agent.client.RollingRestart;
-import io.matriarch.agent.rolling.Run;
 import io.matriarch.core.config.Json;
+import io.matriarch.core.rolling.Run;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -33,7 +34,8 @@ class RollOutMainTest {
             Map.of(
                 "/patroni",
                 """
-                {"state": "running", "role": "replica", "replication_state": "streaming"}"""));
+                {"state": "running", "role": "replica", "replication_state": "streaming",
+                 "xlog": {"replayed_location": 9}}"""));
     leaderPages.put("/patroni", "{\"state\": \"running\", \"role\": \"primary\"}");
     leaderPages.put("/config", "{\"ttl\": 30}");
     leaderPages.put(
@@ -72,7 +74,7 @@ class RollOutMainTest {
 
   @Test
   void aRollingRestartEndsFirst() {
-    Run run = Run.of("1", RollingRestart.Request.ALL);
+    Run run = Run.of("1", new Run.Request(Set.of(), false, Duration.ofMinutes(1)));
     leaderPages.put("/config", Json.compact(Map.of(Run.KEY, run.encode(Instant.EPOCH))));
 
     assertThat(RollOutMain.nextStep(leader + " db-1")).startsWith("wait ").contains("rolling");

@@ -11,7 +11,8 @@ import java.util.List;
  * @param cause why it is not done. Programs decide by this, since the text may change
  * @param reasons the obstacles with which the text ends, such as each unfit candidate; may be empty
  */
-public record CommandResult(Outcome outcome, String text, List<String> notes, Cause cause, List<String> reasons) {
+public record CommandResult(
+    Outcome outcome, String text, List<String> notes, Cause cause, List<String> reasons) {
 
   /** Keeps copies. */
   public CommandResult {
@@ -27,7 +28,12 @@ public record CommandResult(Outcome outcome, String text, List<String> notes, Ca
    * @param notes warnings about a change of the configuration
    */
   public CommandResult(Outcome outcome, String text, List<String> notes) {
-    this(outcome, text, notes, outcome == Outcome.UNKNOWN ? Cause.UNFINISHED : Cause.NONE, List.of());
+    this(
+        outcome,
+        text,
+        notes,
+        outcome == Outcome.UNKNOWN ? Cause.UNFINISHED : Cause.NONE,
+        List.of());
   }
 
   /**
@@ -78,7 +84,9 @@ public record CommandResult(Outcome outcome, String text, List<String> notes, Ca
     NOT_ALLOWED,
     /** No candidate can take over, so the leader stays. */
     NO_CANDIDATE,
-    /** The server was stopped, and did not start with its settings. It may run with earlier ones. */
+    /**
+     * The server was stopped, and did not start with its settings. It may run with earlier ones.
+     */
     START_FAILED,
     /** The restart, switchover or failover was begun, and has ended without success. */
     ABORTED,

@@ -36,6 +36,7 @@ class PurityTest {
     CORE + "model..",
     CORE + "wire..",
     CORE + "config..",
+    CORE + "rolling..",
     INTERNAL + "event..",
     INTERNAL + "effect..",
     INTERNAL + "machine..",

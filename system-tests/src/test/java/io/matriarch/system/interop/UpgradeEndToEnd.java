@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.matriarch.agent.client.ClusterClient;
+import io.matriarch.agent.client.RollingRestart;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.system.cluster.AgentProgram;
 import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.StoreKind;
@@ -16,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -57,11 +61,10 @@ class UpgradeEndToEnd {
     DemoNode first = mixed.cluster().awaitPrimary(SOON);
     List<DemoNode> others =
         mixed.cluster().nodes().stream().filter(node -> !node.equals(first)).toList();
-    DemoNode last = others.get(1);
     MixedCluster.patch(first, "{\"postgresql\": {\"parameters\": {\"work_mem\": \"7MB\"}}}");
     try (Load load = Load.on(mixed.cluster())) {
       unnoticed(load, () -> comesBackAsTodays(first, load));
-      mixed.switchOver(first, last);
+      DemoNode last = rollBesideReleased(first, load);
       load.awaitMore(50);
       unnoticed(load, () -> exchangeInPause(others));
       mixed.switchOver(last, first);
@@ -71,6 +74,36 @@ class UpgradeEndToEnd {
         assertThat(mixed.setting(node, "work_mem")).isEqualTo("7MB");
       }
       assertThat(load.audit(Optional.empty()).lost()).isEmpty();
+    }
+  }
+
+  /** Today's agent begins a run, which ends under a released leader; a second one begins there. */
+  private DemoNode rollBesideReleased(DemoNode todays, Load load) throws Exception {
+    load.slowDown();
+    List<String> started = startTimes();
+    assertThat(roll(todays, Set.of()))
+        .last()
+        .asString()
+        .startsWith("switch over from " + todays.name());
+    assertThat(startTimes()).doesNotContainAnyElementsOf(started);
+
+    assertThat(roll(todays, Set.of(NodeName.of(todays.name()))))
+        .containsExactly("restart " + todays.name());
+    return mixed.cluster().awaitPrimary(SOON);
+  }
+
+  private List<String> roll(DemoNode asked, Set<NodeName> members) throws Exception {
+    try (ClusterClient client =
+        ClusterClient.builder().members("http://" + asked.spec().rest()).build()) {
+      assertThat(
+              client
+                  .startRollingRestart(new RollingRestart.Request(members, false, SOON))
+                  .reasons())
+          .isEmpty();
+      RollingRestart end = client.awaitRollingRestart(progress -> {});
+      assertThat(end.state()).as("%s", end).isEqualTo(RollingRestart.State.DONE);
+      mixed.awaitHealthy();
+      return end.steps();
     }
   }
 

@@ -1,8 +1,8 @@
 package io.matriarch.core.internal.machine;
 
-import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
+import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.core.api.CommandResult.Outcome;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.ReinitializeOrder;
@@ -25,7 +25,8 @@ final class ReinitializeCommandHandler {
       draft.reply(replyId, CommandResult.notBegun("Cluster has no leader, can not reinitialize"));
     } else if (task.isPresent() && !request.force()) {
       draft.reply(
-          replyId, CommandResult.failed(Cause.BUSY, task.get().spec().label() + " already in progress"));
+          replyId,
+          CommandResult.failed(Cause.BUSY, task.get().spec().label() + " already in progress"));
     } else {
       PlanExecutor.cancel(draft, "reinitialize was requested");
       draft.requests =

@@ -1,9 +1,8 @@
 package io.matriarch.core.internal.machine;
 
-import java.util.List;
-import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
+import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.core.api.CommandResult.Outcome;
 import io.matriarch.core.config.Values;
 import io.matriarch.core.internal.event.TaskEvent;
@@ -23,6 +22,7 @@ import io.matriarch.core.wire.Timestamps;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
@@ -30,8 +30,6 @@ import java.util.OptionalInt;
 final class RestartCommandHandler {
   /** How long an order may wait until the rules can carry it out. */
   private static final Duration LONGEST_WAIT = Duration.ofSeconds(10);
-
-  
 
   private RestartCommandHandler() {}
 
@@ -67,7 +65,8 @@ final class RestartCommandHandler {
       return wrong.get();
     }
     if (draft.config.paused()) {
-      return new CommandResult(Outcome.PAUSED, "Can't schedule restart in the paused state").because(Cause.NOT_BEGUN, List.of());
+      return new CommandResult(Outcome.PAUSED, "Can't schedule restart in the paused state")
+          .because(Cause.NOT_BEGUN, List.of());
     }
     if (draft.requests.scheduledRestart().isPresent()) {
       return new CommandResult(Outcome.CONFLICT, "Another restart is already scheduled");
@@ -87,10 +86,12 @@ final class RestartCommandHandler {
     Optional<TaskSlot.Running> task = draft.tasks.running();
     Optional<RunPhase> phase = draft.resource.report().map(ResourceReport::running);
     if (!fulfilled(draft, conditions)) {
-      return Optional.of(CommandResult.failed(Cause.NOT_NEEDED, "restart conditions are not satisfied"));
+      return Optional.of(
+          CommandResult.failed(Cause.NOT_NEEDED, "restart conditions are not satisfied"));
     }
     if (task.isPresent()) {
-      return Optional.of(CommandResult.failed(Cause.BUSY, task.get().spec().label() + " already in progress"));
+      return Optional.of(
+          CommandResult.failed(Cause.BUSY, task.get().spec().label() + " already in progress"));
     }
     if (draft.requests.restart().isPresent()) {
       return Optional.of(CommandResult.failed(Cause.BUSY, "restart already in progress"));
@@ -211,12 +212,7 @@ final class RestartCommandHandler {
         .requests
         .restart()
         .filter(RestartOrder::begun)
-        .ifPresent(
-            order ->
-                answer(
-                    draft,
-                    order,
-                    result(outcome, lastStage)));
+        .ifPresent(order -> answer(draft, order, result(outcome, lastStage)));
   }
 
   private static CommandResult result(TaskEvent.Outcome outcome, String lastStage) {

@@ -1,8 +1,8 @@
 package io.matriarch.core.internal.machine;
 
-import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
+import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.core.api.CommandResult.Outcome;
 import io.matriarch.core.internal.effect.PeerEffect;
 import io.matriarch.core.internal.effect.StoreEffect;
@@ -139,9 +139,10 @@ final class SwitchoverCommandHandler {
       draft.reply(
           replyId,
           new CommandResult(
-              Outcome.PRECONDITION_FAILED,
-              SwitchoverRefusals.action(moving)
-                  + " is not possible: no good candidates have been found").because(Cause.NO_CANDIDATE, objections));
+                  Outcome.PRECONDITION_FAILED,
+                  SwitchoverRefusals.action(moving)
+                      + " is not possible: no good candidates have been found")
+              .because(Cause.NO_CANDIDATE, objections));
       return;
     }
     Call call = draft.call(draft.config.timing().retryTimeout());
@@ -221,7 +222,9 @@ final class SwitchoverCommandHandler {
     } else if (!requested) {
       String reason = moving.obstacle().orElse("the request was withdrawn; see the leader's log");
       draft.reply(
-          replyId, CommandResult.failed(SwitchoverRefusals.title(moving) + " failed").because(Cause.ABORTED, List.of(reason)));
+          replyId,
+          CommandResult.failed(SwitchoverRefusals.title(moving) + " failed")
+              .because(Cause.ABORTED, List.of(reason)));
     }
   }
 

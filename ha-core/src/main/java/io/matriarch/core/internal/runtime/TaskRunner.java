@@ -1,6 +1,5 @@
 package io.matriarch.core.internal.runtime;
 
-import io.matriarch.core.resource.StartFailed;
 import io.matriarch.core.internal.effect.TaskEffect;
 import io.matriarch.core.internal.event.TaskEvent;
 import io.matriarch.core.internal.event.TaskEvent.Outcome;
@@ -19,6 +18,7 @@ import io.matriarch.core.resource.ManagedResource;
 import io.matriarch.core.resource.PromotionRefused;
 import io.matriarch.core.resource.ReplicatedResource;
 import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.StartFailed;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
 import io.matriarch.core.resource.TaskStage;

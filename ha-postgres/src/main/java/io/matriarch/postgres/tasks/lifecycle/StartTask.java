@@ -1,11 +1,11 @@
 package io.matriarch.postgres.tasks.lifecycle;
 
-import io.matriarch.core.resource.StartFailed;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Permit;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.ResourceReport.DataState;
+import io.matriarch.core.resource.StartFailed;
 import io.matriarch.core.resource.StartRequest;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;

@@ -1,4 +1,4 @@
-package io.matriarch.agent.rolling;
+package io.matriarch.core.rolling;
 
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.SynchronousReplication;
@@ -8,6 +8,7 @@ import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.ParameterChange;
 import io.matriarch.core.model.RunState;
+import io.matriarch.core.model.Signals;
 import io.matriarch.core.model.Tags;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -75,7 +76,7 @@ final class Model {
   }
 
   Snapshot snapshot() {
-    return new Snapshot(nodes.stream().map(this::server).toList(), config, move, false);
+    return new Snapshot(nodes.stream().map(this::server).toList(), config, move, false, Map.of());
   }
 
   private Server server(Node node) {
@@ -92,11 +93,15 @@ final class Model {
         node.synchronous,
         true,
         new Tags(node.tags),
+        Signals.of(new Tags(node.tags)),
         node.state,
         node.ready(),
+        false,
         node.state == RunState.RUNNING ? "start " + node.starts : "",
         new Lsn(node.equals(leader) ? lsn : node.replayed),
-        pending);
+        pending,
+        Optional.empty(),
+        false);
   }
 
   void stop(Node node) {

@@ -1,23 +1,21 @@
-package io.matriarch.agent.rolling;
+package io.matriarch.core.rolling;
 
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Values;
 import io.matriarch.core.model.ParameterChange;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Finds the parameters that kept a server from starting, and their last good values. Pure. */
-public final class Blame {
-  /** An agent names the settings that differ from its last good start. */
-  private static final Pattern NAMED = Pattern.compile("with the changed ([^:]+): (.*)");
+final class Blame {
 
   /** The history has this in place of a secret. */
   private static final String MASK = "***";
@@ -27,20 +25,19 @@ public final class Blame {
   /**
    * The patch of {@code postgresql.parameters} that takes the change back; null removes a key.
    *
-   * @param reason the failure, as the member has put it
    * @param config the stored configuration
    * @param history earlier configurations, the oldest first
    */
-  public static Map<String, Object> patch(
+  static Map<String, Object> patch(
       Snapshot cluster,
       Run.Attempt attempt,
-      String reason,
+      Step.TakeBack failure,
       Map<String, Object> config,
       List<Map<String, Object>> history) {
     Map<String, ParameterChange> pending = cluster.leader().map(Server::pending).orElse(Map.of());
     boolean stands = cluster.server(attempt.member()).flatMap(Server::failedStart).isPresent();
     Map<String, Object> patch = new TreeMap<>();
-    for (String name : suspects(attempt, reason)) {
+    for (String name : suspects(attempt, failure)) {
       Object stored = value(config, name);
       List<Object> earlier = new ArrayList<>();
       history.forEach(document -> earlier.add(0, value(document, name)));
@@ -59,16 +56,25 @@ public final class Blame {
     return patch;
   }
 
-  /** The changed settings, or those of them that the server's line names. */
-  private static List<String> suspects(Run.Attempt attempt, String reason) {
-    Matcher named = NAMED.matcher(reason);
-    if (!named.find()) {
+  /**
+   * The changed settings, or those of them that the server's line names. The agent's own words
+   * around that line name all of them alike.
+   */
+  private static List<String> suspects(Run.Attempt attempt, Step.TakeBack failure) {
+    if (failure.changed().isEmpty()) {
       return List.copyOf(attempt.tried().keySet());
     }
-    List<String> changed = List.of(named.group(1).split(", ", -1));
-    List<String> words = List.of(named.group(2).split("\\W+", -1));
-    List<String> quoted = changed.stream().filter(words::contains).toList();
-    return quoted.isEmpty() ? changed : quoted;
+    List<String> words = List.of(failure.reason().split("\\.*[^\\w.]+|\\.$", -1));
+    int fewest =
+        failure.changed().stream()
+            .mapToInt(name -> Collections.frequency(words, name))
+            .min()
+            .orElseThrow();
+    List<String> quoted =
+        failure.changed().stream()
+            .filter(name -> Collections.frequency(words, name) > fewest)
+            .toList();
+    return quoted.isEmpty() ? failure.changed() : quoted;
   }
 
   /** The running value as it was stored. An earlier value may never have been started with. */
@@ -95,10 +101,11 @@ public final class Blame {
                         && Values.integer(stored, unit).equals(Values.integer(shown, unit)));
   }
 
-  static Map<String, Object> tried(Server server, Map<String, Object> config) {
-    Map<String, Object> tried = new LinkedHashMap<>();
-    server.pending().keySet().forEach(name -> tried.put(name, text(value(config, name))));
-    return tried;
+  /** The stored values of these parameters as text, which is empty for an absent one. */
+  static Map<String, Object> stored(Set<String> names, Map<String, Object> config) {
+    Map<String, Object> values = new LinkedHashMap<>();
+    names.forEach(name -> values.put(name, text(value(config, name))));
+    return values;
   }
 
   private static String text(Object value) {

@@ -1,15 +1,16 @@
-package io.matriarch.agent.rolling;
+package io.matriarch.core.rolling;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.matriarch.agent.client.RollingRestart.Request;
-import io.matriarch.agent.rolling.Model.Node;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.RunState;
+import io.matriarch.core.rolling.Model.Node;
+import io.matriarch.core.rolling.Run.Request;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +23,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class PlannerTest {
+  private static final Request ALL = new Request(Set.of(), false, Duration.ofMinutes(10));
+  private static final Request PENDING = new Request(Set.of(), true, ALL.timeout());
   private static final String ON = "{\"synchronous_mode\":true}";
   private static final String STRICT =
       "{\"synchronous_mode\":true,\"synchronous_mode_strict\":true}";
@@ -49,7 +52,7 @@ class PlannerTest {
       }
       model.nodes.forEach(any -> model.synchronize());
       model.wanted.replaceAll((name, value) -> value + random.nextInt(3) - 1);
-      Request request = random.nextBoolean() ? Request.ALL : Request.PENDING;
+      Request request = random.nextBoolean() ? ALL : PENDING;
       boolean failover = random.nextInt(4) == 0;
 
       List<String> steps = play(model, request, random, failover, "seed " + seed);
@@ -90,7 +93,7 @@ class PlannerTest {
         sent = Optional.empty();
       }
       Snapshot cluster = model.snapshot();
-      Step step = Planner.next(cluster, run);
+      Step step = Planner.next(cluster, run, Set.of());
       if (step instanceof Step.Done || step instanceof Step.Fail) {
         return Stream.concat(run.steps().stream(), Stream.of(step.toString())).toList();
       }
@@ -113,7 +116,8 @@ class PlannerTest {
       }
       model.advance(random);
     }
-    throw new AssertionError(name + " does not end: " + Planner.next(model.snapshot(), run));
+    throw new AssertionError(
+        name + " does not end: " + Planner.next(model.snapshot(), run, Set.of()));
   }
 
   private static void assertHarmless(Model model, Step step, String name) {
@@ -163,11 +167,8 @@ class PlannerTest {
   /** The steps of a run, which the forecast must have named. */
   private static List<String> steps(Model model) {
     Snapshot before = model.snapshot();
-    List<Step> forecast =
-        Planner.order(
-            before,
-            before.servers().stream().collect(Collectors.toMap(Server::name, Server::pending)));
-    List<String> steps = new ArrayList<>(play(model, Request.PENDING, new Random(1), false, ""));
+    List<Step> forecast = Planner.preview(before, PENDING, Set.of()).steps();
+    List<String> steps = new ArrayList<>(play(model, PENDING, new Random(1), false, ""));
     steps.remove("done");
     assertThat(forecast.stream().map(Step::toString)).containsExactlyElementsOf(steps);
     return steps;
@@ -186,7 +187,7 @@ class PlannerTest {
   private static Step first(Model model, String... members) {
     Set<NodeName> names = Stream.of(members).map(NodeName::of).collect(Collectors.toSet());
     return Planner.next(
-        model.snapshot(), Run.of("id", new Request(names, true, Request.ALL.timeout())));
+        model.snapshot(), Run.of("id", new Request(names, true, ALL.timeout())), Set.of());
   }
 
   @Test
@@ -234,7 +235,7 @@ class PlannerTest {
     Model model =
         changed(2, "{\"standby_cluster\":{\"host\":\"far\"}}", Map.of("max_connections", 50));
 
-    assertThat(play(model, Request.PENDING, new Random(1), false, ""))
+    assertThat(play(model, PENDING, new Random(1), false, ""))
         .containsExactly(
             "restart n2",
             "n2 still has a pending restart for max_connections; lower the limit on the primary first");
@@ -286,13 +287,13 @@ class PlannerTest {
     Node replica = model.node("n2");
     replica.tags.put("failed_start", "FATAL: no");
     Run run =
-        Run.of("id", Request.PENDING)
+        Run.of("id", PENDING)
             .beginning(first(model), model.snapshot().server(replica.name).orElseThrow(), Map.of());
-    assertThat(Planner.next(model.snapshot(), run)).hasToString("restart n2");
+    assertThat(Planner.next(model.snapshot(), run, Set.of())).hasToString("restart n2");
 
     replica.starts++;
-    assertThat(Planner.next(model.snapshot(), run))
-        .isEqualTo(new Step.TakeBack(replica.name, "FATAL: no"));
+    assertThat(Planner.next(model.snapshot(), run, Set.of()))
+        .isEqualTo(new Step.TakeBack(replica.name, "FATAL: no", List.of()));
   }
 
   @Test

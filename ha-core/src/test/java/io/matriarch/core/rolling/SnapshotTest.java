@@ -1,15 +1,17 @@
-package io.matriarch.agent.rolling;
+package io.matriarch.core.rolling;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.matriarch.agent.client.ClusterState;
+import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.wire.MemberCodec;
+import io.matriarch.core.wire.MemberStatusCodec;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -45,6 +47,10 @@ class SnapshotTest {
     assertThat(server.tags().nofailover()).isFalse();
   }
 
+  private static MemberStatus status(MemberRecord member, String json) {
+    return MemberStatusCodec.decode(member, Json.object(json).orElseThrow()).orElseThrow();
+  }
+
   private static Server replica(String record, String fields, String sender) {
     TreeMap<NodeName, MemberRecord> members = new TreeMap<>();
     members.put(SOURCE, MemberCodec.decode(SOURCE, OURS));
@@ -61,12 +67,19 @@ class SnapshotTest {
             Optional.empty(),
             Optional.empty(),
             LeaderBeacon.EMPTY);
-    String source = "{\"replication\":[{\"application_name\":\"b\",\"state\":\"" + sender + "\"}]}";
+    String source =
+        "{\"state\":\"running\",\"replication\":[{\"application_name\":\"b\",\"state\":\""
+            + sender
+            + "\"}]}";
     String own = "{\"state\":\"running\",\"role\":\"replica\"" + fields + "}";
     return Snapshot.of(
-            ClusterState.of(view),
+            view,
+            ClusterConfig.DEFAULT,
             Map.of(
-                SOURCE, Json.object(source).orElseThrow(), REPLICA, Json.object(own).orElseThrow()))
+                SOURCE,
+                status(members.get(SOURCE), source),
+                REPLICA,
+                status(members.get(REPLICA), own)))
         .server(REPLICA)
         .orElseThrow();
   }

@@ -1,7 +1,5 @@
-package io.matriarch.agent.rolling;
+package io.matriarch.core.rolling;
 
-import io.matriarch.agent.client.RollingRestart.Request;
-import io.matriarch.agent.client.RollingRestart.State;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.NodeName;
@@ -9,7 +7,6 @@ import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -41,42 +38,102 @@ public record Run(
   /** The key in the dynamic configuration. */
   public static final String KEY = "rolling_restart";
 
+  /** Whether a run goes on, or how it has ended. */
+  public enum State {
+    RUNNING,
+    DONE,
+    FAILED,
+    CANCELLED
+  }
+
+  /**
+   * The members to restart.
+   *
+   * @param members none for all
+   * @param onlyPending only those with a pending restart
+   * @param timeout the longest wait for one step
+   */
+  public record Request(Set<NodeName> members, boolean onlyPending, Duration timeout) {
+    /**
+     * Keeps a copy.
+     *
+     * @throws IllegalArgumentException the timeout is not between a second and a day
+     */
+    public Request {
+      members = Set.copyOf(members);
+      if (timeout.toSeconds() < 1 || timeout.compareTo(Duration.ofDays(1)) > 0) {
+        throw new IllegalArgumentException(
+            "timeout: %d s is out of range; give 1 to 86400".formatted(timeout.toSeconds()));
+      }
+    }
+
+    boolean covers(NodeName member) {
+      return members.isEmpty() || members.contains(member);
+    }
+  }
+
+  /** How far a run is. Another candidate for the same switchover is no progress. */
+  public record Stage(String id, int restarts, Optional<NodeName> restarting) {}
+
   /**
    * The restart of one member, by a command or by a switchover.
    *
+   * @param candidate of the switchover; empty for a restart in place
    * @param startedAt of the postmaster that is to end
    * @param tried the stored values of the member's pending parameters; empty text for none
    */
-  public record Attempt(NodeName member, String startedAt, Map<String, Object> tried) {}
+  public record Attempt(
+      NodeName member, Optional<NodeName> candidate, String startedAt, Map<String, Object> tried) {}
 
+  /** A run that has yet to begin. */
   public static Run of(String id, Request request) {
     return new Run(
         id, request, State.RUNNING, List.of(), List.of(), Optional.empty(), new Lsn(0), "");
   }
 
   /** With the attempt of this step. Equal to this run if the step only repeats the last one. */
-  public Run beginning(Step step, Server server, Map<String, Object> config) {
-    if (attempt.filter(last -> last.member().equals(server.name())).isPresent()
-        && steps.get(steps.size() - 1).equals(step.toString())) {
+  Run beginning(Step step, Server server, Map<String, Object> config) {
+    Optional<NodeName> candidate =
+        step instanceof Step.Switchover move ? Optional.of(move.to()) : Optional.empty();
+    if (attempt
+        .filter(last -> last.member().equals(server.name()) && last.candidate().equals(candidate))
+        .isPresent()) {
       return this;
     }
-    Attempt next = new Attempt(server.name(), server.startedAt(), Blame.tried(server, config));
+    Attempt next =
+        new Attempt(
+            server.name(),
+            candidate,
+            server.startedAt(),
+            Blame.stored(server.pending().keySet(), config));
     return new Run(
         id, request, state, plus(steps, step.toString()), restarted, Optional.of(next), mark, "");
   }
 
-  public Run back(Server server) {
+  Run back(Server server) {
     Lsn next = server.leader() ? server.lsn() : mark;
     return new Run(
         id, request, state, steps, plus(restarted, server.name()), Optional.empty(), next, "");
   }
 
+  /** This run at its end, with a line for people. */
   public Run ended(State end, String why) {
     return new Run(id, request, end, steps, restarted, Optional.empty(), mark, why);
   }
 
+  /**
+   * A failed run stays in the store for the operator to see; any other is carried on or removed.
+   */
+  public boolean needsDriver() {
+    return state != State.FAILED;
+  }
+
+  Stage stage() {
+    return new Stage(id, restarted.size(), attempt.map(Attempt::member));
+  }
+
   boolean covers(Server server) {
-    return request.members().isEmpty() || request.members().contains(server.name());
+    return request.covers(server.name());
   }
 
   int restartsOf(Server server) {
@@ -109,6 +166,7 @@ public record Run(
     attempt.ifPresent(
         each -> {
           json.put("member", each.member().value());
+          each.candidate().ifPresent(name -> json.put("candidate", name.value()));
           json.put("postmaster_start_time", each.startedAt());
           json.put("tried", each.tried());
         });
@@ -125,7 +183,7 @@ public record Run(
   }
 
   /** When the run in this configuration was last written. */
-  public static Instant updatedAt(Map<String, Object> config) {
+  static Instant updatedAt(Map<String, Object> config) {
     Object seconds = Json.asObject(config.get(KEY)).orElse(Map.of()).get("updated_at");
     try {
       return Instant.ofEpochSecond(seconds instanceof Number number ? number.longValue() : 0);
@@ -135,7 +193,7 @@ public record Run(
   }
 
   private static Run decode(Map<String, Object> json) {
-    Set<NodeName> members = new HashSet<>(names(json.get("members")));
+    Set<NodeName> members = Set.copyOf(names(json.get("members")));
     Request request =
         new Request(
             members,
@@ -149,6 +207,9 @@ public record Run(
                 name ->
                     new Attempt(
                         NodeName.of(name),
+                        Optional.of(text(json, "candidate"))
+                            .filter(to -> !to.isEmpty())
+                            .map(NodeName::of),
                         text(json, "postmaster_start_time"),
                         Json.asObject(json.get("tried")).orElse(Map.of())));
     return new Run(

@@ -1,11 +1,14 @@
-package io.matriarch.agent.rolling;
+package io.matriarch.core.rolling;
 
 import io.matriarch.core.config.Values;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.ParameterChange;
 import io.matriarch.core.model.RunState;
+import io.matriarch.core.model.Signal;
+import io.matriarch.core.model.Signals;
 import io.matriarch.core.model.Tags;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -18,9 +21,13 @@ import java.util.Set;
  * @param synchronous the {@code sync} document lists it as a standby
  * @param ours its agent is known to be Matriarch
  * @param ready a leader runs in its role; a replica streams and has caught up
+ * @param delayed a replica with a long {@code recovery_min_apply_delay}. After a start it streams
+ *     only once it has replayed the WAL on its disk
  * @param startedAt tells one postmaster from the next; empty if the server does not answer
  * @param lsn written on a primary, replayed on a replica
  * @param pending the parameters that wait for a restart
+ * @param logicalSlots those that a consumer could use if it led; empty if it does not tell
+ * @param watchdogFailed it cannot lead until an operator mends its watchdog
  */
 public record Server(
     NodeName name,
@@ -28,14 +35,15 @@ public record Server(
     boolean synchronous,
     boolean ours,
     Tags tags,
+    Signals signals,
     RunState state,
     boolean ready,
+    boolean delayed,
     String startedAt,
     Lsn lsn,
-    Map<String, ParameterChange> pending) {
-
-  /** The tag in which an agent quotes the server that did not start. */
-  static final String FAILED_START = "failed_start";
+    Map<String, ParameterChange> pending,
+    Optional<List<String>> logicalSlots,
+    boolean watchdogFailed) {
 
   /** A replica cannot run with less of these than its primary has. */
   private static final Set<String> LIMITS =
@@ -46,12 +54,18 @@ public record Server(
           "max_worker_processes",
           "max_wal_senders");
 
+  /** Its agent answers, and says that the server runs. */
   public boolean running() {
     return state == RunState.RUNNING;
   }
 
+  /** A wait would bring no more. */
+  boolean settled() {
+    return ready || (delayed && running());
+  }
+
   Optional<String> failedStart() {
-    return Optional.ofNullable(tags.values().get(FAILED_START)).map(String::valueOf);
+    return signals.text(Signal.FAILED_START);
   }
 
   boolean raisesLimit() {
@@ -76,6 +90,20 @@ public record Server(
   }
 
   Server withPending(Map<String, ParameterChange> changes) {
-    return new Server(name, leader, synchronous, ours, tags, state, ready, startedAt, lsn, changes);
+    return new Server(
+        name,
+        leader,
+        synchronous,
+        ours,
+        tags,
+        signals,
+        state,
+        ready,
+        delayed,
+        startedAt,
+        lsn,
+        changes,
+        logicalSlots,
+        watchdogFailed);
   }
 }

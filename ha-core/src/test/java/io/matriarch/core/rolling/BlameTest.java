@@ -1,10 +1,12 @@
-package io.matriarch.agent.rolling;
+package io.matriarch.core.rolling;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.config.Json;
+import io.matriarch.core.model.NodeName;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -12,8 +14,7 @@ import org.junit.jupiter.api.Test;
 /** The servers run with shared_buffers 128 and max_wal_senders 10; n2 has tried 999 and 20. */
 class BlameTest {
   private static final String TRIED = "{\"Shared_Buffers\":999,\"max_wal_senders\":20}";
-  private static final String BUFFERS = "did not start with the changed shared_buffers: FATAL: no";
-  private static final String BOTH = "with the changed max_wal_senders, shared_buffers: FATAL: ";
+  private static final Step.TakeBack BUFFERS = failure("FATAL: no", "shared_buffers");
 
   private final Model model = new Model(2, "{}");
 
@@ -42,23 +43,29 @@ class BlameTest {
 
   @Test
   void aMaskedSecretIsNeverStored() {
-    String reason = "with the changed a.password: FATAL: no";
-    model.node("n2").tags.put("failed_start", reason);
+    Step.TakeBack reason = failure("FATAL: no", "a.password");
+    model.node("n2").tags.put("failed_start", reason.reason());
 
     assertThat(patch(reason, "{\"a.password\":\"x\"}", "{\"a.password\":\"***\"}")).isEqualTo("{}");
   }
 
   @Test
   void theServersLineNarrowsTheBlame() {
-    assertThat(patch(BOTH + "max_wal_senders is too high", TRIED, "{}"))
+    assertThat(
+            patch(
+                failure("max_wal_senders is too high", "max_wal_senders", "shared_buffers"),
+                TRIED,
+                "{}"))
         .isEqualTo("{\"max_wal_senders\":null}");
-    assertThat(patch(BOTH + "out of memory", TRIED, "{}"))
+    assertThat(patch(failure("out of memory", "max_wal_senders", "shared_buffers"), TRIED, "{}"))
         .isEqualTo("{\"Shared_Buffers\":null,\"max_wal_senders\":null}");
   }
 
   @Test
   void aNewerChangeStays() {
-    assertThat(patch("restart failed", "{\"Shared_Buffers\":256,\"max_wal_senders\":20}", "{}"))
+    assertThat(
+            patch(
+                failure("restart failed"), "{\"Shared_Buffers\":256,\"max_wal_senders\":20}", "{}"))
         .isEqualTo("{\"max_wal_senders\":null}");
   }
 
@@ -71,17 +78,27 @@ class BlameTest {
 
   @Test
   void aValueThatNeedsNoRestartIsTakenBackWhileTheMemberComplains() {
-    String ssl = "did not start with the changed ssl: FATAL: no certificate";
+    Step.TakeBack ssl = failure("FATAL: no certificate", "ssl");
     assertThat(patch(ssl, "{\"ssl\":\"on\"}", "{}")).isEqualTo("{}");
 
-    model.node("n2").tags.put("failed_start", ssl);
+    model.node("n2").tags.put("failed_start", ssl.reason());
     assertThat(patch(ssl, "{\"ssl\":\"on\"}", "{}")).isEqualTo("{\"ssl\":null}");
   }
 
-  private String patch(String reason, String stored, String... history) {
+  private static Step.TakeBack failure(String line, String... changed) {
+    return new Step.TakeBack(
+        NodeName.of("n2"), "any words on " + List.of(changed) + ": " + line, List.of(changed));
+  }
+
+  private String patch(Step.TakeBack reason, String stored, String... history) {
     Snapshot cluster = model.snapshot();
     Server replica = cluster.replicas().get(0);
-    Run.Attempt attempt = new Run.Attempt(replica.name(), "", Blame.tried(replica, config(TRIED)));
+    Run.Attempt attempt =
+        new Run.Attempt(
+            replica.name(),
+            Optional.empty(),
+            "",
+            Blame.stored(replica.pending().keySet(), config(TRIED)));
     List<Map<String, Object>> earlier = Stream.of(history).map(BlameTest::config).toList();
     return Json.compact(Blame.patch(cluster, attempt, reason, config(stored), earlier));
   }

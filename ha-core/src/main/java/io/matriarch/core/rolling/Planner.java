@@ -1,17 +1,17 @@
-package io.matriarch.agent.rolling;
+package io.matriarch.core.rolling;
 
 import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.model.NodeName;
-import io.matriarch.core.model.ParameterChange;
 import io.matriarch.core.model.RunState;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.wire.StateNames;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -30,7 +30,15 @@ public final class Planner {
   private static final long NEAR_BYTES = 16 << 20;
 
   private static final Step PAUSED = new Step.Wait("the end of the pause");
-  private static final Step NO_LEADER = new Step.Wait("a leader");
+  static final Step.Wait NO_LEADER = new Step.Wait("a leader");
+  static final Step.Wait CONFIGURING = new Step.Wait("members to apply the configuration");
+
+  /**
+   * A run as it would go if all went well.
+   *
+   * @param warnings one line for each cost or gap that the operator should know beforehand
+   */
+  public record Preview(List<Step> steps, List<String> warnings) {}
 
   private final Snapshot cluster;
   private final SynchronousReplication sync;
@@ -41,10 +49,14 @@ public final class Planner {
     this.sync = isStandby() ? SynchronousReplication.OFF : cluster.config().synchronous();
   }
 
-  /** The next step of {@code restart --rolling}. */
-  public static Step next(Snapshot cluster, Run run) {
+  /**
+   * The next step of {@code restart --rolling}.
+   *
+   * @param refused the candidates to which the leader has refused a switchover
+   */
+  static Step next(Snapshot cluster, Run run, Set<NodeName> refused) {
     Planner planner = new Planner(cluster);
-    return run.attempt().flatMap(planner::outcome).orElseGet(() -> planner.plan(run));
+    return run.attempt().flatMap(planner::outcome).orElseGet(() -> planner.plan(run, refused));
   }
 
   /** The next step where a restart replaces the member, as a new pod does. */
@@ -52,14 +64,22 @@ public final class Planner {
     return new Planner(cluster).replace(outdated);
   }
 
-  /** All steps of {@code restart --rolling --pending}, if these were pending and all goes well. */
-  public static List<Step> order(
-      Snapshot cluster, Map<NodeName, Map<String, ParameterChange>> pending) {
-    List<Server> servers =
-        cluster.servers().stream()
-            .map(server -> server.withPending(pending.getOrDefault(server.name(), Map.of())))
-            .toList();
-    return new Planner(new Snapshot(servers, cluster.config(), cluster.move(), false)).forecast();
+  /**
+   * The steps and warnings of a run that has yet to begin.
+   *
+   * @param missing the members that the store no longer lists
+   */
+  public static Preview preview(Snapshot cluster, Run.Request request, Set<NodeName> missing) {
+    Planner planner = new Planner(cluster);
+    Run run = Run.of("", request);
+    List<Step> steps = planner.forecast(run);
+    List<String> warnings = new ArrayList<>();
+    missing.stream()
+        .filter(request::covers)
+        .sorted()
+        .forEach(name -> warnings.add(name + " is down and will not be restarted"));
+    warnings.addAll(planner.warnings(run, steps));
+    return new Preview(steps, warnings);
   }
 
   /** The order for restarts without a switchover. A replica may come twice. */
@@ -88,13 +108,14 @@ public final class Planner {
         server.state() == RunState.START_FAILED || server.state() == RunState.RESTART_FAILED;
     if (down || (server.running() && server.failedStart().isPresent())) {
       String reason = server.failedStart().orElse("PostgreSQL did not start; see its log");
-      return Optional.of(new Step.TakeBack(server.name(), reason));
+      List<String> changed = server.signals().list(Signal.FAILED_START_PARAMETERS);
+      return Optional.of(new Step.TakeBack(server.name(), reason, changed));
     }
-    return Optional.of(server.ready() ? new Step.Restarted(server) : waitFor(server));
+    return Optional.of(server.settled() ? new Step.Restarted(server) : waitFor(server));
   }
 
-  private Step plan(Run run) {
-    Optional<Step> obstacle = obstacle(run::covers);
+  private Step plan(Run run, Set<NodeName> refused) {
+    Optional<Step> obstacle = obstacle(run::covers).or(() -> absent(run));
     if (obstacle.isPresent()) {
       return obstacle.get();
     }
@@ -119,7 +140,7 @@ public final class Planner {
     Optional<Server> replica = (first ? before(leader, replicas) : replicas).stream().findFirst();
     if (replica.isPresent()) {
       Server next = replica.get();
-      return next.lowersLimit() && next.lsn().compareTo(run.mark()) < 0
+      return next.lowersLimit() && !next.delayed() && next.lsn().compareTo(run.mark()) < 0
           ? new Step.Wait(next.name() + " to replay the restart of the primary")
           : restart(next, false);
     }
@@ -132,7 +153,25 @@ public final class Planner {
           "%s needs the raised limits before the primary; restart it too"
               .formatted(lower.get(0).name()));
     }
-    return first ? unsettled().orElse(new Step.Restart(leader.name())) : handOver(leader);
+    if (first) {
+      return unsettled().orElse(new Step.Restart(leader.name()));
+    }
+    // The stored candidate stays while it is fit: under load the order changes all the time.
+    Optional<NodeName> chosen = run.attempt().flatMap(Run.Attempt::candidate);
+    return switchOver(
+        leader,
+        this::bar,
+        Comparator.comparing((Server server) -> refused.contains(server.name()))
+            .thenComparing(server -> !chosen.equals(Optional.of(server.name()))));
+  }
+
+  /** A member that the operator has named is waited for, also after its record has expired. */
+  private Optional<Step> absent(Run run) {
+    return run.request().members().stream()
+        .sorted()
+        .filter(name -> cluster.server(name).isEmpty())
+        .findFirst()
+        .map(name -> new Step.Wait(name + " to come back"));
   }
 
   private Step replace(Set<NodeName> outdated) {
@@ -157,36 +196,81 @@ public final class Planner {
     if (!replicas.isEmpty()) {
       return restart(replicas.get(0), true);
     }
-    return outdated.isEmpty() ? new Step.Done() : handOver(cluster.leader().orElseThrow());
+    // A leader that is replaced loses the lock, so staying would not save its slots.
+    return outdated.isEmpty()
+        ? new Step.Done()
+        : switchOver(
+            cluster.leader().orElseThrow(),
+            this::lastingObjection,
+            Comparator.comparing(server -> lostSlots(server).isPresent()));
   }
 
   /** During an election no replica streams, and each is needed. */
   private boolean serves(Server server) {
-    return server.ready()
+    return server.settled()
         || server.leader()
         || (server.running() && cluster.leader().filter(Server::ready).isEmpty());
   }
 
-  private List<Step> forecast() {
+  private List<Step> forecast(Run run) {
+    Predicate<Server> due = server -> run.covers(server) && isDue(server, run);
     List<Step> steps = new ArrayList<>();
-    for (Server server : inPlace(cluster, each -> !each.pending().isEmpty())) {
+    for (Server server : inPlace(cluster, due)) {
       if (!server.leader() && isIndispensable(server)) {
         steps.add(indispensable(server));
         break;
       }
-      // A standby that is named in order loses its place when it restarts.
-      boolean displaced =
-          sync.mode() == Mode.ON
-              && !replicas(s -> s.synchronous() && !s.pending().isEmpty()).isEmpty();
-      Optional<Server> next =
-          candidates(server).stream()
-              .min(Comparator.comparing(candidate -> candidate.synchronous() == displaced));
       steps.add(
-          server.leader() && !goesFirst(server) && next.isPresent()
-              ? new Step.Switchover(server.name(), next.get().name())
+          server.leader() && !goesFirst(server)
+              ? lastStep(server, due)
               : new Step.Restart(server.name()));
     }
     return steps;
+  }
+
+  /** The leader's step, once these replicas are restarted. Passing objections do not count yet. */
+  private Step lastStep(Server leader, Predicate<Server> due) {
+    // A standby that is named in order loses its place when it restarts.
+    boolean displaced = sync.mode() == Mode.ON && !replicas(due.and(Server::synchronous)).isEmpty();
+    List<Server> all = candidates(leader);
+    List<Server> standbys = all.stream().filter(each -> each.synchronous() != displaced).toList();
+    List<Server> offered = standbys.isEmpty() ? all : standbys;
+    return offered.stream()
+        .filter(each -> bar(each).isEmpty())
+        .findFirst()
+        .<Step>map(best -> new Step.Switchover(leader.name(), best.name()))
+        .orElseGet(() -> new Step.Restart(leader.name(), lines(offered, this::bar)));
+  }
+
+  private List<String> warnings(Run run, List<Step> steps) {
+    List<String> warnings = new ArrayList<>();
+    for (Server replica : replicas(run::covers)) {
+      if (!replica.settled()) {
+        warnings.add(
+            "the run will begin by "
+                + waitFor(replica)
+                + "; name the other members to leave it out");
+      } else if (replica.delayed() && cluster.leader().filter(this::goesFirst).isPresent()) {
+        warnings.add(keepsLimits(replica));
+      }
+    }
+    for (Step step : steps) {
+      if (step instanceof Step.Fail) {
+        warnings.add("the run will fail: " + step);
+      } else if (step instanceof Step.Restart restart
+          && cluster.server(restart.member()).orElseThrow().leader()) {
+        warnings.addAll(restart.obstacles());
+        warnings.add(
+            "the leader "
+                + restart.member()
+                + " will restart in place, and serves no client meanwhile");
+      }
+    }
+    return warnings;
+  }
+
+  static String keepsLimits(Server delayed) {
+    return delayed.name() + " keeps its higher limits; restart it when its replay delay has passed";
   }
 
   /** Why no member may be restarted now. */
@@ -197,12 +281,12 @@ public final class Planner {
     if (cluster.move().filter(move -> move.scheduledAt().isEmpty()).isPresent()) {
       return Optional.of(new Step.Wait("the end of the switchover"));
     }
-    List<Server> unwell = replicas(watched.and(server -> !server.ready()));
+    List<Server> unwell = replicas(watched.and(server -> !server.settled()));
     if (!unwell.isEmpty()) {
       return Optional.of(waitFor(unwell.get(0)));
     }
     if (cluster.configuring()) {
-      return Optional.of(new Step.Wait("members to apply the configuration"));
+      return Optional.of(CONFIGURING);
     }
     return cluster.config().paused() ? Optional.of(PAUSED) : Optional.empty();
   }
@@ -216,9 +300,16 @@ public final class Planner {
                 : server.running() ? goal : goal + " (" + StateNames.text(server.state()) + ")"));
   }
 
-  private static boolean isDue(Server server, Run run) {
-    return !server.pending().isEmpty()
-        || (!run.request().onlyPending() && run.restartsOf(server) == 0);
+  private boolean isDue(Server server, Run run) {
+    boolean restarted = run.restartsOf(server) > 0;
+    // A delayed replica learns of a lowered limit long after the run.
+    boolean tooEarly =
+        server.delayed()
+            && (restarted
+                || cluster.leader().filter(Server::lowersLimit).isPresent()
+                || server.lsn().compareTo(run.mark()) < 0);
+    return server.pending().keySet().stream().anyMatch(name -> !(tooEarly && server.lowers(name)))
+        || (!run.request().onlyPending() && !restarted);
   }
 
   /** The failure, if another restart of this member would leave its parameters pending. */
@@ -316,23 +407,68 @@ public final class Planner {
     return listed < wanted ? Optional.of(new Step.Wait("a synchronous standby")) : Optional.empty();
   }
 
-  /** A leader that no member may replace restarts in place. */
-  private Step handOver(Server leader) {
+  /**
+   * A switchover to a candidate that the election accepts. A leader whose candidates are all barred
+   * restarts in place.
+   */
+  private Step switchOver(
+      Server leader, Function<Server, Optional<String>> bar, Comparator<Server> preference) {
     List<Server> candidates = candidates(leader);
     if (candidates.isEmpty()) {
       return new Step.Restart(leader.name());
     }
+    // The leader switches over only to a synchronous standby, though others may win an election.
+    List<Server> offered =
+        candidates.stream().filter(each -> sync.mode() == Mode.OFF || each.synchronous()).toList();
+    List<Server> free = offered.stream().filter(each -> bar.apply(each).isEmpty()).toList();
+    if (free.isEmpty() && !offered.isEmpty()) {
+      return unsettled().orElse(new Step.Restart(leader.name(), lines(offered, bar)));
+    }
+    Optional<Server> best =
+        free.stream()
+            .filter(each -> each.ready() && objection(each).isEmpty())
+            .sorted(preference)
+            .findFirst();
+    String objections = String.join("; ", lines(free, this::objection));
     return unsettled()
-        .or(
-            () ->
-                candidates.stream()
-                    .filter(each -> each.ready() && (sync.mode() == Mode.OFF || each.synchronous()))
-                    .findFirst()
-                    .map(best -> new Step.Switchover(leader.name(), best.name())))
-        .orElse(new Step.Wait("a replica that can take over"));
+        .or(() -> best.map(server -> new Step.Switchover(leader.name(), server.name())))
+        .orElse(
+            new Step.Wait(
+                "a replica that can take over"
+                    + (objections.isEmpty() ? "" : " (" + objections + ")")));
   }
 
-  /** The best one first. */
+  /** Why a run neither chooses this candidate nor waits for it. */
+  private Optional<String> bar(Server candidate) {
+    return lastingObjection(candidate).or(() -> lostSlots(candidate));
+  }
+
+  private Optional<String> objection(Server candidate) {
+    return Optional.ofNullable(cluster.objections().get(candidate.name()))
+        .map(why -> candidate.name() + " " + why);
+  }
+
+  private Optional<String> lastingObjection(Server candidate) {
+    // A promotion would replay all that the delay holds back. A standby leader is not promoted.
+    return candidate.delayed() && !(isStandby() && candidate.ready())
+        ? Optional.of(candidate.name() + " replays with a delay")
+        : objection(candidate).filter(any -> candidate.watchdogFailed());
+  }
+
+  private Optional<String> lostSlots(Server candidate) {
+    return cluster
+        .leader()
+        .flatMap(Server::logicalSlots)
+        .flatMap(
+            slots ->
+                LostSlots.warning("switchover", slots, candidate.name(), candidate.logicalSlots()));
+  }
+
+  private static List<String> lines(List<Server> servers, Function<Server, Optional<String>> line) {
+    return servers.stream().flatMap(server -> line.apply(server).stream()).toList();
+  }
+
+  /** The replicas that the operator's tags offer for a switchover, the preferred one first. */
   private List<Server> candidates(Server leader) {
     return cluster.replicas().stream()
         .filter(server -> !server.tags().nofailover() && !server.tags().nostream())
@@ -347,7 +483,10 @@ public final class Planner {
   }
 
   private boolean mayConfirm(Server replica) {
-    return !replica.tags().nosync() && !replica.tags().nostream() && !cascades(replica);
+    return !replica.tags().nosync()
+        && !replica.tags().nostream()
+        && !cascades(replica)
+        && (replica.ready() || !replica.delayed());
   }
 
   private boolean cascades(Server replica) {
@@ -355,7 +494,8 @@ public final class Planner {
         .tags()
         .replicatefrom()
         .flatMap(cluster::server)
-        .filter(source -> !source.leader() && source.running())
+        .filter(
+            source -> !source.leader() && (source.running() || source.state() == RunState.UNKNOWN))
         .isPresent();
   }
 

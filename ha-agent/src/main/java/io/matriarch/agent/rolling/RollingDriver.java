@@ -1,0 +1,235 @@
+package io.matriarch.agent.rolling;
+
+import io.matriarch.agent.peers.Peers;
+import io.matriarch.agent.peers.Roster;
+import io.matriarch.core.api.Command;
+import io.matriarch.core.api.CommandResult;
+import io.matriarch.core.api.ConfigHistory;
+import io.matriarch.core.api.NodeStatus;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Ticker;
+import io.matriarch.core.rolling.Action;
+import io.matriarch.core.rolling.Memory;
+import io.matriarch.core.rolling.Rolling;
+import io.matriarch.core.rolling.Run;
+import io.matriarch.core.rolling.StoredRun;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Gathers the facts for {@link Rolling#next} and performs its actions, on a thread that lives while
+ * the store holds a run. It decides nothing. Thread safe; no method blocks.
+ */
+public final class RollingDriver implements AutoCloseable {
+  /** The route of the REST API that starts, shows and cancels a run. */
+  public static final String ROUTE = "ha/rolling-restart";
+
+  private static final Logger LOG = LoggerFactory.getLogger(RollingDriver.class);
+
+  /** Between two looks at the members, whose states cause no event. */
+  private static final Duration BETWEEN_TURNS = Duration.ofMillis(250);
+
+  private static final Duration MEMBER_CALL = Duration.ofSeconds(3);
+  private static final Duration STORE_CALL = Duration.ofMinutes(1);
+
+  /** The calls to this agent's own node, as {@code HaNode} has them. */
+  public record Node(
+      Supplier<NodeStatus> status,
+      Supplier<CompletionStage<NodeStatus>> reread,
+      Supplier<CompletionStage<?>> nextConfigChange,
+      Supplier<ConfigHistory> configHistory,
+      Function<Command, CompletionStage<CommandResult>> submit) {}
+
+  private final Node node;
+  private final Peers peers;
+  private final Roster roster;
+  private final Ticker ticker;
+
+  /** Only the thread writes it. */
+  private volatile Memory memory = Memory.NONE;
+
+  // Guarded by this.
+  private Optional<Run> stored = Optional.empty();
+  private Optional<Run> ended = Optional.empty();
+  private Optional<Thread> thread = Optional.empty();
+  private boolean closed;
+
+  public RollingDriver(Node node, Peers peers, Roster roster, Ticker ticker) {
+    this.node = node;
+    this.peers = peers;
+    this.roster = roster;
+    this.ticker = ticker;
+  }
+
+  /** Follows the stored configuration until {@link #close}. */
+  public synchronized void watch() {
+    if (!closed) {
+      CompletionStage<?> change = node.nextConfigChange().get();
+      notice();
+      change.whenComplete((any, failure) -> watch());
+    }
+  }
+
+  /** The stored run, or else the last one whose end this agent has seen. */
+  public synchronized Optional<Map<String, Object>> progress(Optional<Run> inStore) {
+    notice();
+    return inStore.or(() -> ended).map(run -> run.progress(memory.waitingIn(run)));
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    thread.ifPresent(Thread::interrupt);
+  }
+
+  private synchronized void notice() {
+    Optional<Run> now =
+        node.status().get().view().flatMap(StoredRun::of).map(StoredRun::run).orElse(stored);
+    if (!now.equals(stored)) {
+      stored = now;
+      now.ifPresent(this::remember);
+    }
+    if (isActive() && thread.isEmpty()) {
+      thread = Optional.of(new Thread(new Worker()::work, "rolling-restart"));
+      thread.get().setDaemon(true);
+      thread.get().start();
+    }
+  }
+
+  private synchronized void remember(Run run) {
+    ended = Optional.of(run).filter(any -> run.state() != Run.State.RUNNING);
+  }
+
+  private synchronized boolean isActive() {
+    return !closed && stored.filter(Run::needsDriver).isPresent();
+  }
+
+  /** False once there is nothing to do; the thread must end then. */
+  private synchronized boolean goesOn() {
+    notice();
+    if (!isActive()) {
+      thread = Optional.empty();
+      memory = Memory.NONE;
+    }
+    return isActive();
+  }
+
+  /** The state of the thread. */
+  private final class Worker {
+    private final Map<NodeName, Boolean> knowsRuns = new TreeMap<>();
+    private CompletableFuture<CommandResult> call = new CompletableFuture<>();
+    private String lastProblem = "";
+
+    void work() {
+      try {
+        while (goesOn()) {
+          try {
+            turn();
+          } catch (ExecutionException | TimeoutException | RuntimeException e) {
+            if (!e.toString().equals(lastProblem)) {
+              lastProblem = e.toString();
+              LOG.warn("rolling restart: {}; trying again", lastProblem);
+            }
+          }
+          Thread.sleep(BETWEEN_TURNS.toMillis());
+        }
+      } catch (InterruptedException closing) {
+        Thread.currentThread().interrupt();
+      }
+    }
+
+    private void turn() throws InterruptedException, ExecutionException, TimeoutException {
+      Optional<CommandResult> result = Optional.ofNullable(call.getNow(null));
+      NodeStatus status = node.status().get();
+      boolean drives = status.view().isPresent() && drives(status.name(), status.view().get());
+      if (drives) {
+        status = await(node.reread().get());
+      }
+      ClusterView view = status.view().orElse(null);
+      if (view == null) {
+        return;
+      }
+      notice();
+      roster.note(view);
+      Rolling.Input input =
+          new Rolling.Input(
+              status.name(),
+              view,
+              status.config(),
+              drives ? await(peers.statuses(view.members().values(), MEMBER_CALL)) : Map.of(),
+              result,
+              knowsRuns,
+              roster.missing().stream().map(MemberRecord::name).collect(Collectors.toSet()),
+              node.configHistory().get().versions().stream()
+                  .map(ConfigHistory.Version::document)
+                  .toList(),
+              ticker.now(),
+              ticker.wallClock());
+      Rolling.Turn turn = Rolling.next(memory, input);
+      Action action = turn.action().orElse(null);
+      if (action instanceof Action.Send send) {
+        call =
+            MemberCommands.send(
+                peers, view.members().get(send.member()), send.command(), status.config());
+      }
+      memory = turn.memory();
+      if (action instanceof Action.Store store) {
+        store(store);
+      }
+    }
+
+    /** Patroni and agents that know no runs take the route for a health check. */
+    private boolean drives(NodeName self, ClusterView view)
+        throws InterruptedException, ExecutionException, TimeoutException {
+      List<MemberRecord> unknown =
+          Rolling.rivals(self, view).stream()
+              .filter(member -> !knowsRuns.containsKey(member.name()))
+              .toList();
+      await(peers.callAll(unknown, Peers.Request.get(ROUTE, MEMBER_CALL)))
+          .forEach(
+              (name, reply) -> {
+                if (!reply.document().isEmpty()) {
+                  knowsRuns.put(name, reply.document().containsKey("steps"));
+                }
+              });
+      return Rolling.drives(self, view, knowsRuns);
+    }
+
+    private void store(Action.Store store)
+        throws InterruptedException, ExecutionException, TimeoutException {
+      Run run = store.run();
+      // A client that finds the run gone from the store asks for its end at once.
+      remember(run);
+      if (await(node.submit().apply(store.command())).outcome() != CommandResult.Outcome.DONE) {
+        return;
+      }
+      if (run.state() == Run.State.FAILED) {
+        LOG.error("rolling restart failed: {}", run.message());
+      } else if (run.state() != Run.State.RUNNING) {
+        LOG.info("rolling restart has ended: {}", run.message());
+      } else if (run.attempt().isPresent()) {
+        LOG.info("rolling restart: {}", run.steps().get(run.steps().size() - 1));
+      }
+    }
+
+    private <T> T await(CompletionStage<T> stage)
+        throws InterruptedException, ExecutionException, TimeoutException {
+      return stage.toCompletableFuture().get(STORE_CALL.toMillis(), TimeUnit.MILLISECONDS);
+    }
+  }
+}

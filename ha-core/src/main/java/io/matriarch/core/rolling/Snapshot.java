@@ -1,0 +1,213 @@
+package io.matriarch.core.rolling;
+
+import io.matriarch.core.api.Succession;
+import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.FailoverRequest;
+import io.matriarch.core.model.LeaderBeacon;
+import io.matriarch.core.model.LeaderRecord;
+import io.matriarch.core.model.Lsn;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.MemberStatus;
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.ParameterChange;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.model.RunState;
+import io.matriarch.core.model.SyncStandbys;
+import io.matriarch.core.model.Tags;
+import io.matriarch.core.model.Term;
+import io.matriarch.core.model.Versioned;
+import io.matriarch.core.peer.PeerStatus;
+import io.matriarch.core.wire.FailoverCodec;
+import io.matriarch.core.wire.SyncCodec;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/**
+ * The cluster, as the planner sees it.
+ *
+ * @param move the switchover or failover that the store holds
+ * @param configuring a member is still applying the configuration, so more may become pending
+ * @param objections why the election would not let a member lead; see {@link Succession}
+ */
+public record Snapshot(
+    List<Server> servers,
+    ClusterConfig config,
+    Optional<FailoverRequest> move,
+    boolean configuring,
+    Map<NodeName, String> objections) {
+
+  /** A replica with a shorter delay is waited for like any other. */
+  private static final Duration LONG_DELAY = Duration.ofSeconds(10);
+
+  /** Patroni before 3.3 does not name the parameters that wait. */
+  private static final Map<String, ParameterChange> UNNAMED =
+      Map.of("a parameter", new ParameterChange("?", "?"));
+
+  /**
+   * From the store's keys and the members' answers. A silent member has the tags and the pending
+   * restart of its record.
+   */
+  public static Snapshot of(
+      ClusterView view, ClusterConfig config, Map<NodeName, MemberStatus> answers) {
+    Optional<SyncCodec.Sync> sync =
+        view.sync()
+            .filter(any -> config.synchronous().mode() != Mode.OFF)
+            .map(Versioned::value)
+            .flatMap(SyncCodec::decode);
+    Set<String> standbys = SyncStandbys.names(sync.map(SyncCodec.Sync::standbys).orElse(List.of()));
+    return new Snapshot(
+        servers(view, name -> standbys.contains(name.value()), answers),
+        config,
+        view.failover().map(Versioned::value).flatMap(FailoverCodec::decode),
+        answers.values().stream().anyMatch(MemberStatus::configuring),
+        objections(view, config, answers));
+  }
+
+  /**
+   * From {@code GET /cluster}, for a caller that cannot read the store. The election then judges
+   * the answers alone; the leader judges the rest when it is asked to switch over.
+   */
+  public static Snapshot listed(
+      List<MemberRecord> members,
+      Optional<NodeName> leader,
+      List<NodeName> standbys,
+      ClusterConfig config,
+      Map<NodeName, MemberStatus> answers) {
+    SortedMap<NodeName, MemberRecord> records = new TreeMap<>();
+    members.forEach(member -> records.put(member.name(), member));
+    ClusterView view =
+        new ClusterView(
+            new MonoTime(0),
+            leader.map(name -> new LeaderRecord(name, new Term(1), false, "", Optional.empty())),
+            records,
+            Optional.empty(),
+            Optional.of(new Versioned("any", "")),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            LeaderBeacon.EMPTY);
+    return new Snapshot(
+        servers(view, standbys::contains, answers),
+        config,
+        Optional.empty(),
+        answers.values().stream().anyMatch(MemberStatus::configuring),
+        objections(view, ClusterConfig.DEFAULT, answers));
+  }
+
+  private static Map<NodeName, String> objections(
+      ClusterView view, ClusterConfig config, Map<NodeName, MemberStatus> answers) {
+    List<PeerStatus> peers =
+        view.members().keySet().stream()
+            .map(
+                name ->
+                    answers.containsKey(name)
+                        ? PeerStatus.of(answers.get(name))
+                        : PeerStatus.unreachable(name))
+            .toList();
+    return Succession.of(view, config, peers).objections();
+  }
+
+  private static List<Server> servers(
+      ClusterView view, Predicate<NodeName> standby, Map<NodeName, MemberStatus> answers) {
+    List<Server> servers = new ArrayList<>();
+    for (MemberRecord member : view.members().values()) {
+      boolean leads = view.leader().filter(lock -> lock.holder().equals(member.name())).isPresent();
+      Optional<MemberStatus> answer = Optional.ofNullable(answers.get(member.name()));
+      Optional<MemberStatus> running = answer.filter(status -> status.state() == RunState.RUNNING);
+      Optional<MemberStatus> replica =
+          running.filter(status -> !leads && status.role() == Role.REPLICA);
+      boolean ready =
+          leads
+              ? running
+                  .filter(
+                      status ->
+                          status.role() == Role.PRIMARY || status.role() == Role.STANDBY_LEADER)
+                  .isPresent()
+              : replica.isPresent() && (member.tags().nostream() || streams(member, answers));
+      servers.add(
+          new Server(
+              member.name(),
+              leads,
+              !leads && standby.test(member.name()),
+              member.native_(),
+              answer.map(status -> tags(member.tags(), status.tags())).orElse(member.tags()),
+              answer.map(MemberStatus::signals).orElse(member.signals()),
+              answer.map(MemberStatus::state).orElse(RunState.UNKNOWN),
+              ready,
+              replica.filter(status -> status.replayDelay().compareTo(LONG_DELAY) >= 0).isPresent(),
+              answer.flatMap(MemberStatus::startedAt).orElse(""),
+              answer.flatMap(MemberStatus::replayLsn).orElse(new Lsn(0)),
+              running
+                  .map(status -> pending(status.pendingRestart(), status.pendingRestartReason()))
+                  .orElse(pending(member.pendingRestart(), member.pendingRestartReason())),
+              running
+                  .map(MemberStatus::logicalSlots)
+                  .filter(slots -> member.native_() || !slots.isEmpty()),
+              answer.filter(MemberStatus::watchdogFailed).isPresent()));
+    }
+    return List.copyOf(servers);
+  }
+
+  /**
+   * A walsender says "catchup" while its replica already says "streaming", and Patroni 3.0 tells
+   * only of walsenders.
+   */
+  private static boolean streams(MemberRecord replica, Map<NodeName, MemberStatus> answers) {
+    Optional<Boolean> receives = answers.get(replica.name()).streaming();
+    List<MemberStatus.WalSender> senders =
+        answers.values().stream()
+            .flatMap(source -> source.walSenderTo(replica.name()).stream())
+            .toList();
+    return senders.isEmpty()
+        ? receives.orElse(false)
+        : senders.stream().anyMatch(MemberStatus.WalSender::streaming)
+            && receives.orElse(!replica.native_());
+  }
+
+  /** An answer also says {@code nofailover} during passing trouble; the record has the setting. */
+  private static Tags tags(Tags recorded, Tags live) {
+    Map<String, Object> values = new LinkedHashMap<>(live.values());
+    values.compute("nofailover", (name, any) -> recorded.values().get(name));
+    return new Tags(values);
+  }
+
+  private static Map<String, ParameterChange> pending(
+      boolean any, Map<String, ParameterChange> named) {
+    return any && named.isEmpty() ? UNNAMED : named;
+  }
+
+  /** The cluster if these parameters, and no others, waited for a restart. */
+  public Snapshot withPending(Map<NodeName, Map<String, ParameterChange>> pending) {
+    List<Server> changed =
+        servers.stream()
+            .map(server -> server.withPending(pending.getOrDefault(server.name(), Map.of())))
+            .toList();
+    return new Snapshot(changed, config, move, configuring, objections);
+  }
+
+  /** Empty if the store does not list the member. */
+  public Optional<Server> server(NodeName name) {
+    return servers.stream().filter(server -> server.name().equals(name)).findFirst();
+  }
+
+  /** Empty if no listed member holds the leader lock. */
+  public Optional<Server> leader() {
+    return servers.stream().filter(Server::leader).findFirst();
+  }
+
+  List<Server> replicas() {
+    return servers.stream().filter(server -> !server.leader()).toList();
+  }
+}
