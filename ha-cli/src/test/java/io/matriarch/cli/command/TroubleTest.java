@@ -311,9 +311,12 @@ class TroubleTest {
     batman.member("pg1", batman.replica(1, RecordedMembers.POSITION, ",\"matriarch\":\"0.1.0\""));
     batman
         .api(0)
-        .answers("GET /patroni", 200, "{\"logical_slots\": [\"kept\", \"lost\"]}")
+        .answers(
+            "GET /patroni", 200, "{\"state\":\"running\",\"logical_slots\": [\"kept\", \"lost\"]}")
         .answers("POST /switchover", 200, "done");
-    batman.api(1).answers("GET /patroni", 200, "{\"logical_slots\": [\"kept\"]}");
+    batman
+        .api(1)
+        .answers("GET /patroni", 200, "{\"state\":\"running\",\"logical_slots\": [\"kept\"]}");
 
     assertThat(run(0, "switchover", "--force").errors().lines())
         .containsExactly(
