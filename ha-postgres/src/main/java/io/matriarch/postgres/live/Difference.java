@@ -24,23 +24,36 @@ record Difference(String change, boolean settledByReload) {
            , context NOT IN ('postmaster', 'internal') AND vartype <> 'string'
                AND source IN ('default', 'configuration file')
                AND COALESCE(sourcefile, '') NOT LIKE '%postgresql.auto.conf'
+           , CASE WHEN source = 'client' THEN COALESCE(boot_val, '') END
         FROM pg_settings WHERE name = ANY (?) ORDER BY name
       """;
 
-  static List<Difference> find(AdminConnection admin, Map<String, String> wanted, MonoTime deadline)
+  /**
+   * @param former the values of the server's file before the change; they stand in for those that
+   *     the agent's session hides with its own
+   */
+  static List<Difference> find(
+      AdminConnection admin,
+      Map<String, String> wanted,
+      Map<String, String> former,
+      MonoTime deadline)
       throws SQLException {
     Map<String, String> byName = new TreeMap<>();
     wanted.forEach((name, value) -> byName.put(name.toLowerCase(Locale.ROOT), value));
     return admin
-        .query(deadline, SQL, byName.keySet(), row -> of(row, byName.get(row.getString(1))))
+        .query(deadline, SQL, byName.keySet(), row -> of(row, byName.get(row.getString(1)), former))
         .stream()
         .flatMap(Optional::stream)
         .toList();
   }
 
-  private static Optional<Difference> of(ResultSet row, String wanted) throws SQLException {
+  private static Optional<Difference> of(ResultSet row, String wanted, Map<String, String> former)
+      throws SQLException {
     String type = row.getString(2);
-    String running = GucValue.shown(type, row.getString(3), row.getString(4));
+    String builtIn = row.getString(7);
+    String value =
+        builtIn == null ? row.getString(4) : former.getOrDefault(row.getString(1), builtIn);
+    String running = GucValue.shown(type, row.getString(3), value);
     String configured = GucValue.shown(type, row.getString(3), wanted);
     String change = type.equals("string") ? "" : " " + running + " -> " + configured;
     String when = row.getBoolean(5) ? " (after a restart)" : "";

@@ -101,7 +101,7 @@ public final class LiveConfiguration {
     reloadDue |= always || written;
     List<Difference> differences;
     try {
-      differences = differences(settings, call);
+      differences = differences(settings, before, call);
       if (!instance.files().lastGood().areOf(instance.postmaster().pid())) {
         adopt(before, call);
       }
@@ -230,7 +230,8 @@ public final class LiveConfiguration {
         : differences.stream().map(Difference::change).collect(Collectors.joining(", "));
   }
 
-  private List<Difference> differences(EffectiveSettings settings, Call call)
+  private List<Difference> differences(
+      EffectiveSettings settings, Map<String, String> former, Call call)
       throws SQLException, ResourceException, InterruptedException {
     Map<String, String> wanted = new TreeMap<>(settings.controlled());
     wanted.putAll(instance.files().usable(settings, instance.role()));
@@ -238,6 +239,7 @@ public final class LiveConfiguration {
     return Difference.find(
         instance.admin(),
         wanted,
+        former,
         MonoTime.earlier(call.deadline(), instance.in(TAKEN_OVER_WITHIN)));
   }
 

@@ -4,6 +4,7 @@ import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.postgres.Credentials;
 import io.matriarch.postgres.PostgresConfig;
 import io.matriarch.postgres.control.PostmasterFile;
+import io.matriarch.postgres.parameters.SessionSettings;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -12,6 +13,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -19,12 +21,15 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.function.Supplier;
 import org.postgresql.Driver;
+import org.postgresql.PGConnection;
 import org.postgresql.PGProperty;
 
 /** Opens connections. Any thread; blocks at most for the given time. */
 public final class Connections {
   private static final String DATABASE = PGProperty.PG_DBNAME.getName();
   private static final Duration LONGEST_CONNECT = Duration.ofSeconds(3);
+  private static final Duration LONGEST_STATEMENT = Duration.ofSeconds(2);
+  private static final String UNKNOWN_PARAMETER = "42704";
 
   /** The driver's words for libpq's; it knows nothing of revocation lists. */
   private static final Map<String, String> SECURITY =
@@ -40,6 +45,9 @@ public final class Connections {
 
   private final Supplier<PostgresConfig> local;
   private final Supplier<Optional<PostmasterFile>> running;
+
+  /** Of the server that answered last. Options must be chosen before a server tells its version. */
+  private volatile int lastMajor = SessionSettings.OLDEST;
 
   /**
    * @param running where the local server says that it listens, which is not where it is to listen
@@ -57,17 +65,9 @@ public final class Connections {
 
   /** The same, to another database. */
   public Connection local(String database, String purpose, Duration within) throws SQLException {
-    Properties properties = statements(local.get().superuser(), purpose, within);
+    Properties properties = properties(local.get().superuser(), purpose, within);
     properties.setProperty(DATABASE, database);
-    Connection connection = here(local.get().access().socket(), properties);
-    try (Statement statement = connection.createStatement()) {
-      // Nobody is waited for here. As an option of the connection it would hide the server's value.
-      statement.execute("SET synchronous_commit = local");
-      return connection;
-    } catch (SQLException e) {
-      connection.close();
-      throw e;
-    }
+    return here(local.get().access().socket(), properties);
   }
 
   /** Where others on this machine find our own server: its host, or the folder of its socket. */
@@ -120,7 +120,7 @@ public final class Connections {
 
   /** To another member, as the role that {@code pg_rewind} uses. */
   public Connection remote(ReplicationSource source, Duration within) throws SQLException {
-    Properties properties = statements(local.get().rewind(), "matriarch", within);
+    Properties properties = properties(local.get().rewind(), "matriarch", within);
     return connect(source, properties);
   }
 
@@ -128,9 +128,9 @@ public final class Connections {
   public Connection toEndWalSenders(ReplicationSource source, Duration within) throws SQLException {
     Connection connection;
     try {
-      connection = connect(source, statements(local.get().superuser(), "matriarch", within));
+      connection = connect(source, properties(local.get().superuser(), "matriarch", within));
     } catch (SQLException notLetIn) {
-      connection = connect(source, statements(local.get().replication(), "matriarch", within));
+      connection = connect(source, properties(local.get().replication(), "matriarch", within));
     }
     connection.setNetworkTimeout(Runnable::run, (int) within.toMillis());
     return connection;
@@ -187,12 +187,6 @@ public final class Connections {
     return properties;
   }
 
-  private Properties statements(Credentials role, String purpose, Duration within) {
-    Properties properties = properties(role, purpose, within);
-    properties.setProperty("options", "-c search_path=pg_catalog -c statement_timeout=2000");
-    return properties;
-  }
-
   /** Sets the role, its password and how its connection is secured. */
   static void logIn(Credentials role, Properties properties) {
     properties.setProperty("user", role.user());
@@ -232,6 +226,45 @@ public final class Connections {
             + port
             + "/"
             + URLEncoder.encode(database, StandardCharsets.UTF_8);
-    return new Driver().connect(url, properties);
+    int assumed = lastMajor;
+    try {
+      return open(url, properties, assumed);
+    } catch (SQLException e) {
+      if (assumed == SessionSettings.OLDEST || !UNKNOWN_PARAMETER.equals(e.getSQLState())) {
+        throw e;
+      }
+      return open(url, properties, SessionSettings.OLDEST);
+    }
+  }
+
+  private Connection open(String url, Properties properties, int assumedMajor) throws SQLException {
+    properties.setProperty("options", SessionSettings.options(assumedMajor, LONGEST_STATEMENT));
+    Connection connection = new Driver().connect(url, properties);
+    try {
+      int major = connection.getMetaData().getDatabaseMajorVersion();
+      lastMajor = Math.max(SessionSettings.OLDEST, major);
+      if (!properties.containsKey("replication")) {
+        complete(connection, SessionSettings.missing(assumedMajor, major));
+      }
+      return connection;
+    } catch (SQLException e) {
+      connection.close();
+      throw e;
+    }
+  }
+
+  /** Sets what cannot be an option of the connection, in one round trip. */
+  private static void complete(Connection connection, List<String> missing) throws SQLException {
+    List<String> statements = new ArrayList<>(missing);
+    // Nobody is waited for here. As an option of the connection it would hide the server's value.
+    statements.add("SET synchronous_commit = local");
+    if ("on".equals(connection.unwrap(PGConnection.class).getParameterStatus("is_superuser"))) {
+      statements.add("SET temp_file_limit = -1");
+    }
+    try (Statement statement = connection.createStatement()) {
+      connection.setNetworkTimeout(Runnable::run, (int) LONGEST_CONNECT.toMillis());
+      statement.execute(String.join("; ", statements));
+      connection.setNetworkTimeout(Runnable::run, 0);
+    }
   }
 }

@@ -2,6 +2,7 @@ package io.matriarch.postgres.sql;
 
 import io.matriarch.postgres.Credentials;
 import io.matriarch.postgres.parameters.ConnInfo;
+import io.matriarch.postgres.parameters.SessionSettings;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -94,7 +95,8 @@ public record Dsn(String host, int port, String database, Credentials role) {
 
   /** Blocks for ten seconds at most, as does each statement on the connection. */
   Connection connect() throws SQLException {
-    return connect(Duration.ofSeconds(SECONDS_TO_ANSWER), Map.of());
+    String options = SessionSettings.options(SessionSettings.OLDEST, Duration.ZERO);
+    return connect(Duration.ofSeconds(SECONDS_TO_ANSWER), Map.of("options", options));
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.matriarch.postgres.sql;
 
+import io.matriarch.postgres.parameters.SessionSettings;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -25,7 +26,7 @@ public record RunningServer(
     List<String> pgHba,
     List<String> pgIdent,
     List<String> replicationRoles) {
-  private static final int OLDEST = 13;
+  private static final int OLDEST = SessionSettings.OLDEST;
 
   // The driver's and the role's own settings hide those of the files, such as timezone. The files
   // also have the parameters of libraries that this session has not loaded.
@@ -50,10 +51,15 @@ public record RunningServer(
    */
   public static RunningServer ask(Dsn dsn) throws SQLException {
     try (Connection server = dsn.connect()) {
-      column(server, "SELECT pg_catalog.set_config('search_path', 'pg_catalog', false)");
       if (server.getMetaData().getDatabaseMajorVersion() < OLDEST) {
         throw new SQLException(
             "the server is older than PostgreSQL " + OLDEST + "; upgrade it first");
+      }
+      int major = server.getMetaData().getDatabaseMajorVersion();
+      for (String setting : SessionSettings.missing(OLDEST, major)) {
+        try (PreparedStatement statement = server.prepareStatement(setting)) {
+          statement.execute();
+        }
       }
       if (!column(server, "SHOW is_superuser").equals(List.of("on"))) {
         throw new SQLException("role " + dsn.role().user() + " is no superuser; connect as one");

@@ -17,6 +17,8 @@ final class InitialRoles {
       List.of(
           "SET log_statement = none",
           "SET log_min_duration_statement = -1",
+          "SET log_min_duration_sample = -1",
+          "SET log_transaction_sample_rate = 0",
           "SET log_min_error_statement = panic",
           "SET pg_stat_statements.track_utility = off");
 

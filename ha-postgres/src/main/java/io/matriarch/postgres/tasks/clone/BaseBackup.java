@@ -11,6 +11,7 @@ import io.matriarch.postgres.os.CommandResult;
 import io.matriarch.postgres.os.ProgressMonitor;
 import io.matriarch.postgres.os.ProgressMonitor.Sign;
 import io.matriarch.postgres.parameters.ConnInfo;
+import io.matriarch.postgres.parameters.SessionSettings;
 import io.matriarch.postgres.sql.SqlFailure;
 import io.matriarch.postgres.tasks.data.InterruptedWork;
 import io.matriarch.postgres.tasks.data.LinkedDirectories;
@@ -100,6 +101,7 @@ final class BaseBackup {
                 "--dbname=" + ConnInfo.backup(instance.config(), source, major)));
     command.addAll(BaseBackupOptions.usable(options, major));
     Map<String, String> environment = new HashMap<>(ConnInfo.environment(instance.config()));
+    environment.put("PGOPTIONS", SessionSettings.ofProgram(major));
     environment.putAll(instance.workers().environment());
     CopyProgress progress = new CopyProgress(instance.ticker(), text -> report(source, text, task));
     CommandResult result =

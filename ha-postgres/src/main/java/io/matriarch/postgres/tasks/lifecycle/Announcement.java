@@ -53,7 +53,6 @@ final class Announcement implements AutoCloseable {
   // A listener shares the lock for a moment when it looks whether an earlier announcement stands.
   private static final String ANNOUNCE =
       """
-      SELECT set_config(name, '0', false) FROM pg_settings WHERE name = 'idle_session_timeout';
       SET lock_timeout = 50;
       SELECT pg_advisory_lock(%s, %%s);
       NOTIFY %s

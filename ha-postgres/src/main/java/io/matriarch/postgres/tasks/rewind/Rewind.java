@@ -11,6 +11,7 @@ import io.matriarch.postgres.os.ProgressMonitor;
 import io.matriarch.postgres.os.ProgressMonitor.Sign;
 import io.matriarch.postgres.parameters.ConnInfo;
 import io.matriarch.postgres.parameters.EffectiveSettings;
+import io.matriarch.postgres.parameters.SessionSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -57,6 +58,7 @@ final class Rewind {
       throws ResourceException, InterruptedException {
     task.stage(TaskStage.progress("pg_rewind from " + request.source().name()));
     Map<String, String> environment = new HashMap<>(ConnInfo.environment(instance.config()));
+    environment.put("PGOPTIONS", SessionSettings.ofProgram(major));
     environment.putAll(instance.workers().environment());
     instance.workMark().set(Work.CHANGING);
     boolean succeeded = false;
