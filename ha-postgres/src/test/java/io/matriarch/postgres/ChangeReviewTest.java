@@ -17,6 +17,7 @@ import io.matriarch.core.wire.MemberCodec;
 import io.matriarch.testkit.store.StoreKeys;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -245,6 +246,83 @@ class ChangeReviewTest {
             "parameters.temp_buffers: parameters_primary sets it",
             "parameters.work_mem: ALTER SYSTEM sets it",
             "pg_hba: the node's own configuration sets it");
+  }
+
+  @Test
+  void aValueWithWhichTheServerWouldNotStartAgainIsRefused() throws Exception {
+    TestNode a = harness.node("a");
+    String stored = parameters("'wal_level': 'logical', 'max_prepared_transactions': 2");
+    String lowered = parameters("'max_replication_slots': 4");
+    a.cluster = stored;
+    a.primary();
+    assertThat(review(a, stored, lowered).refusals()).isEmpty();
+
+    a.sql("SELECT pg_create_logical_replication_slot('orders', 'pgoutput')");
+    a.sql("SELECT pg_create_physical_replication_slot('s' || i) FROM generate_series(1, 4) i");
+    a.sql("BEGIN; PREPARE TRANSACTION 'open'");
+
+    assertThat(review(a, stored, lowered).refusals())
+        .satisfiesExactly(
+            line -> assertThat(line).contains("wal_level: 'replica'", "logical slot orders"),
+            line -> assertThat(line).contains("max_replication_slots: '4'", "at least 5"),
+            line -> assertThat(line).contains("max_prepared_transactions: '0'", "at least 1"));
+    assertThat(review(a, lowered, parameters("'max_replication_slots': 5")).refusals())
+        .as("a stored fault blocks no correction")
+        .isEmpty();
+  }
+
+  @Test
+  void aValueThatStopsApplicationsIsWarnedOf() throws Exception {
+    TestNode a = harness.node("a").with(b -> b.pgHba(List.of()));
+    a.cluster = hba(OTHERS, REPLICAS);
+    a.primary();
+    harness.node("b").cloneFrom(a);
+    await()
+        .atMost(ThreeNodes.SOON)
+        .until(
+            () ->
+                a.ask(
+                        "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming' AND application_name = 'b'")
+                    .equals("1"));
+
+    String names = "'synchronous_standby_names': ";
+    Map<String, String> warned =
+        Map.of(
+            names + "'nobody'",
+            "ends all writes",
+            names + "'ANY 2 (b, c)'",
+            "wait for 2 of these standbys and the primary has 1",
+            names + "'b', 'synchronous_commit': 'remote_apply', 'recovery_min_apply_delay': '1h'",
+            "holds each commit",
+            "'Default_Transaction_Read_Only': 't'",
+            "ends all writes",
+            "'default_transaction_isolation': 'serializable'",
+            "replicas refuse");
+    for (Map.Entry<String, String> each : warned.entrySet()) {
+      String proposed = parameters(each.getKey());
+      assertThat(review(a, "{}", proposed).notes())
+          .singleElement()
+          .asString()
+          .contains(each.getValue());
+      assertThat(review(a, proposed, proposed).notes()).isEmpty();
+    }
+    for (String harmless : List.of("'c, B'", "'*'", "'nobody', 'synchronous_commit': 'local'")) {
+      assertThat(review(a, "{}", parameters(names + harmless)).notes()).isEmpty();
+    }
+    String stale = parameters(names + "'nobody'");
+    assertThat(review(a, "{\"synchronous_mode\": true, " + stale.substring(1), stale).notes())
+        .as("names come into force when the mode ends")
+        .hasSize(1);
+
+    a.sql("CREATE ROLE shop LOGIN PASSWORD 'word'");
+    Connection application = a.connect("shop", "word");
+    try (application) {
+      String agents = "host all postgres,rewinder all scram-sha-256";
+      assertThat(review(a, a.cluster, hba(agents, REPLICAS)).notes())
+          .singleElement()
+          .asString()
+          .contains("lock out an application", "admits shop to postgres");
+    }
   }
 
   @Test

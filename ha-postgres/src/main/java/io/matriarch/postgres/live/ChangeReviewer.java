@@ -12,6 +12,7 @@ import io.matriarch.postgres.live.ServerFacts.Sender;
 import io.matriarch.postgres.live.ServerFacts.Setting;
 import io.matriarch.postgres.parameters.ChangeEffects;
 import io.matriarch.postgres.parameters.ChangeFaults;
+import io.matriarch.postgres.parameters.ChangeHazards;
 import io.matriarch.postgres.parameters.HbaCheck;
 import io.matriarch.postgres.parameters.HbaClient;
 import io.matriarch.postgres.parameters.LibraryCheck;
@@ -91,7 +92,16 @@ public final class ChangeReviewer {
       if (run("pg_hba was", () -> faults.hba(hba))) {
         agentAccess();
         replicationAccess(members);
+        facts
+            .applications()
+            .forEach(
+                client ->
+                    lockout(role, client, "an application that is connected now")
+                        .ifPresent(notes::add));
       }
+      ChangeHazards hazards = new ChangeHazards(change, role, facts.usage());
+      hazards.refusals().forEach(problem -> refusals.add(problem.toString()));
+      hazards.warnings().forEach(problem -> notes.add(problem.toString()));
       notes.addAll(change.hidden(bare));
       List<String> reload = new ArrayList<>(change.files());
       SortedMap<String, ParameterChange> restart = new TreeMap<>();

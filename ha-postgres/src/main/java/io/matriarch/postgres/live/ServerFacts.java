@@ -2,6 +2,7 @@ package io.matriarch.postgres.live;
 
 import io.matriarch.postgres.PostgresConfig;
 import io.matriarch.postgres.instance.Instance;
+import io.matriarch.postgres.parameters.ChangeHazards.Usage;
 import io.matriarch.postgres.parameters.HbaClient;
 import io.matriarch.postgres.parameters.HbaClient.Password;
 import java.sql.Connection;
@@ -22,12 +23,15 @@ import java.util.Optional;
  * @param agent the agent's connection, as the server sees it
  * @param senders the connections of the replication role over TCP
  * @param passwords of the agent's roles, by name
+ * @param applications the other roles that are connected over TCP
  */
 record ServerFacts(
     Map<String, Setting> settings,
     HbaClient agent,
     List<Sender> senders,
-    Map<String, Password> passwords) {
+    Map<String, Password> passwords,
+    Usage usage,
+    List<HbaClient> applications) {
   private static final Duration WITHIN = Duration.ofSeconds(2);
   private static final String SETTINGS =
       """
@@ -44,6 +48,25 @@ record ServerFacts(
       SELECT rolname, CASE WHEN rolpassword IS NULL THEN 'NONE'
                            WHEN rolpassword LIKE 'md5%' THEN 'MD5' ELSE 'SCRAM' END
         FROM pg_authid WHERE rolname IN (?, ?, ?)
+      """;
+
+  private static final String COUNTS =
+      """
+      SELECT (SELECT count(*) FROM pg_replication_slots WHERE NOT temporary)
+           , (SELECT count(*) FROM pg_prepared_xacts)
+      """;
+
+  private static final String LOGICAL_SLOTS =
+      "SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT temporary";
+
+  private static final String STREAMS =
+      "SELECT application_name FROM pg_stat_replication WHERE state IN ('streaming', 'catchup')";
+
+  private static final String APPLICATIONS =
+      """
+      SELECT DISTINCT usename, datname, host(client_addr) FROM pg_stat_activity
+       WHERE client_addr IS NOT NULL AND datname IS NOT NULL AND usename NOT IN (?, ?, ?)
+       ORDER BY 1, 2, 3 LIMIT 200
       """;
 
   /** A row of {@code pg_settings}. */
@@ -67,7 +90,8 @@ record ServerFacts(
         // The change may be the remedy. The review says what it could not tell.
       }
     }
-    return new ServerFacts(Map.of(), HbaClient.agent(config), List.of(), Map.of());
+    return new ServerFacts(
+        Map.of(), HbaClient.agent(config), List.of(), Map.of(), Usage.UNKNOWN, List.of());
   }
 
   private static ServerFacts read(Connection session, PostgresConfig config) throws SQLException {
@@ -93,7 +117,21 @@ record ServerFacts(
     Map<String, Password> passwords = new HashMap<>();
     rows(session, PASSWORDS, config.superuser().user(), replication, config.rewind().user())
         .forEach(row -> passwords.put(row.get(0), Password.valueOf(row.get(1))));
-    return new ServerFacts(settings, agent, senders, passwords);
+    List<HbaClient> applications =
+        rows(session, APPLICATIONS, config.superuser().user(), replication, config.rewind().user())
+            .stream()
+            .map(row -> HbaClient.application(row.get(0), row.get(1), row.get(2)))
+            .toList();
+    return new ServerFacts(settings, agent, senders, passwords, usage(session), applications);
+  }
+
+  private static Usage usage(Connection session) throws SQLException {
+    List<String> counts = rows(session, COUNTS).get(0);
+    return new Usage(
+        rows(session, LOGICAL_SLOTS).stream().map(row -> row.get(0)).toList(),
+        Integer.parseInt(counts.get(0)),
+        Integer.parseInt(counts.get(1)),
+        Optional.of(rows(session, STREAMS).stream().map(row -> row.get(0)).toList()));
   }
 
   private static List<List<String>> rows(Connection session, String sql, String... parameters)

@@ -8,6 +8,7 @@ import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -72,6 +73,12 @@ public record HbaClient(
         config.access().socket()
             && !config.parameters().getOrDefault("unix_socket_directories", "/").isBlank();
     return local(config.superuser(), Optional.of(config.database()), socket, config.localHost());
+  }
+
+  /** A client over TCP that is taken to have any password or certificate that a line asks for. */
+  public static HbaClient application(String user, String database, String address) {
+    Credentials role = new Credentials(user, Optional.of("unknown"), Map.of("sslcert", "unknown"));
+    return new HbaClient(role, Optional.of(database), false, lookUp(address));
   }
 
   /** A connection from this machine to one of its own addresses. */
