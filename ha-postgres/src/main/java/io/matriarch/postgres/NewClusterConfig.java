@@ -1,6 +1,7 @@
 package io.matriarch.postgres;
 
 import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.ConfigChange;
 import io.matriarch.core.config.ConfigMerge;
 import io.matriarch.core.config.Json;
 import io.matriarch.postgres.parameters.EffectiveSettings;
@@ -78,10 +79,12 @@ final class NewClusterConfig {
    * @throws IllegalArgumentException a value that could not be used as it stands
    */
   String toJson(PostgresConfig server) {
+    // A node's credentials and a saved rolling restart are no settings of a cluster.
+    ConfigChange given = ConfigChange.of(ClusterConfig.DEFAULT).replace(document);
+    String json = given.without(given.secrets()).result().text();
     if (verbatim.isPresent()) {
-      return verbatim.get();
+      return json.equals(Json.compact(document)) ? verbatim.get() : json;
     }
-    String json = Json.compact(document);
     ClusterConfig config = ClusterConfig.parse(json);
     Stream.of(
             config.problems().stream().map(problem -> problem.refusal()),

@@ -1,111 +1,135 @@
 package io.matriarch.agent.client;
 
+import io.matriarch.core.config.ChangeJudge;
 import io.matriarch.core.config.ChangeReview;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.ConfigChange;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.MemberReview;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Tags;
 import io.matriarch.core.store.Expected;
 import io.matriarch.core.store.StoreDocument;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
- * Checks a change of the configuration and stores it, directly or through a member.
+ * Does what {@link ChangeJudge} decides about a change of the configuration, directly or through a
+ * member.
  *
  * @param route to the store or to members
  */
 record ConfigWriter(Route route) {
-  private static final int ATTEMPTS = 5;
   private static final String CONFLICT = "Config modification aborted due to concurrent changes";
   private static final String NONE = "the cluster has no valid configuration to be changed";
 
   /** Asks the members, if the change needs that. */
   ChangeReview review(ClusterState cluster, ConfigChange change) throws ClusterException {
-    return new ChangeReview(
-        refusals(cluster, change), MemberReviews.of(change, cluster, route.rest()));
+    return judge(cluster).review(change, ask(cluster, ChangeJudge.question(change)));
   }
 
   /** The review that decides. A forced change waits for nobody. */
   ChangeReview verdict(ClusterState cluster, ConfigChange change) throws ClusterException {
     return change.isForced()
-        ? new ChangeReview(refusals(cluster, change), new TreeMap<>())
+        ? judge(cluster).review(change, new TreeMap<>())
         : review(cluster, change);
   }
 
+  private SortedMap<NodeName, MemberReview> ask(ClusterState cluster, ConfigChange change)
+      throws ClusterException {
+    return MemberReviews.of(change, cluster, route.rest());
+  }
+
   /** The limits of Matriarch's members do not bind a cluster without one. */
-  private static List<String> refusals(ClusterState cluster, ConfigChange change) {
+  private static ChangeJudge judge(ClusterState cluster) {
     boolean limited =
         cluster
             .view()
             .map(view -> view.members().values())
             .filter(all -> all.isEmpty() || all.stream().anyMatch(MemberRecord::native_))
             .isPresent();
-    return limited ? change.refusals(UnaryOperator.identity()) : change.refusals();
+    Map<NodeName, Tags> streaming = new TreeMap<>();
+    cluster.members().stream()
+        .filter(member -> member.isStreaming() && !member.isLeader())
+        .forEach(member -> streaming.put(member.name(), member.tags()));
+    return new ChangeJudge(
+        streaming,
+        change -> limited ? change.force().refusals(UnaryOperator.identity()) : List.of());
   }
 
-  /** A conflict has changed nothing, so the patch is merged again into the newer document. */
-  Outcome patch(Map<String, ?> patch) throws ClusterException {
+  Outcome patch(Map<String, ?> given) throws ClusterException {
+    Map<String, ?> patch = ConfigChange.settings(given);
     if (patch.isEmpty()) {
       return Outcome.refused("the patch is empty; name a key");
     }
     Optional<Member> member = route.via();
-    if (member.flatMap(Member::published).filter(MemberRecord::native_).isPresent()) {
-      // This member runs the same checks, and those of its server. Patroni runs none.
+    if (member.flatMap(Member::published).filter(MemberRecord::native_).isPresent()
+        && ConfigChange.of(ClusterConfig.DEFAULT).patch(patch).secrets().isEmpty()) {
+      // This member decides itself, though an older one would store secrets. Patroni checks
+      // nothing.
       return route.rest().send(member.get(), route.rest().change("PATCH", patch, false));
     }
-    Optional<ChangeReview> asked = Optional.empty();
-    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+    return store(stored -> Optional.of(ConfigChange.of(stored).patch(patch)), Optional.of(patch));
+  }
+
+  Outcome apply(ConfigChange change) throws ClusterException {
+    return store(change::onto, Optional.empty());
+  }
+
+  /**
+   * A conflict has changed nothing, so the edit is made again from the newer document.
+   *
+   * @param edit empty if it does not fit that document
+   * @param patch the caller's, if it gave one
+   */
+  private Outcome store(
+      Function<ClusterConfig, Optional<ConfigChange>> edit, Optional<Map<String, ?>> patch)
+      throws ClusterException {
+    Optional<SortedMap<NodeName, MemberReview>> reviews = Optional.empty();
+    for (int attempt = 0; attempt < ChangeJudge.ATTEMPTS; attempt++) {
       ClusterState cluster = route.read();
-      boolean valid = cluster.hasConfig() && ClusterConfig.isUsable(cluster.config().text());
-      if (!valid && member.isEmpty()) {
+      if (!canChange(cluster, patch.isPresent())) {
         return Outcome.refused(NONE);
       }
-      ConfigChange change = ConfigChange.of(cluster.config()).patch(patch);
-      // The members are asked once. Each further wait would invite the next conflict.
-      ChangeReview review =
-          asked.isEmpty()
-              ? review(cluster, change)
-              : new ChangeReview(refusals(cluster, change), asked.get().members());
-      asked = Optional.of(review);
-      Optional<Outcome> outcome = write(cluster, change, review, Optional.of(patch));
+      Optional<ConfigChange> edited = edit.apply(cluster.config());
+      if (edited.isEmpty()) {
+        break;
+      }
+      ConfigChange change = edited.get();
+      if (change.isEmpty() && (patch.isEmpty() || route.store().isPresent())) {
+        return Outcome.done("Not changed");
+      }
+      ChangeJudge.Decision decision = judge(cluster).decide(change, reviews);
+      if (decision instanceof ChangeJudge.Ask ask) {
+        reviews = Optional.of(ask(cluster, ask.question()));
+        decision = judge(cluster).decide(change, reviews);
+      }
+      if (decision instanceof ChangeJudge.Refuse refuse) {
+        return Outcome.refused(refuse.review().refusals()).noting(refuse.review().notes());
+      }
+      Optional<Outcome> outcome = send(cluster, change, patch.or(change::asPatch));
       if (outcome.isPresent()) {
-        return outcome.get();
+        return outcome.get().noting(((ChangeJudge.Store) decision).notes());
       }
     }
     return Outcome.refused(CONFLICT);
   }
 
-  Outcome apply(ConfigChange change) throws ClusterException {
-    ClusterState cluster = route.read();
-    if (!cluster.hasConfig()) {
-      return Outcome.refused(NONE);
-    }
-    if (!cluster.configDocument().equals(change.before())) {
-      return Outcome.refused(CONFLICT);
-    }
-    return change.isEmpty()
-        ? Outcome.done("Not changed")
-        : write(cluster, change, verdict(cluster, change), change.asPatch())
-            .orElseGet(() -> Outcome.refused(CONFLICT));
+  /** A patch needs a document to merge into. A member that was named answers that itself. */
+  private boolean canChange(ClusterState cluster, boolean merges) {
+    return merges
+        ? route.via().isPresent()
+            || (cluster.hasConfig() && ClusterConfig.isUsable(cluster.config().text()))
+        : cluster.hasConfig();
   }
 
   /** Empty if the store's document has changed since the read. */
-  private Optional<Outcome> write(
-      ClusterState cluster,
-      ConfigChange change,
-      ChangeReview review,
-      Optional<Map<String, ?>> patch) {
-    Optional<Outcome> outcome =
-        review.refusals().isEmpty()
-            ? send(cluster, change, patch)
-            : Optional.of(Outcome.refused(review.refusals()));
-    return outcome.map(plain -> plain.noting(review.notes()));
-  }
-
   private Optional<Outcome> send(
       ClusterState cluster, ConfigChange change, Optional<Map<String, ?>> patch) {
     Optional<StoreSource> store = route.store();
@@ -115,9 +139,6 @@ record ConfigWriter(Route route) {
           route.send(
               cluster,
               route.rest().change(method, patch.orElse(change.after()), change.isForced())));
-    }
-    if (change.isEmpty()) {
-      return Optional.of(Outcome.done("Not changed"));
     }
     String version = cluster.view().flatMap(ClusterView::config).orElseThrow().version();
     return store

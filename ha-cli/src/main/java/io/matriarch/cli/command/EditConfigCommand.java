@@ -85,15 +85,16 @@ final class EditConfigCommand implements Runnable {
     if (cluster.view().config().isEmpty()) {
       throw new CtlException("The config key does not exist in the cluster " + cluster.name());
     }
-    Map<String, Object> before = cluster.state().configDocument();
+    Map<String, Object> before = ConfigChange.settings(cluster.state().configDocument());
     ConfigChange change = changed(cluster);
-    Map<String, Object> after = change.after();
+    Map<String, Object> after = ConfigChange.settings(change.after());
     String diff = DiffText.unified(YamlText.block(before), YamlText.block(after));
     if (diff.isEmpty()) {
       session.terminal().line("Not changed");
       return;
     }
-    if (!quiet) {
+    // A change with secrets is refused below, and the output may go to a log.
+    if (!quiet && change.secrets().isEmpty()) {
       session.terminal().line(session.terminal().isScreen() ? DiffText.coloured(diff) : diff);
     }
     new ChangeReport(session.terminal(), cluster, noCheck ? change.force() : change).check(dryRun);
@@ -132,7 +133,9 @@ final class EditConfigCommand implements Runnable {
     }
     if (!given) {
       return unchanged.replace(
-          mapping("edited text", session.terminal().edit(YamlText.block(unchanged.before()))));
+          mapping(
+              "edited text",
+              session.terminal().edit(YamlText.block(ConfigChange.settings(unchanged.before())))));
     }
     ConfigChange change = unchanged;
     if (replace.isPresent()) {

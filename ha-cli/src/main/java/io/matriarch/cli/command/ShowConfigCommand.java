@@ -1,6 +1,8 @@
 package io.matriarch.cli.command;
 
 import io.matriarch.cli.format.YamlText;
+import io.matriarch.core.config.ConfigChange;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -16,6 +18,7 @@ final class ShowConfigCommand implements Runnable {
 
   @Override
   public void run() {
-    session.terminal().line(YamlText.block(cluster.read(session).state().configDocument()));
+    Map<String, Object> stored = cluster.read(session).state().configDocument();
+    session.terminal().line(YamlText.block(ConfigChange.settings(stored)));
   }
 }

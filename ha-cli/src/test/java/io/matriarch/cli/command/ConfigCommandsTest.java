@@ -7,6 +7,7 @@ import io.matriarch.testkit.store.StoreKeys;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -49,6 +50,32 @@ class ConfigCommandsTest {
     batman.run(new FakeTerminal(yaml.replace("0640", "0600")), "edit-config", "--force");
     assertThat(stored()).contains("\"log_file_mode\":\"0600\"");
     assertThat(run(0, "show-config").printed()).contains("log_file_mode: '0600'");
+  }
+
+  @Test
+  void a_nodes_own_file_is_neither_stored_nor_shown() {
+    String before = stored();
+    String yaml = "postgresql: {authentication: {superuser: {password: s3cret}}}\n";
+    for (String way : List.of("--apply -", "--replace -", "--no-check --apply -")) {
+      FakeTerminal terminal = new FakeTerminal(yaml);
+
+      assertThat(batman.run(terminal, ("edit-config --force " + way).split(" "))).isEqualTo(1);
+      assertThat(terminal.printed() + terminal.errors())
+          .contains("superuser.password")
+          .doesNotContain("s3cret");
+    }
+    assertThat(stored()).isEqualTo(before);
+  }
+
+  @Test
+  void a_rolling_restart_is_no_setting() {
+    batman.write(StoreKeys.CONFIG, "{\"ttl\":30,\"rolling_restart\":{\"id\":\"new\"}}");
+    FakeTerminal saved = new FakeTerminal("{ttl: 40, rolling_restart: {id: old}}");
+
+    batman.run(saved, "edit-config", "--force", "--replace", "-");
+
+    assertThat(stored()).isEqualTo("{\"ttl\":40,\"rolling_restart\":{\"id\":\"new\"}}");
+    assertThat(run(0, "show-config").printed()).doesNotContain("rolling_restart");
   }
 
   @Test

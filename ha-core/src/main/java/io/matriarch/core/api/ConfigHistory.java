@@ -3,6 +3,7 @@ package io.matriarch.core.api;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.ConfigChange;
 import io.matriarch.core.config.Json;
+import io.matriarch.core.settings.Problem;
 import io.matriarch.core.settings.ValueText;
 import io.matriarch.core.wire.Timestamps;
 import java.time.Instant;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
@@ -33,7 +35,8 @@ import java.util.regex.Pattern;
  * <p>Immutable; nothing blocks.
  */
 public final class ConfigHistory {
-  private static final Set<String> STATE = Set.of("pause", "rolling_restart");
+  private static final Set<String> STATE = Set.of("pause", ConfigChange.RUN_KEY);
+  private static final String TAKEN_BACK = "taken_back";
   private static final int MOST_CHANGES = 20;
   private static final int MOST_CHARACTERS = 1 << 20;
 
@@ -56,11 +59,26 @@ public final class ConfigHistory {
    * @param seenAt when a member first saw it, by that member's clock
    * @param text a JSON object, with {@code ***} for secrets
    * @param changedSecrets the keys, in dots, of the masked values that came with this version
+   * @param takenBack the parameters that a rolling restart took back with this version, each with
+   *     the value that kept a server from starting; an empty text for one that was removed
    */
-  public record Version(Instant seenAt, String text, List<String> changedSecrets) {
-    /** Keeps a copy of the keys. */
+  public record Version(
+      Instant seenAt, String text, List<String> changedSecrets, Map<String, String> takenBack) {
+    /** Keeps copies. */
     public Version {
       changedSecrets = List.copyOf(changedSecrets);
+      takenBack = Collections.unmodifiableMap(new TreeMap<>(takenBack));
+    }
+
+    /**
+     * A version that takes nothing back.
+     *
+     * @param seenAt as there
+     * @param text as there
+     * @param changedSecrets as there
+     */
+    public Version(Instant seenAt, String text, List<String> changedSecrets) {
+      this(seenAt, text, changedSecrets, Map.of());
     }
 
     /** {@return a copy of the document} */
@@ -139,7 +157,17 @@ public final class ConfigHistory {
     List<String> secrets = new ArrayList<>();
     unmasked.ifPresent(last -> findSecrets("", last, read.get(), masked, secrets));
     List<Version> all = new ArrayList<>(versions);
-    append(all, new Version(now.truncatedTo(ChronoUnit.MILLIS), Json.compact(masked), secrets));
+    // A failed run stays in the store, so only the version that drops its values has taken them
+    // back.
+    Map<String, String> takenBack = takenBack(Json.object(stored).orElseThrow());
+    takenBack
+        .entrySet()
+        .removeIf(
+            bad ->
+                all.isEmpty() || has(masked, bad) || !has(all.get(all.size() - 1).document(), bad));
+    append(
+        all,
+        new Version(now.truncatedTo(ChronoUnit.MILLIS), Json.compact(masked), secrets, takenBack));
     return new ConfigHistory(all, read);
   }
 
@@ -149,8 +177,9 @@ public final class ConfigHistory {
    *
    * @param stored the present configuration
    * @param steps how many changes to undo
-   * @throws IllegalArgumentException the history is shorter, a former value was a secret, or a
-   *     standby cluster would be promoted or made. The message is one line with the remedy
+   * @throws IllegalArgumentException the history is shorter, a former value was a secret or was
+   *     taken back by a rolling restart, or a standby cluster would be promoted or made. The
+   *     message is one line with the remedy
    */
   public ConfigChange revert(ClusterConfig stored, int steps) {
     // The members may not have seen the last change yet.
@@ -167,6 +196,7 @@ public final class ConfigHistory {
     all.stream().skip(target + 1L).forEach(later -> secrets.addAll(later.changedSecrets()));
     ConfigChange none = ConfigChange.of(stored);
     Map<String, Object> present = none.before();
+    refuseTakenBack(all, target, present);
     Map<String, Object> former =
         restored("", all.get(target).document(), present, masked(present), secrets);
     STATE.stream().filter(present::containsKey).forEach(key -> former.put(key, present.get(key)));
@@ -177,6 +207,46 @@ public final class ConfigHistory {
               + " demote-cluster");
     }
     return change;
+  }
+
+  private static void refuseTakenBack(List<Version> all, int target, Map<String, Object> present) {
+    List<Map.Entry<String, String>> failed = new ArrayList<>();
+    all.stream().skip(target + 1L).forEach(later -> failed.addAll(later.takenBack().entrySet()));
+    for (Map.Entry<String, String> bad : failed) {
+      int good = target;
+      while (good >= 0 && has(all.get(good).document(), bad)) {
+        good--;
+      }
+      if (good < target && !has(present, bad)) {
+        String further =
+            good < 0
+                ? ""
+                : "go back %d steps to the version before it, or ".formatted(all.size() - 1 - good);
+        throw new IllegalArgumentException(
+            Problem.of(
+                    "postgresql.parameters." + bad.getKey(),
+                    bad.getValue(),
+                    "kept a server from starting, and is taken back already",
+                    further + "set it by hand")
+                .toString());
+      }
+    }
+  }
+
+  private static Map<String, String> takenBack(Map<String, Object> stored) {
+    return texts(section(stored.get(ConfigChange.RUN_KEY)).get(TAKEN_BACK));
+  }
+
+  private static Map<String, String> texts(Object section) {
+    Map<String, String> texts = new TreeMap<>();
+    section(section).forEach((key, value) -> texts.put(key, Objects.toString(value, "")));
+    return texts;
+  }
+
+  private static boolean has(Map<String, Object> document, Map.Entry<String, String> parameter) {
+    return texts(section(document.get("postgresql")).get("parameters"))
+        .getOrDefault(parameter.getKey(), "")
+        .equals(parameter.getValue());
   }
 
   /**
@@ -197,13 +267,15 @@ public final class ConfigHistory {
               Comparator.comparing((Version first) -> comesLater(first, rests))
                   .thenComparing(Version::seenAt));
       Set<String> secrets = new TreeSet<>();
+      Map<String, String> takenBack = new TreeMap<>();
       for (Deque<Version> rest : rests) {
         if (isSame(rest.getFirst(), next)) {
+          takenBack.putAll(rest.getFirst().takenBack());
           secrets.addAll(rest.removeFirst().changedSecrets());
         }
       }
       rests.removeIf(Deque::isEmpty);
-      append(merged, new Version(next.seenAt(), next.text(), List.copyOf(secrets)));
+      append(merged, new Version(next.seenAt(), next.text(), List.copyOf(secrets), takenBack));
     }
     return new ConfigHistory(merged, Optional.empty());
   }
@@ -216,6 +288,9 @@ public final class ConfigHistory {
       json.put("seen_at", Timestamps.text(version.seenAt().atOffset(ZoneOffset.UTC)));
       json.put("config", version.document());
       json.put("changed_secrets", version.changedSecrets());
+      if (!version.takenBack().isEmpty()) {
+        json.put(TAKEN_BACK, version.takenBack());
+      }
       all.add(json);
     }
     return Json.compact(Map.of("versions", all));
@@ -242,7 +317,13 @@ public final class ConfigHistory {
     return Timestamps.parse(String.valueOf(fields.get("seen_at")))
         .flatMap(Timestamps.Parsed::offset)
         .filter(at -> fields.get("config") instanceof Map)
-        .map(at -> new Version(at.toInstant(), Json.compact(fields.get("config")), secrets));
+        .map(
+            at ->
+                new Version(
+                    at.toInstant(),
+                    Json.compact(fields.get("config")),
+                    secrets,
+                    texts(fields.get(TAKEN_BACK))));
   }
 
   private static void append(List<Version> all, Version next) {

@@ -20,8 +20,11 @@ import java.util.stream.Stream;
  *
  * @param own the refusals for which no member has to be asked
  * @param members each member's judgement; none if {@link #isNeeded} is false
+ * @param warnings those for which no member has to be asked, such as that the change ends all
+ *     writes
  */
-public record ChangeReview(List<String> own, SortedMap<NodeName, MemberReview> members) {
+public record ChangeReview(
+    List<String> own, SortedMap<NodeName, MemberReview> members, List<String> warnings) {
   /** The longest wait for the members, who are asked all at once. */
   public static final Duration WITHIN = Duration.ofSeconds(6);
 
@@ -29,6 +32,17 @@ public record ChangeReview(List<String> own, SortedMap<NodeName, MemberReview> m
   public ChangeReview {
     own = List.copyOf(own);
     members = Collections.unmodifiableSortedMap(new TreeMap<>(members));
+    warnings = List.copyOf(warnings);
+  }
+
+  /**
+   * A judgement whose only warnings are the members'.
+   *
+   * @param own as there
+   * @param members as there
+   */
+  public ChangeReview(List<String> own, SortedMap<NodeName, MemberReview> members) {
+    this(own, members, List.of());
   }
 
   /**
@@ -38,6 +52,11 @@ public record ChangeReview(List<String> own, SortedMap<NodeName, MemberReview> m
    * @param change not stored yet
    */
   public static boolean isNeeded(ConfigChange change) {
+    // The operator's own names come into force when the agents stop setting them.
+    if (change.stored().synchronous().mode() != change.result().synchronous().mode()
+        && change.result().text().contains("synchronous_standby_names")) {
+      return true;
+    }
     Map<String, Object> before = change.before();
     Map<String, Object> after = change.after();
     return Stream.concat(before.entrySet().stream(), after.entrySet().stream())
@@ -51,21 +70,16 @@ public record ChangeReview(List<String> own, SortedMap<NodeName, MemberReview> m
    */
   public List<String> refusals() {
     List<String> lines = new ArrayList<>(own);
-    grouped(MemberReview::refusals).stream().filter(line -> !isTold(line)).forEach(lines::add);
+    lines.addAll(grouped(MemberReview::refusals, own));
     return List.copyOf(lines);
-  }
-
-  /** The caller and a member may have different words for one wrong value. */
-  private boolean isTold(String line) {
-    String place = line.substring(0, line.indexOf(": ") + 1);
-    return !place.isEmpty() && own.stream().anyMatch(told -> told.startsWith(place));
   }
 
   /** {@return one line for each warning, and for each reason why members were not asked} */
   public List<String> notes() {
-    List<String> refused = members.values().stream().flatMap(m -> m.refusals().stream()).toList();
-    List<String> lines =
-        grouped(member -> member.notes().stream().filter(n -> !refused.contains(n)).toList());
+    List<String> told = new ArrayList<>(warnings);
+    members.values().forEach(member -> told.addAll(member.refusals()));
+    List<String> lines = new ArrayList<>(warnings);
+    lines.addAll(grouped(MemberReview::notes, told));
     namesBy(member -> member.notAsked().stream().toList())
         .forEach((why, names) -> lines.add("not checked by " + names + ": " + why));
     return List.copyOf(lines);
@@ -85,10 +99,11 @@ public record ChangeReview(List<String> own, SortedMap<NodeName, MemberReview> m
     return restarts;
   }
 
-  private List<String> grouped(Function<MemberReview, List<String>> part) {
-    List<String> lines = new ArrayList<>();
-    namesBy(part).forEach((line, names) -> lines.add(line + " (" + names + ")"));
-    return lines;
+  private List<String> grouped(Function<MemberReview, List<String>> part, List<String> told) {
+    return namesBy(part).entrySet().stream()
+        .filter(line -> !told.contains(line.getKey()))
+        .map(line -> line.getKey() + " (" + line.getValue() + ")")
+        .toList();
   }
 
   private Map<String, String> namesBy(Function<MemberReview, List<String>> part) {

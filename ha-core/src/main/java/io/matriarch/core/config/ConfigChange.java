@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 
 /**
@@ -16,6 +18,12 @@ import java.util.function.UnaryOperator;
  * <p>Immutable; nothing blocks.
  */
 public final class ConfigChange {
+  /**
+   * The key under which the document holds the state of a rolling restart. It is no setting: a
+   * change keeps the stored value, whatever the edit says.
+   */
+  public static final String RUN_KEY = "rolling_restart";
+
   private final ClusterConfig before;
   private final ClusterConfig after;
   private final boolean forced;
@@ -51,8 +59,65 @@ public final class ConfigChange {
    * @param document maps, lists, text, numbers and booleans
    */
   public ConfigChange replace(Map<String, ?> document) {
+    Map<String, Object> next = new LinkedHashMap<>(document);
+    Object run = before().get(RUN_KEY);
+    next.compute(RUN_KEY, (key, edited) -> run);
     return new ConfigChange(
-        before, ClusterConfig.parse(Json.compact(document), before.mixed()), forced);
+        before, ClusterConfig.parse(Json.compact(next), before.mixed()), forced);
+  }
+
+  /**
+   * {@return the same change of a newer document; empty if a setting has changed meanwhile} The
+   * progress of a rolling restart is no conflict.
+   *
+   * @param stored the configuration as it was read last
+   */
+  public Optional<ConfigChange> onto(ClusterConfig stored) {
+    return settings(document(stored.text())).equals(settings(before()))
+        ? Optional.of(new ConfigChange(stored, stored, forced).replace(after()))
+        : Optional.empty();
+  }
+
+  /**
+   * {@return a copy of a document without {@link #RUN_KEY}}
+   *
+   * @param document a dynamic configuration, or a patch of one
+   */
+  public static Map<String, Object> settings(Map<String, ?> document) {
+    Map<String, Object> settings = new LinkedHashMap<>(document);
+    settings.remove(RUN_KEY);
+    return settings;
+  }
+
+  /**
+   * {@return the rest of this change} The keys with these problems stay as they are stored.
+   *
+   * @param problems some of {@link #problems}
+   */
+  public ConfigChange without(List<ConfigProblem> problems) {
+    return problems.isEmpty() ? this : replace(without(paths(problems), "", before(), after()));
+  }
+
+  private static Map<String, Object> without(
+      Set<String> paths, String prefix, Map<String, Object> before, Map<String, Object> after) {
+    Map<String, Object> rest = new LinkedHashMap<>(after);
+    after.forEach(
+        (key, value) -> {
+          String path = prefix + ConfigKeys.printable(key);
+          if (paths.contains(path)) {
+            rest.compute(key, (same, wrong) -> before.get(key));
+          } else {
+            Map<String, Object> old = Json.asObject(before.get(key)).orElse(Map.of());
+            Json.asObject(value)
+                .ifPresent(section -> rest.put(key, without(paths, path + ".", old, section)));
+          }
+        });
+    return rest;
+  }
+
+  /** Read as the result is: the caller's copy may have last good values in place of stored ones. */
+  ClusterConfig stored() {
+    return ClusterConfig.parse(before.text(), before.mixed());
   }
 
   /** {@return the same change, without refusals for unusable values} Members leave those out. */
@@ -102,24 +167,47 @@ public final class ConfigChange {
    * tool's.
    */
   public List<ConfigProblem> problems() {
-    List<ConfigProblem> old = problemsOf(before);
-    return problemsOf(after).stream().filter(each -> !old.contains(each)).toList();
+    List<ConfigProblem> ofKeys = new ArrayList<>(ConfigKeys.problems(after()));
+    List<ConfigProblem> old = new ArrayList<>(ConfigKeys.problems(before()));
+    old.retainAll(ofKeys);
+    ofKeys.removeAll(old);
+    // The reader knows what members use instead, so its word counts. The table knows the spellings.
+    Set<String> leftToTable = paths(old);
+    leftToTable.add("synchronous_mode");
+    List<ConfigProblem> all = new ArrayList<>(after.problems());
+    all.removeAll(before.problems());
+    all.removeIf(read -> leftToTable.contains(read.path()));
+    List<ConfigProblem> secrets = secrets();
+    all.addAll(secrets);
+    Set<String> told = paths(all);
+    // A node's section, such as ctl, is no typo.
+    secrets.forEach(secret -> told.add(secret.path().split("\\.", -1)[0]));
+    ofKeys.stream().filter(each -> !told.contains(each.path())).forEach(all::add);
+    return List.copyOf(all);
   }
 
-  private static List<ConfigProblem> problemsOf(ClusterConfig config) {
-    List<ConfigProblem> ofKeys = ConfigKeys.problems(document(config.text()));
-    List<ConfigProblem> all = new ArrayList<>(config.problems());
-    all.removeIf(read -> ofKeys.stream().anyMatch(key -> key.path().equals(read.path())));
-    all.addAll(ofKeys);
-    return all;
+  /**
+   * {@return those of the problems that are credentials of a node's own file} A change with one is
+   * not stored even if it is forced.
+   */
+  public List<ConfigProblem> secrets() {
+    return LocalKeys.unusedSecrets(before(), after());
+  }
+
+  private static Set<String> paths(List<ConfigProblem> problems) {
+    return new TreeSet<>(problems.stream().map(ConfigProblem::path).toList());
+  }
+
+  /** The problems that keep this change out of the store. */
+  List<ConfigProblem> refused() {
+    return forced
+        ? secrets()
+        : problems().stream().filter(each -> each.kind() == ConfigProblem.Kind.UNUSABLE).toList();
   }
 
   /** {@return one line for each new value that no member can use; none if the change is forced} */
   public List<String> refusals() {
-    return problems().stream()
-        .filter(problem -> !forced && problem.kind() == ConfigProblem.Kind.UNUSABLE)
-        .map(ConfigProblem::refusal)
-        .toList();
+    return forced ? List.of() : refused().stream().map(ConfigProblem::refusal).toList();
   }
 
   /**

@@ -6,99 +6,33 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * Finds the mistakes in a document that is about to be stored: wrong values of Matriarch's own
- * keys, and keys that are misspelt or in the wrong section. Any other unknown key passes, because
- * other tools keep theirs in the same document. PostgreSQL judges its own parameters.
+ * Finds the mistakes in a document that is about to be stored: wrong values of the {@link
+ * DynamicKeys}, and keys that are misspelt or in the wrong section. Any other unknown key passes,
+ * because other tools keep theirs in the same document. PostgreSQL judges its own parameters.
  */
 final class ConfigKeys {
-  /** Checks one value, which is not null. */
-  private interface Check {
-    void of(ConfigKeys found, String path, Object value);
-  }
+  private static final Map<String, String> TOP = DynamicKeys.below("");
+  private static final Map<String, String> POSTGRESQL = DynamicKeys.below("postgresql.");
 
-  /** Also for the keys that {@link ClusterConfigReader} checks in every document. */
-  private static final Check ANY = (found, path, value) -> {};
-
-  private static final Check FLAG = ConfigKeys::flag;
-  private static final Check TEXT = ConfigKeys::text;
-  private static final Check SECONDS = (found, path, value) -> found.time(path, value, "s");
-  private static final Check SLOT_TYPE = oneOf("physical", "logical");
-
-  private static final Map<String, Check> SLOT =
-      keys(
-          Map.of(
-              "type", SLOT_TYPE,
-              "database plugin", TEXT,
-              "cluster_type", oneOf("primary", "standby")));
-
-  private static final Map<String, Check> IGNORED_SLOT =
-      keys(Map.of("type", SLOT_TYPE, "name database plugin", TEXT));
-
-  private static final Map<String, Check> STANDBY_CLUSTER =
-      keys(
-          Map.of(
-              "port create_replica_methods create_replica_method", ANY,
-              "host primary_slot_name restore_command archive_cleanup_command", TEXT,
-              "recovery_min_apply_delay", (found, path, value) -> found.time(path, value, "ms")));
-
-  private static final Map<String, Check> POSTGRESQL =
-      keys(
-          Map.of(
-              "use_slots use_pg_rewind",
-              FLAG,
-              "pg_ctl_timeout",
-              SECONDS,
-              "custom_conf pre_promote before_stop",
-              TEXT,
-              "create_replica_methods create_replica_method basebackup rewind",
-              ANY,
-              withRoles("parameters"),
-              ConfigKeys::parameters,
-              withRoles("pg_hba") + " " + withRoles("pg_ident"),
-              ConfigKeys::lines,
-              "callbacks",
-              section(keys(Map.of("on_start on_stop on_restart on_reload on_role_change", TEXT))),
-              "recovery_conf",
-              section(
-                  keys(
-                      Map.of(
-                          "restore_command archive_cleanup_command recovery_end_command"
-                              + " recovery_min_apply_delay",
-                          TEXT)))));
-
-  private static final Map<String, Check> TOP =
-      keys(
-          Map.of(
-              """
-              ttl loop_wait retry_timeout maximum_lag_on_failover check_timeline pause citus
-              primary_start_timeout primary_hang_timeout max_timelines_history failsafe_mode
-              fast_failover fast_failover_scale rolling_restart
-              """,
-              ANY,
-              "synchronous_mode_strict synchronous_hide_unconfirmed drop_unmanaged_slots",
-              FLAG,
-              "master_start_timeout synchronous_node_count maximum_lag_on_syncnode",
-              ConfigKeys::number,
-              "primary_stop_timeout master_stop_timeout primary_race_backoff member_slots_ttl"
-                  + " primary_drain_timeout",
-              SECONDS,
-              "archive_patience archive_keep_size archive_gap_dismissed",
-              ConfigKeys::archive,
-              "synchronous_mode",
-              ConfigKeys::synchronousMode,
-              "slots permanent_slots permanent_replication_slots",
-              ConfigKeys::slots,
-              "ignore_slots",
-              ConfigKeys::ignoredSlots,
-              "standby_cluster",
-              ConfigKeys::standbyCluster,
-              "postgresql",
-              section(POSTGRESQL)));
+  private static final String SINGLE = "single";
+  private static final String SLOT_TYPE = "word physical logical";
+  private static final Map<String, String> SLOT =
+      Map.of(
+          "type",
+          SLOT_TYPE,
+          "database",
+          SINGLE,
+          "plugin",
+          SINGLE,
+          "cluster_type",
+          "word primary standby");
+  private static final Map<String, String> IGNORED_SLOT =
+      Map.of("type", SLOT_TYPE, "name", SINGLE, "database", SINGLE, "plugin", SINGLE);
 
   /**
    * The parameters of PostgreSQL that operators set, by family. Words that another tool may use as
@@ -140,14 +74,43 @@ final class ConfigKeys {
   static List<ConfigProblem> problems(Map<String, Object> document) {
     ConfigKeys found = new ConfigKeys(document.containsKey("postgresql"));
     found.visit("", document, TOP);
+    found.problems.addAll(LocalKeys.wholeFile(document));
     return found.problems;
   }
 
-  private void visit(String prefix, Map<String, Object> section, Map<String, Check> known) {
+  /** Those of one value. */
+  static List<ConfigProblem> problems(String path, String check, Object value) {
+    ConfigKeys found = new ConfigKeys(true);
+    found.check(path, check, value);
+    return found.problems;
+  }
+
+  private void check(String path, String check, Object value) {
+    List<String> words = List.of(check.split(" ", -1));
+    switch (words.get(0)) {
+      case "any" -> {}
+      case "flag" -> flag(path, value);
+      case SINGLE -> text(path, value);
+      case "int" -> number(path, value, Quantity.PLAIN, words.get(1));
+      case "seconds" -> number(path, value, Quantity.SECONDS, words.get(1));
+      case "milliseconds" -> number(path, value, Quantity.MILLISECONDS, words.get(1));
+      case "size" -> number(path, value, Quantity.SIZE, words.get(1));
+      case "lsn" -> lsn(path, value);
+      case "word" -> word(path, value, words.subList(1, words.size()));
+      case "lines" -> lines(path, value);
+      case "map" -> section(path, value);
+      case "parameters" -> parameters(path, value);
+      case "slots" -> slots(path, value);
+      case "matchers" -> ignoredSlots(path, value);
+      default -> throw new IllegalArgumentException(check);
+    }
+  }
+
+  private void visit(String prefix, Map<String, Object> section, Map<String, String> known) {
     section.forEach(
         (key, value) -> {
           if (value != null && known.containsKey(key)) {
-            known.get(key).of(this, prefix + key, value);
+            check(prefix + key, known.get(key), value);
           } else if (value != null && !isReplicaMethod(prefix, value)) {
             unknown(prefix, key, value, known.keySet());
           }
@@ -197,37 +160,32 @@ final class ConfigKeys {
     }
   }
 
-  private void number(String path, Object value) {
-    if (Values.integer(value, "").isEmpty()) {
-      add(path, value, "is not a usable number", "write a plain number");
+  /** A kind of number, with the words for a value that is none. */
+  private record Quantity(String unit, String spoken, String wrong, String remedy) {
+    static final Quantity PLAIN =
+        new Quantity("", "", "is not a usable number", "write a plain number");
+    static final Quantity SECONDS =
+        new Quantity("s", " seconds", "is not a time", "write e.g. 30s or 30min");
+    static final Quantity MILLISECONDS = new Quantity("ms", " ms", SECONDS.wrong, SECONDS.remedy);
+    static final Quantity SIZE =
+        new Quantity("MB", " MB", "is not a size", "write for example 2GB");
+  }
+
+  private void number(String path, Object value, Quantity of, String range) {
+    OptionalLong number = Values.integer(value, of.unit());
+    String[] ends = range.split("\\.\\.", -1);
+    long most = ends[1].isEmpty() ? Long.MAX_VALUE : Long.parseLong(ends[1]);
+    if (number.isEmpty()) {
+      add(path, value, of.wrong(), of.remedy());
+    } else if (number.getAsLong() < Long.parseLong(ends[0]) || number.getAsLong() > most) {
+      String allowed = ends[1].isEmpty() ? "at least " + ends[0] : ends[0] + " to " + most;
+      add(path, value, "is out of range", "use " + allowed + of.spoken());
     }
   }
 
-  private void time(String path, Object value, String unit) {
-    if (Values.integer(value, unit).isEmpty()) {
-      add(path, value, "is not a time", "write e.g. 30s or 30min");
-    }
-  }
-
-  private void archive(String path, Object value) {
-    switch (path) {
-      case "archive_patience" -> {
-        long seconds = Values.integer(value, "s").orElse(0);
-        if (seconds < 1 || seconds >= 86_400) {
-          add(path, value, "is not a usable time", "use 1 second to less than a day");
-        }
-      }
-      case "archive_keep_size" -> {
-        long megabytes = Values.integer(value, "MB").orElse(-1);
-        if (megabytes < 0 || megabytes > Integer.MAX_VALUE) {
-          add(path, value, "is not a size", "write for example 2GB");
-        }
-      }
-      default -> {
-        if (!value.toString().matches("\\p{XDigit}{1,8}/\\p{XDigit}{1,8}")) {
-          add(path, value, "is not an LSN", "write the gap's end that check names");
-        }
-      }
+  private void lsn(String path, Object value) {
+    if (!value.toString().matches("\\p{XDigit}{1,8}/\\p{XDigit}{1,8}")) {
+      add(path, value, "is not an LSN", "write the gap's end that check names");
     }
   }
 
@@ -243,15 +201,24 @@ final class ConfigKeys {
     }
   }
 
-  private void synchronousMode(String path, Object value) {
-    if (Values.bool(value).isEmpty() && !value.toString().equalsIgnoreCase("quorum")) {
-      notOneOf(path, value, List.of("on", "off", "quorum"));
+  /** A key that takes {@code on} takes every spelling of a boolean, and ignores case. */
+  private void word(String path, Object value, List<String> words) {
+    String given = value.toString();
+    boolean known =
+        words.contains("on")
+            ? Values.bool(value).isPresent() || words.contains(given.toLowerCase(Locale.ROOT))
+            : words.contains(given);
+    if (!known) {
+      notOneOf(path, value, words.stream().filter(word -> !word.matches("true|false")).toList());
     }
   }
 
-  /** The reader refuses what is no section; {@code false} and an empty text switch it off. */
-  private void standbyCluster(String path, Object value) {
-    Json.asObject(value).ifPresent(section -> visit(path + ".", section, STANDBY_CLUSTER));
+  private void section(String path, Object value) {
+    // The reader judges a standby_cluster that is no section: false and an empty text switch it
+    // off.
+    if (value instanceof Map || !path.equals("standby_cluster")) {
+      visit(path + ".", object(path, value), DynamicKeys.below(path + "."));
+    }
   }
 
   private void parameters(String path, Object value) {
@@ -337,11 +304,16 @@ final class ConfigKeys {
     problems.add(
         new ConfigProblem(
             ConfigProblem.Kind.UNUSABLE,
-            path.replaceAll("\\p{Cntrl}", "?"),
+            printable(path),
             word ? value.toString() : "...",
             wrong,
             "the last good value",
             remedy));
+  }
+
+  /** A path as a problem has it. */
+  static String printable(String path) {
+    return path.replaceAll("\\p{Cntrl}", "?");
   }
 
   private static boolean isNested(Object value) {
@@ -350,29 +322,6 @@ final class ConfigKeys {
 
   private static String didYouMean(String meant) {
     return "did you mean " + meant + "?";
-  }
-
-  private static Check oneOf(String... words) {
-    return (found, path, value) -> {
-      if (!List.of(words).contains(value.toString())) {
-        found.notOneOf(path, value, List.of(words));
-      }
-    };
-  }
-
-  private static Check section(Map<String, Check> known) {
-    return (found, path, value) -> found.visit(path + ".", found.object(path, value), known);
-  }
-
-  private static String withRoles(String key) {
-    return "%1$s %1$s_primary %1$s_replica %1$s_standby_leader".formatted(key);
-  }
-
-  /** Each key of the table is several names with blanks between them. */
-  private static Map<String, Check> keys(Map<String, Check> table) {
-    Map<String, Check> checks = new TreeMap<>();
-    table.forEach((names, check) -> words(names).forEach(name -> checks.put(name, check)));
-    return Map.copyOf(checks);
   }
 
   private static Set<String> words(String text) {

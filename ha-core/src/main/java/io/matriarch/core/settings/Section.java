@@ -1,5 +1,7 @@
 package io.matriarch.core.settings;
 
+import io.matriarch.core.config.ConfigProblem;
+import io.matriarch.core.config.DynamicKeys;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Values;
 import java.time.Duration;
@@ -84,6 +86,19 @@ public final class Section {
   public Optional<Object> value(String key) {
     read.add(key);
     return Optional.ofNullable(values.get(key));
+  }
+
+  /** A value of the dynamic configuration, if {@link DynamicKeys} allows it. */
+  public Optional<Object> checked(String key) {
+    Optional<ConfigProblem> problem =
+        value(key).flatMap(value -> DynamicKeys.problem(path(key), value));
+    problem.ifPresent(found -> refuse(key, found.wrong(), found.remedy()));
+    return value(key).filter(any -> problem.isEmpty());
+  }
+
+  /** Likewise for an integer in the unit that the table has for it, such as {@code s}. */
+  public OptionalLong checked(String key, String unit) {
+    return Values.integer(checked(key).orElse(""), unit);
   }
 
   /** All values, unchecked. Everything below counts as read. */

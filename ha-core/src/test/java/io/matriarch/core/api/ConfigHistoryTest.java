@@ -2,6 +2,7 @@ package io.matriarch.core.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.matriarch.core.api.ConfigHistory.Change;
 import io.matriarch.core.api.ConfigHistory.Difference;
@@ -129,6 +130,23 @@ class ConfigHistoryTest {
     ConfigHistory merged = ConfigHistory.merge(List.of(all, seen(2, "{'ttl':1}", "{'ttl':3}")));
 
     assertThat(merged.versions()).isEqualTo(all.versions());
+  }
+
+  @Test
+  void aRevertDoesNotRestoreAValueThatWasTakenBack() {
+    String form = "{'postgresql':{'parameters':{'shared_buffers':'%s','work_mem':%d}}%s}";
+    String run = ",'rolling_restart':{'state':'failed','taken_back':{'shared_buffers':'9TB'}}";
+    String good = form.formatted("1GB", 64, "");
+    String bad = form.formatted("9TB", 128, "");
+    String back = form.formatted("1GB", 128, run);
+    ConfigHistory kept = ConfigHistory.parse(seen(0, good, bad, back).toJson()).orElseThrow();
+    String flushed = back.replace(run, "");
+    ConfigHistory merged = ConfigHistory.merge(List.of(seen(0, good, bad, flushed), kept));
+
+    assertThatThrownBy(() -> revert(merged, flushed, 1))
+        .hasMessageContainingAll("shared_buffers: '9TB'", "go back 2 steps");
+    assertThat(revert(merged, flushed, 2)).isEqualTo(json(good));
+    assertThat(revert(merged, form.formatted("2GB", 128, run), 1)).isEqualTo(json(back));
   }
 
   private static String[] many(String filling) {

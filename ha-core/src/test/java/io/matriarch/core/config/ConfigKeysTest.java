@@ -26,7 +26,10 @@ class ConfigKeysTest {
           {'member_slots_ttl':'30 minutes'}                 | member_slots_ttl:                    | write e.g. 30s or 30min
           {'archive_gap_dismissed':'banana'}                | archive_gap_dismissed: 'banana'      | that check names
           {'archive_keep_size':'much'}                      | archive_keep_size: 'much'            | write for example 2GB
-          {'archive_patience':0}                            | archive_patience: '0'                | less than a day
+          {'archive_patience':0}                            | archive_patience: '0'                | use 1 to 86399 seconds
+          {'primary_drain_timeout':'2min'}                  | primary_drain_timeout: '2min'        | use 0 to 60 seconds
+          {'member_slots_ttl':-1}                           | member_slots_ttl: '-1'               | use at least 0 seconds
+          {'scope':'a','postgresql':{'data_dir':'/d'}}      | postgresql.data_dir:                 | below bootstrap.dcs
           {'work_mem':'8MB'}                                | work_mem: '8MB'                      | did you mean postgresql.parameters.work_mem?
           {'max_connections':200,'postgresql':{}}           | max_connections: '200'               | did you mean postgresql.parameters.max_connections?
           {'postgresql':{'wal_level':'logical'}}            | postgresql.wal_level: 'logical'      | did you mean postgresql.parameters.wal_level?

@@ -3,6 +3,7 @@ package io.matriarch.postgres.instance;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.settings.LastGoodValues;
+import io.matriarch.core.settings.Problem;
 import io.matriarch.postgres.parameters.ConfigurationFiles;
 import io.matriarch.postgres.parameters.EffectiveSettings;
 import io.matriarch.postgres.parameters.LocalConfig;
@@ -52,12 +53,13 @@ public final class InstanceState {
 
   /** Takes over a cluster's configuration, and whatever the node's own says now. */
   public synchronized EffectiveSettings configure(String newest) {
-    LastGoodValues<String> good = withLastGoodValues(newest);
-    good.problems().stream()
+    LastGoodValues<Problem> good = withLastGoodValues(newest);
+    List<String> lines = good.problems().stream().map(Problem::toString).toList();
+    lines.stream()
         .filter(line -> !ignored.contains(line))
         .forEach(line -> LOG.warn("ignored: {}", line));
     stored = newest;
-    ignored = good.problems();
+    ignored = lines;
     settings = EffectiveSettings.merge(local.get(), good.document());
     return settings;
   }
@@ -73,14 +75,14 @@ public final class InstanceState {
   }
 
   /** A new member remembers no last good values, but its clone has those of its source. */
-  public LastGoodValues<String> withLastGoodValues(String clusterConfig) {
-    Function<String, List<String>> problems =
-        text -> EffectiveSettings.merge(local.get(), text).problems();
+  public LastGoodValues<Problem> withLastGoodValues(String clusterConfig) {
+    Function<String, List<Problem>> problems =
+        text -> EffectiveSettings.merge(local.get(), text).unusable();
     List<String> earlier =
         problems.apply(clusterConfig).isEmpty()
             ? List.of()
             : List.of(settings.clusterConfig(), lastSeen(local));
-    return LastGoodValues.of(clusterConfig, earlier, problems, line -> line.split(": ", 2)[0]);
+    return LastGoodValues.of(clusterConfig, earlier, problems, Problem::path);
   }
 
   /** True if the data were found to have what the leader has not. */

@@ -116,7 +116,7 @@ public final class ConfigurationFiles {
 
   /** Throws if a change was left out only because the server did not judge it in time. */
   public void requireChecked() throws ResourceException {
-    if (ignored().stream().anyMatch(line -> line.contains(UsableSettings.NOT_CHECKED))) {
+    if (check.hasPostponed()) {
       throw new ResourceException("a change " + UsableSettings.NOT_CHECKED);
     }
   }

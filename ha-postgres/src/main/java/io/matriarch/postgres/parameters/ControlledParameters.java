@@ -49,12 +49,19 @@ public final class ControlledParameters {
    *
    * @param defaultValue value without an acceptable one
    * @param wanted what an acceptable value is, for people
+   * @param words the acceptable values, if they are no numbers
    * @param accepted the value as the server gets it; empty if it is not acceptable
    */
   private record Rule(
-      String defaultValue, String wanted, Function<Object, Optional<String>> accepted) {
+      String defaultValue,
+      String wanted,
+      List<String> words,
+      Function<Object, Optional<String>> accepted) {
+    Rule(String defaultValue, List<String> words, Function<Object, Optional<String>> accepted) {
+      this(defaultValue, String.join(" or ", words), words, accepted);
+    }
+
     String remedy(Object asked) {
-      List<String> words = wanted.contains(" or ") ? List.of(wanted.split(" or ", -1)) : List.of();
       return ParameterFault.meant(asked.toString(), words, "write e.g. " + defaultValue);
     }
   }
@@ -62,16 +69,20 @@ public final class ControlledParameters {
   private static Map<String, Rule> rules() {
     Map<String, Rule> rules = new LinkedHashMap<>();
     rules.put(
-        "wal_level", new Rule("replica", "replica or logical", ControlledParameters::walLevel));
-    rules.put("hot_standby", new Rule("on", "on", value -> onOff(value).filter("on"::equals)));
+        "wal_level",
+        new Rule("replica", List.of("replica", "logical"), ControlledParameters::walLevel));
+    rules.put(
+        "hot_standby", new Rule("on", "on", List.of(), value -> onOff(value).filter("on"::equals)));
     rules.put("max_connections", number(25, MOST, 100));
     rules.put("max_wal_senders", number(3, MOST, 10));
     rules.put("max_prepared_transactions", number(0, MOST, 0));
     rules.put("max_locks_per_transaction", number(32, Integer.MAX_VALUE, 64));
-    rules.put("track_commit_timestamp", new Rule("off", "on or off", ControlledParameters::onOff));
+    rules.put(
+        "track_commit_timestamp",
+        new Rule("off", List.of("on", "off"), ControlledParameters::onOff));
     rules.put("max_replication_slots", number(4, MOST, 10));
     rules.put("max_worker_processes", number(2, MOST, 8));
-    rules.put("wal_log_hints", new Rule("on", "on or off", ControlledParameters::onOff));
+    rules.put("wal_log_hints", new Rule("on", List.of("on", "off"), ControlledParameters::onOff));
     rules.put(FILE_ONLY, number("MB", 16, Integer.MAX_VALUE, 128));
     rules.put(SEGMENTS, number(1, Integer.MAX_VALUE / 16, 8));
     return Collections.unmodifiableMap(rules);
@@ -85,6 +96,7 @@ public final class ControlledParameters {
     return new Rule(
         defaultValue + unit,
         "a number from " + least + unit + " to " + most + unit,
+        List.of(),
         value -> {
           OptionalLong number = Values.integer(value, unit);
           return number.isPresent() && number.getAsLong() >= least && number.getAsLong() <= most

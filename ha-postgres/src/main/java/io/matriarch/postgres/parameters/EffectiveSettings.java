@@ -24,7 +24,7 @@ import java.util.TreeMap;
  * cannot be read counts as empty.
  *
  * @param clusterConfig the dynamic configuration, JSON text
- * @param problems what no server could use of it, one line each
+ * @param unusable what no server could use of it
  * @param controlled parameters that must agree between members
  * @param parameters the other server parameters, for all roles
  * @param recovery parameters of recovery, e.g. {@code restore_command}
@@ -47,7 +47,7 @@ import java.util.TreeMap;
  */
 public record EffectiveSettings(
     String clusterConfig,
-    List<String> problems,
+    List<Problem> unusable,
     Map<String, String> controlled,
     Map<String, String> parameters,
     Map<String, String> recovery,
@@ -67,7 +67,7 @@ public record EffectiveSettings(
     Duration drainTimeout,
     ArchiveSettings archive) {
 
-  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(3);
+  private static final long DRAIN_SECONDS = 3;
 
   /** Those of recovery that may be configured; the others follow from the node's role. */
   static final Set<String> RECOVERY =
@@ -102,11 +102,12 @@ public record EffectiveSettings(
     Hooks hooks = local.hooks().over(postgresql);
     CopySettings copying =
         local.copying().over(postgresql, standby.map(any -> cluster.section("standby_cluster")));
-    Duration drainTimeout = drainTimeout(cluster);
+    Duration drainTimeout =
+        Duration.ofSeconds(cluster.checked("primary_drain_timeout", "s").orElse(DRAIN_SECONDS));
     ArchiveSettings archive = ArchiveSettings.of(cluster);
     return new EffectiveSettings(
         clusterConfig,
-        cluster.problems().stream().map(Problem::toString).toList(),
+        cluster.problems(),
         controlled,
         uncontrolled(parameters),
         recovery,
@@ -127,13 +128,9 @@ public record EffectiveSettings(
         archive);
   }
 
-  private static Duration drainTimeout(Section cluster) {
-    Duration timeout = cluster.duration("primary_drain_timeout").orElse(DRAIN_TIMEOUT);
-    if (timeout.isNegative() || timeout.toSeconds() > 60) {
-      cluster.refuse("primary_drain_timeout", "is out of range", "use 0 to 60 seconds");
-      return DRAIN_TIMEOUT;
-    }
-    return timeout;
+  /** One line for each unusable value. */
+  public List<String> problems() {
+    return unusable.stream().map(Problem::toString).toList();
   }
 
   private static Map<String, String> uncontrolled(Map<String, String> parameters) {

@@ -87,7 +87,7 @@ public record SlotSettings(
         physical,
         logical,
         matchers(cluster),
-        ttl(cluster),
+        Duration.ofSeconds(cluster.checked(TTL, "s").orElse(DEFAULT_TTL)),
         cluster.flag("drop_unmanaged_slots").orElse(false),
         common.paused());
   }
@@ -108,14 +108,6 @@ public record SlotSettings(
             slots.refuseKey(name, "is logical", "name its database and its plugin");
           }
         });
-  }
-
-  private static Duration ttl(Section cluster) {
-    long seconds = Values.integer(cluster.value(TTL).orElse(DEFAULT_TTL), "s").orElse(-1);
-    if (seconds < 0) {
-      cluster.refuse(TTL, "is not a time", "write e.g. 30min");
-    }
-    return Duration.ofSeconds(seconds < 0 ? DEFAULT_TTL : seconds);
   }
 
   private static Optional<Logical> asLogical(Object slot) {

@@ -41,6 +41,8 @@ public final class UsableSettings {
   private final Ticker ticker;
   private volatile List<String> ignoredParameters = List.of();
   private volatile List<String> ignoredRules = List.of();
+  private volatile boolean parametersPostponed;
+  private volatile boolean rulesPostponed;
 
   public UsableSettings(
       Supplier<PostgresConfig> local,
@@ -58,6 +60,11 @@ public final class UsableSettings {
   /** The values that were left out last, one line each. */
   List<String> ignored() {
     return Stream.concat(ignoredParameters.stream(), ignoredRules.stream()).toList();
+  }
+
+  /** Whether one of them was left out only because the server did not judge it in time. */
+  boolean hasPostponed() {
+    return parametersPostponed || rulesPostponed;
   }
 
   /**
@@ -89,7 +96,9 @@ public final class UsableSettings {
     List<String> ignored = new ArrayList<>();
     List<ParameterFault> faults = new ArrayList<>(missingFiles(wanted, found));
     Optional<List<ParameterFault>> judged = ask(() -> parameterCheck.faults(wanted));
-    faults.addAll(judged.orElseGet(() -> postponed(wanted, settings, former)));
+    List<ParameterFault> leftOut = judged.orElseGet(() -> postponed(wanted, settings, former));
+    parametersPostponed = judged.isEmpty() && !leftOut.isEmpty();
+    faults.addAll(leftOut);
     for (ParameterFault fault : faults) {
       String name = fault.name();
       // A new cluster has no last good value, and the node's own file gets the bound as in Patroni.
@@ -205,13 +214,14 @@ public final class UsableSettings {
       throws InterruptedException {
     List<String> wanted = settings.pgHba(role);
     List<String> faults = new ArrayList<>();
+    boolean postponed = false;
     if (!wanted.isEmpty()
         && !found.hba().isEmpty()
         && !ServerConf.hbaLines(wanted).equals(found.hba())) {
       boolean byRole = !settings.variants().pgHba().isEmpty();
-      faults.addAll(
-          ask(() -> hbaCheck.faults(wanted))
-              .orElse(byRole ? List.of() : List.of(NOT_CHECKED + "; " + RELOAD)));
+      Optional<List<String>> judged = ask(() -> hbaCheck.faults(wanted));
+      postponed = judged.isEmpty() && !byRole;
+      faults.addAll(postponed ? List.of(NOT_CHECKED + "; " + RELOAD) : judged.orElse(List.of()));
       faults.addAll(HbaCheck.missingFiles(wanted, local.get().configDir()));
       if (!found.validatorElsewhere()
           && parameters.getOrDefault(HbaCheck.VALIDATORS, "").isBlank()) {
@@ -224,6 +234,7 @@ public final class UsableSettings {
         faults.addAll(lockOuts(wanted, found.tls(parameters), settings, role, found));
       }
     }
+    rulesPostponed = postponed;
     ignoredRules =
         logged(faults.stream().map(fault -> "pg_hba: " + fault + STAYS).toList(), ignoredRules);
     return faults.isEmpty() ? wanted : List.of();

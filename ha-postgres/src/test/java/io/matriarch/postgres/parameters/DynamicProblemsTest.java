@@ -66,7 +66,7 @@ class DynamicProblemsTest {
             "postgresql.pg_hba: is not a list of lines; write [\"...\", \"...\"]",
             "slots: is not an object; write {...}",
             "ignore_slots: is not a list; write [{\"name\": \"...\"}]",
-            "member_slots_ttl: 'soon' is not a time; write e.g. 30min");
+            "member_slots_ttl: 'soon' is not a time; write e.g. 30s or 30min");
     assertThat(problems("{\"slots\": {\"A-b\": {\"type\": \"odd\"}}}"))
         .containsExactly(
             "slots: 'A-b' is not a slot name; use a-z, 0-9 and _, at most 63 of them",

@@ -152,7 +152,7 @@ class EffectiveSettingsTest {
       assertThat(merge(odd).problems()).hasSize(1);
       assertThat(merge(odd))
           .usingRecursiveComparison()
-          .ignoringFields("clusterConfig", "problems")
+          .ignoringFields("clusterConfig", "unusable")
           .isEqualTo(merge("{}"));
     }
   }

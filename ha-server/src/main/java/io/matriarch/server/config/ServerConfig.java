@@ -7,8 +7,8 @@ import io.matriarch.agent.config.ConfigException;
 import io.matriarch.agent.config.Document;
 import io.matriarch.agent.config.HostPort;
 import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.ConfigChange;
 import io.matriarch.core.config.ConfigProblem;
-import io.matriarch.core.config.Json;
 import io.matriarch.core.settings.Problem;
 import io.matriarch.core.settings.Section;
 import io.matriarch.postgres.PostgresConfig;
@@ -91,7 +91,11 @@ public record ServerConfig(
     }
     List.of("check_timeline", "failsafe_mode", "pause").forEach(dcs::flag);
     List.of("postgresql", "standby_cluster", "slots").forEach(dcs::section);
-    String json = Json.compact(dcs.all());
+    ConfigChange first = ConfigChange.of(ClusterConfig.DEFAULT).replace(dcs.all());
+    for (ConfigProblem secret : first.secrets()) {
+      dcs.warn(secret.path(), secret.wrong(), "it is left out, so move it out of bootstrap.dcs");
+    }
+    String json = first.without(first.secrets()).result().text();
     for (ConfigProblem problem : ClusterConfig.parse(json).problems()) {
       String remedy = "using " + problem.instead() + " instead, please " + problem.remedy();
       dcs.warn(Problem.of(dcs.path(problem.path()), problem.value(), problem.wrong(), remedy));

@@ -309,6 +309,19 @@ class ServerConfigTest {
         .containsExactly(folder.resolve("node.yml") + ": " + warning);
   }
 
+  @Test
+  void aNewClusterPublishesNoCredentialsOfANode() throws Exception {
+    ServerConfig config =
+        read(GOOD.replace("ttl: 30", "restapi: {authentication: {password: s3cret}}"));
+
+    assertThat(config.dcs()).doesNotContain("s3cret");
+    assertThat(config.warnings())
+        .singleElement()
+        .asString()
+        .contains("bootstrap.dcs.restapi.authentication.password")
+        .doesNotContain("s3cret");
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {

@@ -16,10 +16,12 @@ import io.matriarch.core.model.Tags;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.testkit.store.StoreKeys;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -195,6 +197,21 @@ class CommandsTest {
 
     assertThat(change).succeedsWithin(SOON);
     assertThat(document(StoreKeys.CONFIG)).contains("{\"own\":1}");
+  }
+
+  @Test
+  void patchesThatMeetAreAllStored() {
+    await().atMost(SOON).until(() -> document(StoreKeys.CONFIG).isPresent());
+
+    List<CompletionStage<CommandResult>> answers =
+        Stream.of(leader, replica)
+            .map(
+                name ->
+                    herd.nodes.get(name).submit(new Command.PatchConfig("{\"of_" + name + "\":1}")))
+            .toList();
+
+    answers.forEach(answer -> assertThat(answer).succeedsWithin(SOON));
+    assertThat(document(StoreKeys.CONFIG).orElseThrow()).contains("of_" + leader, "of_" + replica);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.matriarch.agent.config.validate;
 
+import io.matriarch.core.config.DynamicKeys;
 import io.matriarch.core.settings.Problem;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,7 +27,11 @@ final class Schema {
       if (value.isPresent()) {
         return check
             .wrong(value.get())
-            .map(fault -> Problem.of(path, value.get(), fault.wrong(), fault.remedy()));
+            .map(
+                fault ->
+                    fault.path().isEmpty()
+                        ? Problem.of(path, value.get(), fault.wrong(), fault.remedy())
+                        : fault);
       }
       boolean missing = required && (dot < 0 || tree.has(path.substring(0, dot)));
       return missing ? Optional.of(Problem.of(path, "is missing", "")) : Optional.empty();
@@ -45,8 +50,11 @@ final class Schema {
       } else if (!line.startsWith(">")) {
         String[] cells = line.split(" *\\| *");
         List<String> words = List.of(cells[1].split(" "));
-        ValueCheck check = ValueCheck.of(words.get(0), words.subList(1, words.size()));
         for (String key : cells[0].split(" ")) {
+          ValueCheck check =
+              prefix.equals(UnknownKeys.DYNAMIC)
+                  ? ValueCheck.ofDynamic(key, words.get(0), words.subList(1, words.size()))
+                  : ValueCheck.of(words.get(0), words.subList(1, words.size()));
           expand(prefix + key.replace("!", ""))
               .forEach(path -> rules.add(new Rule(path, key.startsWith("!"), check)));
         }
@@ -55,12 +63,14 @@ final class Schema {
     return rules;
   }
 
-  /** The file without comments and empty lines. */
+  /** The file with the dynamic keys, and without comments and empty lines. */
   static List<String> lines() {
     try (InputStream file = Schema.class.getResourceAsStream("schema.txt")) {
       return new String(file.readAllBytes(), StandardCharsets.UTF_8)
           .lines()
           .filter(line -> !line.isBlank() && !line.startsWith("#"))
+          .flatMap(
+              line -> line.equals("<DynamicKeys>") ? DynamicKeys.rows().stream() : Stream.of(line))
           .toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);

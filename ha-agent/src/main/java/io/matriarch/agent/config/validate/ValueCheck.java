@@ -1,6 +1,7 @@
 package io.matriarch.agent.config.validate;
 
 import io.matriarch.agent.config.HostPort;
+import io.matriarch.core.config.DynamicKeys;
 import io.matriarch.core.config.Values;
 import io.matriarch.core.settings.Problem;
 import java.nio.file.Files;
@@ -22,7 +23,7 @@ interface ValueCheck {
   int STACK_STEP = 65536;
   int ALL_BITS = 0777;
 
-  /** The problem, still without path and value; empty if there is none. */
+  /** The problem, if there is one. The caller adds path and value where it has no path. */
   Optional<Problem> wrong(Object value);
 
   /** The check that the schema calls by this name. */
@@ -64,6 +65,23 @@ interface ValueCheck {
                   "is not an IP address",
                   "");
       default -> throw new IllegalArgumentException(name);
+    };
+  }
+
+  /** For a key of {@link DynamicKeys}. Checks that a node's own keys have too keep their words. */
+  static ValueCheck ofDynamic(String key, String name, List<String> arguments) {
+    return switch (name) {
+      case "flag", "map", "int", "seconds", "word" -> of(name, arguments);
+      default ->
+          value ->
+              DynamicKeys.problem(key, value)
+                  .map(
+                      found ->
+                          Problem.of(
+                              UnknownKeys.DYNAMIC + found.path(),
+                              found.value(),
+                              found.wrong(),
+                              found.remedy()));
     };
   }
 

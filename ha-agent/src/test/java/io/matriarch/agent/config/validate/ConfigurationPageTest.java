@@ -28,7 +28,7 @@ class ConfigurationPageTest {
           "ha-server/src/main/java/io/matriarch/server/config");
   private static final Pattern READ =
       Pattern.compile(
-          "(?<!Values\\.)\\b(?:text|texts|given|required|string|flag|integer|duration|section|lines|names|size|read)\\((?:\\w+, )?\"([a-z_]*[a-z])\"");
+          "(?<!Values\\.)\\b(?:text|texts|given|required|string|flag|integer|duration|section|lines|names|size|read|checked)\\((?:\\w+, )?\"([a-z_]*[a-z])\"");
 
   @Test
   void thePageShowsTheSchema() throws IOException {
@@ -56,9 +56,10 @@ class ConfigurationPageTest {
               String[] keys = path.substring(UnknownKeys.DYNAMIC.length()).split("\\.");
               String key = keys[keys.length - 1];
               Map<String, ?> misspelt = Map.of(key.toUpperCase(Locale.ROOT), 1);
-              ConfigChange change =
-                  ConfigChange.of(ClusterConfig.DEFAULT)
-                      .patch(keys.length == 1 ? misspelt : Map.of(keys[0], misspelt));
+              for (int i = keys.length - 2; i >= 0; i--) {
+                misspelt = Map.of(keys[i], misspelt);
+              }
+              ConfigChange change = ConfigChange.of(ClusterConfig.DEFAULT).patch(misspelt);
               assertThat(change.refusals()).singleElement().asString().endsWith(" " + key + "?");
             });
   }

@@ -4,13 +4,15 @@ import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.CommandResult.Outcome;
 import io.matriarch.core.api.NodeStatus;
-import io.matriarch.core.config.ChangeReview;
+import io.matriarch.core.config.ChangeJudge;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.ConfigChange;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberReview;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.model.Tags;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.store.Expected;
 import io.matriarch.core.wire.ReviewCodec;
@@ -27,8 +29,8 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
- * Edits the dynamic configuration: merges into what the store has now, and refuses what nobody
- * could use before it is stored. Any thread.
+ * Edits the dynamic configuration: merges into what the store has now, and does what {@link
+ * ChangeJudge} decides. Any thread.
  */
 final class ConfigEdits {
   private static final String NO_STORE = "DCS is not accessible";
@@ -59,7 +61,7 @@ final class ConfigEdits {
       return now(new CommandResult(Outcome.INVALID, "the body is not a JSON object with keys"));
     }
     Edit edit = new Edit(change -> change.patch(patch.get()), true, command.force());
-    return reread.get().thenCompose(status -> run(edit, status, Optional.empty()));
+    return run(edit, Optional.empty(), 1);
   }
 
   CompletionStage<CommandResult> replace(Command.ReplaceConfig command) {
@@ -68,7 +70,7 @@ final class ConfigEdits {
       return now(new CommandResult(Outcome.INVALID, "the body is not a JSON object"));
     }
     Edit edit = new Edit(change -> change.replace(document.get()), false, command.force());
-    return reread.get().thenCompose(status -> run(edit, status, Optional.empty()));
+    return run(edit, Optional.empty(), 1);
   }
 
   CompletionStage<CommandResult> review(Command.ReviewConfig command, NodeStatus status) {
@@ -76,6 +78,10 @@ final class ConfigEdits {
       return now(new CommandResult(Outcome.INVALID, "the configuration is not a JSON object"));
     }
     String stored = command.stored().or(() -> stored(status).map(Versioned::value)).orElse("{}");
+    ConfigChange change =
+        ConfigChange.of(ClusterConfig.parse(stored))
+            .replace(Json.object(command.proposed()).orElseThrow());
+    List<String> warnings = judge(status).warnings(change);
     return reviews
         .own(stored, command.proposed(), status)
         .thenApply(
@@ -83,11 +89,19 @@ final class ConfigEdits {
                 review
                     .notAsked()
                     .map(CommandResult::failed)
-                    .orElseGet(() -> CommandResult.done(ReviewCodec.encode(review))));
+                    .orElseGet(
+                        () -> CommandResult.done(ReviewCodec.encode(with(warnings, review)))));
+  }
+
+  /** For a caller that has only the REST API, this is the dry run. */
+  private static MemberReview with(List<String> warnings, MemberReview review) {
+    List<String> notes = new ArrayList<>(warnings);
+    notes.addAll(review.notes());
+    return new MemberReview(review.refusals(), notes, review.reload(), review.restart());
   }
 
   /**
-   * @param merges the result depends on the stored document, so that must not change meanwhile
+   * @param merges the edit needs a stored document
    */
   private record Edit(UnaryOperator<ConfigChange> change, boolean merges, boolean force) {}
 
@@ -98,7 +112,15 @@ final class ConfigEdits {
    * @param answers the members' judgements, once they have been asked
    */
   private CompletionStage<CommandResult> run(
-      Edit edit, NodeStatus status, Optional<SortedMap<NodeName, MemberReview>> answers) {
+      Edit edit, Optional<SortedMap<NodeName, MemberReview>> answers, int attempt) {
+    return reread.get().thenCompose(status -> step(edit, status, answers, attempt));
+  }
+
+  private CompletionStage<CommandResult> step(
+      Edit edit,
+      NodeStatus status,
+      Optional<SortedMap<NodeName, MemberReview>> answers,
+      int attempt) {
     if (status.view().isEmpty()) {
       return now(CommandResult.failed(NO_STORE));
     }
@@ -108,38 +130,46 @@ final class ConfigEdits {
       return now(CommandResult.failed("the DCS holds no valid configuration to be changed"));
     }
     ConfigChange change = edit.change().apply(ConfigChange.of(ClusterConfig.parse(before)));
-    String after = change.result().text();
     if (stored.isPresent() && change.isEmpty()) {
-      return now(CommandResult.done(after));
+      return now(CommandResult.done(change.result().text()));
     }
-    if (answers.isEmpty() && !edit.force() && reviews.areNeeded(change)) {
+    ChangeJudge.Decision decision =
+        judge(status).decide(edit.force() ? change.force() : change, answers);
+    if (decision instanceof ChangeJudge.Ask ask) {
       return reviews
-          .all(change, status)
-          .thenCompose(all -> reread.get().thenCompose(next -> run(edit, next, Optional.of(all))));
+          .all(ask.question(), status)
+          .thenCompose(all -> run(edit, Optional.of(all), attempt));
     }
-    ChangeReview review =
-        new ChangeReview(
-            edit.force() ? change.force().refusals(here) : refusals(before, change),
-            answers.orElseGet(TreeMap::new));
-    if (!review.refusals().isEmpty()) {
-      return now(new CommandResult(Outcome.INVALID, String.join("\n", review.refusals())));
+    if (decision instanceof ChangeJudge.Refuse refuse) {
+      return now(new CommandResult(Outcome.INVALID, String.join("\n", refuse.review().refusals())));
     }
+    ChangeJudge.Store store = (ChangeJudge.Store) decision;
+    // A replacement compares too: it carries the state of a rolling restart over.
     Expected expected =
-        edit.merges() ? new Expected.Version(stored.orElseThrow().version()) : Expected.ANY;
+        stored.<Expected>map(read -> new Expected.Version(read.version())).orElse(Expected.ANY);
     return write
-        .apply(after, expected)
-        .thenApply(result -> new CommandResult(result.outcome(), result.text(), review.notes()));
+        .apply(store.document(), expected)
+        .thenCompose(
+            result ->
+                result.outcome() == Outcome.CONFLICT && attempt < ChangeJudge.ATTEMPTS
+                    ? run(edit, answers, attempt + 1)
+                    : now(new CommandResult(result.outcome(), result.text(), store.notes())));
   }
 
-  /** A member adds the checks of its resource, for the keys that have no refusal yet. */
-  private List<String> refusals(String before, ConfigChange change) {
-    List<String> general = change.refusals(here);
-    List<String> lines = new ArrayList<>(general);
-    for (String line : reviews.quick(before, change.result().text())) {
-      String place = line.substring(0, line.indexOf(": ") + 1);
-      if (place.isEmpty() || general.stream().noneMatch(told -> told.startsWith(place))) {
-        lines.add(line);
-      }
+  private ChangeJudge judge(NodeStatus status) {
+    Map<NodeName, Tags> streaming = new TreeMap<>();
+    ConfigReviews.members(status).stream()
+        .filter(member -> member.role() == Role.REPLICA)
+        .filter(member -> member.replicationState().equals(Optional.of("streaming")))
+        .forEach(member -> streaming.put(member.name(), member.tags()));
+    return new ChangeJudge(streaming, this::limits);
+  }
+
+  /** A mode that this node lacks refuses a forced change too; its resource's checks do not. */
+  private List<String> limits(ConfigChange change) {
+    List<String> lines = new ArrayList<>(change.force().refusals(here));
+    if (!change.isForced()) {
+      lines.addAll(reviews.quick(Json.compact(change.before()), change.result().text()));
     }
     return lines;
   }

@@ -58,12 +58,11 @@ final class ConfigReviews {
     return lines;
   }
 
-  boolean areNeeded(ConfigChange change) {
-    return plugins.resource() instanceof ConfigurableResource && ChangeReview.isNeeded(change);
-  }
-
-  /** The judgements of all members. */
+  /** The judgements of all members; none if their resource takes no configuration. */
   CompletionStage<SortedMap<NodeName, MemberReview>> all(ConfigChange change, NodeStatus status) {
+    if (!(plugins.resource() instanceof ConfigurableResource)) {
+      return CompletableFuture.completedFuture(new TreeMap<>());
+    }
     String stored = Json.compact(change.before());
     String proposed = change.result().text();
     Map<NodeName, CompletableFuture<MemberReview>> asked = new TreeMap<>();
@@ -82,7 +81,7 @@ final class ConfigReviews {
         threads.answers());
   }
 
-  private static List<MemberRecord> members(NodeStatus status) {
+  static List<MemberRecord> members(NodeStatus status) {
     return List.copyOf(status.view().map(ClusterView::members).map(Map::values).orElse(List.of()));
   }
 
