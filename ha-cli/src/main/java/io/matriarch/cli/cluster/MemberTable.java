@@ -161,7 +161,7 @@ public final class MemberTable {
 
   private Object tags(Member member) {
     Map<String, Object> tags = new LinkedHashMap<>(member.tags().values());
-    if (format.isForPeople()) {
+    if (format.isForPeople() && !Cluster.published(member).runsPatroni()) {
       tags.keySet().removeAll(BELOW_THE_TABLE);
     }
     if (tags.isEmpty()) {

@@ -59,7 +59,8 @@ class ListCommandTest {
 
   @Test
   void ignored_settings_and_failed_starts_stand_below_the_table() {
-    String ignores = ",\"tags\":{\"ignored_settings\":[\"ttl: 'soon' is wrong\"],%s}";
+    String ignores =
+        ",\"matriarch\":\"0.1.0\",\"tags\":{\"ignored_settings\":[\"ttl: 'soon' is wrong\"],%s}";
     batman.write(StoreKeys.CONFIG, "{\"pause\":\"ture\"}");
     batman.member(
         "pg0", batman.primary(0, ignores.formatted("\"kept_settings\":{\"pause\":\"true\"}")));

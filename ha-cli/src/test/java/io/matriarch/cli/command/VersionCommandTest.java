@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class VersionCommandTest {
   private static final String STATUS =
-      "{\"server_version\": 150020, \"patroni\": {\"version\": \"4.1.4\"}}";
+      "{\"state\": \"running\", \"server_version\": 150020, \"patroni\": {\"version\": \"4.1.4\"}}";
 
   private final RecordedMembers batman = new RecordedMembers();
   private final FakeTerminal terminal = new FakeTerminal();

@@ -6,7 +6,7 @@ import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -76,7 +76,7 @@ public final class ClusterCodec {
 
   /** Most fields of an entry are those of the member's key. */
   private static Listed member(NodeName name, Map<String, Object> json) {
-    Map<String, Object> key = new HashMap<>(json);
+    Map<String, Object> key = new LinkedHashMap<>(json);
     Object state = json.get("state");
     if ("streaming".equals(state) || "in archive recovery".equals(state)) {
       key.put("replication_state", state);
