@@ -34,6 +34,11 @@ public record Headline(Level level, String text) {
     if (writers.size() > 1) {
       return critical("%s each run as a primary: all but the leader must stop.", names(writers));
     }
+    if (writers.stream().anyMatch(Member::commitsBlocked) && !cluster.storeAnswers()) {
+      return critical(
+          "Commits on %s wait for a synchronous standby, and the store does not answer.",
+          names(writers));
+    }
     if (!cluster.storeAnswers()) {
       return withoutStore(cluster, writers);
     }
@@ -94,7 +99,7 @@ public record Headline(Level level, String text) {
                   "The leader %s does not answer, and the paused cluster will not replace it.",
                   leader.name())
               : critical(
-                  "The leader %s does not answer: if it is gone, the cluster waits up to %d s for"
+                  "The leader %s does not answer: if it is down, the cluster waits up to %d s for"
                       + " its lock to expire.",
                   leader.name(), config.timing().ttl().toSeconds()));
     }
@@ -117,7 +122,7 @@ public record Headline(Level level, String text) {
         config.synchronous().mode() != SynchronousReplication.Mode.OFF
             && config.synchronous().strict()
             && !hasSynchronousStandby(cluster, leader);
-    return starved
+    return starved || leader.commitsBlocked()
         ? Optional.of(critical("Commits on %s wait for a synchronous standby.", leader.name()))
         : Optional.empty();
   }

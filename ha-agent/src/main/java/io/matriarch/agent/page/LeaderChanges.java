@@ -2,7 +2,12 @@ package io.matriarch.agent.page;
 
 import io.matriarch.agent.status.FailoverReport;
 import io.matriarch.core.api.JournalEntry;
+import io.matriarch.core.api.JournalEntry.Predecessor;
+import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.Json;
+import io.matriarch.core.config.SynchronousReplication;
+import io.matriarch.core.config.Values;
+import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.wire.Timestamps;
 import java.time.Duration;
@@ -10,11 +15,14 @@ import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /**
  * The last changes of leader: their phases from the journals of all members, their causes from the
@@ -42,6 +50,11 @@ public final class LeaderChanges {
     private String to = "";
     private String cause = "";
     private Optional<Long> timeline = Optional.empty();
+    private OptionalLong forkedAtBytes = OptionalLong.empty();
+
+    /** By the name of each member that claimed the lock. */
+    private final Map<String, Predecessor> claims = new HashMap<>();
+
     private Instant start = Instant.MAX;
     private Instant end = Instant.MIN;
 
@@ -72,17 +85,70 @@ public final class LeaderChanges {
 
     void join(Change account) {
       account.moments.forEach(this::add);
+      claims.putAll(account.claims);
       from = from.isEmpty() ? account.from : from;
       to = to.isEmpty() ? account.to : to;
     }
 
-    Map<String, Object> document() {
+    private Optional<Instant> first(String phase) {
+      return moments.stream()
+          .filter(moment -> moment.phase().equals(phase))
+          .map(Moment::at)
+          .min(Comparator.naturalOrder());
+    }
+
+    private Optional<Predecessor> predecessor() {
+      return Optional.ofNullable(claims.get(to));
+    }
+
+    /** Empty until the new leader takes writes, and where no former one is known. */
+    private Optional<Outage> outage(ClusterConfig config) {
+      Instant writable = first("writable").orElse(null);
+      if (writable == null || from.isEmpty()) {
+        return Optional.empty();
+      }
+      // In strict mode the first commit waits for a standby.
+      boolean strict =
+          config.synchronous().strict()
+              && config.synchronous().mode() != SynchronousReplication.Mode.OFF;
+      Instant commits =
+          first("streaming").filter(at -> strict && at.isAfter(writable)).orElse(writable);
+
+      boolean seen =
+          Stream.of("stop_begun", "server_exited")
+              .map(this::first)
+              .anyMatch(Optional.of(start)::equals);
+      return Optional.of(
+          seen
+              ? Outage.seen(start, commits)
+              : Outage.unseen(
+                  start,
+                  first("leader_gone").orElse(start),
+                  config.timing().ttl(),
+                  predecessor(),
+                  commits));
+    }
+
+    /** WAL that the former primary published and the new timeline lacks. It may have had more. */
+    private Optional<Long> lostBytes() {
+      return predecessor()
+          .filter(any -> forkedAtBytes.isPresent())
+          .map(former -> former.published().bytes() - forkedAtBytes.getAsLong())
+          .filter(bytes -> bytes > 0);
+    }
+
+    Map<String, Object> document(ClusterConfig config) {
       Map<String, Object> json = new LinkedHashMap<>();
       json.put("at", start.toString());
       json.put("from", from);
       json.put("to", to);
       json.put("cause", cause);
       json.put("timeline", timeline);
+      json.put("outage", outage(config).map(Outage::document));
+      json.put("lost_bytes", lostBytes());
+      json.put(
+          "kept_synchronous_commits",
+          predecessor().filter(Predecessor::hasSynchronousCommits).isPresent());
       json.put(
           "phases",
           moments.stream().sorted(Comparator.comparing(Moment::at)).map(Moment::document).toList());
@@ -100,10 +166,31 @@ public final class LeaderChanges {
         .map(
             report ->
                 Map.<String, Object>of(
-                    "old_leader", report.oldLeader().orElse(""),
-                    "new_leader", report.newLeader().orElse(""),
-                    "phases", report.phases()))
+                    "old_leader",
+                    report.oldLeader().orElse(""),
+                    "new_leader",
+                    report.newLeader().orElse(""),
+                    "phases",
+                    report.phases(),
+                    "predecessor",
+                    predecessor(report)))
         .toList();
+  }
+
+  /** No fields unless the member has claimed the lock as a replica. */
+  private static Map<String, Object> predecessor(FailoverReport report) {
+    Map<String, Object> json = new LinkedHashMap<>();
+    report.steps().stream()
+        .flatMap(step -> step.entry().predecessor().stream())
+        .findFirst()
+        .ifPresent(
+            former -> {
+              former.lastCommit().ifPresent(at -> json.put("last_commit", at.toString()));
+              former.streamEnded().ifPresent(at -> json.put("stream_ended", at.toString()));
+              json.put("published", former.published().bytes());
+              json.put("synchronous", former.hasSynchronousCommits());
+            });
+    return json;
   }
 
   /**
@@ -113,7 +200,7 @@ public final class LeaderChanges {
    * @param history the store's document
    */
   public static List<Map<String, Object>> merged(
-      Map<NodeName, Object> told, Optional<String> history) {
+      Map<NodeName, Object> told, Optional<String> history, ClusterConfig config) {
     List<Change> accounts = new ArrayList<>();
     told.forEach((member, all) -> objects(all).forEach(one -> accounts.add(account(member, one))));
     accounts.removeIf(account -> account.moments.isEmpty());
@@ -132,7 +219,7 @@ public final class LeaderChanges {
     return changes.stream()
         .sorted(Comparator.comparing((Change change) -> change.start).reversed())
         .limit(MOST)
-        .map(Change::document)
+        .map(change -> change.document(config))
         .toList();
   }
 
@@ -144,6 +231,16 @@ public final class LeaderChanges {
       instant(step.get("at"))
           .map(at -> new Moment(member, at, text(step.get("phase")), text(step.get("text"))))
           .ifPresent(account::add);
+    }
+    Map<String, Object> former = Json.asObject(json.get("predecessor")).orElse(Map.of());
+    if (former.get("published") instanceof Number bytes) {
+      account.claims.put(
+          member.value(),
+          new Predecessor(
+              instant(former.get("last_commit")),
+              instant(former.get("stream_ended")),
+              new Lsn(bytes.longValue()),
+              Boolean.TRUE.equals(former.get("synchronous"))));
     }
     return account;
   }
@@ -167,6 +264,7 @@ public final class LeaderChanges {
       changes.add(change);
     }
     change.timeline = Optional.of(ended.longValue() + 1);
+    change.forkedAtBytes = Values.integer(line.get(1), "");
     change.cause = NO_CAUSE.equals(line.get(2)) ? "" : text(line.get(2));
   }
 

@@ -38,6 +38,7 @@ public final class MemberSurvey implements AutoCloseable {
   private final Roster roster;
   private final Peers peers;
   private final Ticker ticker;
+  private final LockCountdown countdown = new LockCountdown();
   private volatile MonoTime roundEnded = MonoTime.MIN;
   private volatile boolean closed;
 
@@ -118,6 +119,13 @@ public final class MemberSurvey implements AutoCloseable {
     return round.get();
   }
 
+  /**
+   * How long the lock lasts at most, if the leader gave no answer in the last round and is down.
+   */
+  public Optional<Duration> lockLeft() {
+    return countdown.left(ticker.now());
+  }
+
   private CompletableFuture<Overview> ask(CompletionStage<Map<String, Object>> own) {
     NodeName self = node.get().name();
     // Also those whose record has expired: a primary without the store may still take writes.
@@ -132,7 +140,11 @@ public final class MemberSurvey implements AutoCloseable {
               replies.forEach((name, reply) -> answers.put(name, reply.document()));
               answers.put(self, ownAnswer);
               Optional<ClusterView> view = lastView.get();
-              return new Overview(node.get(), view, known(view), answers, ticker.wallClock());
+              Overview overview =
+                  new Overview(node.get(), view, known(view), answers, ticker.wallClock());
+              countdown.note(
+                  overview.awaitedLock(), overview.config().timing().ttl(), ticker.now());
+              return overview;
             });
   }
 

@@ -86,6 +86,10 @@ public final class Overview {
       return runs() && role() == Role.PRIMARY;
     }
 
+    boolean commitsBlocked() {
+      return writes() && live.orElseThrow().commitsBlocked();
+    }
+
     /** Patroni 3.0 does not say how it replicates. */
     Optional<String> replication() {
       return runs() ? live.flatMap(MemberStatus::replicationState) : Optional.empty();
@@ -247,6 +251,12 @@ public final class Overview {
     return OptionalLong.of(Math.max(0, end - lsn.get().bytes()));
   }
 
+  /** The lock of a leader that does not answer, while the cluster waits for it to expire. */
+  Optional<LeaderRecord> awaitedLock() {
+    boolean silent = leader().filter(member -> !member.answers()).isPresent();
+    return status.view().flatMap(ClusterView::leader).filter(lock -> silent && !config().paused());
+  }
+
   /** The answer of {@code GET /ha/overview}. */
   public Map<String, Object> document() {
     Map<String, Object> json = StatusJson.nodeDocument(status);
@@ -273,7 +283,8 @@ public final class Overview {
     members.forEach(member -> told.put(member.name(), member.answer().get("changes")));
     json.put(
         "changes",
-        LeaderChanges.merged(told, view.flatMap(ClusterView::history).map(Versioned::value)));
+        LeaderChanges.merged(
+            told, view.flatMap(ClusterView::history).map(Versioned::value), config()));
     return json;
   }
 
@@ -291,6 +302,7 @@ public final class Overview {
     json.put("answers", member.answers());
     json.put("role", RoleNames.text(member.role()));
     json.put("state", member.state());
+    json.put("commits_blocked", member.commitsBlocked());
     json.put("replication_state", member.replication());
     json.put("source", source(member));
     json.put("streams", streams(member));

@@ -14,6 +14,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -90,6 +91,7 @@ final class PageRoutes {
   private Answer answer(Overview overview) {
     Map<String, Object> json = overview.document();
     json.put("actions", acts);
+    json.put("lock_left_ms", survey.lockLeft().map(Duration::toMillis));
     return Answer.json(json).withHeader("Cache-Control", "no-store");
   }
 

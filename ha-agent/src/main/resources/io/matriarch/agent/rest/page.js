@@ -78,7 +78,16 @@ function renderAge() {
   const age = Date.now() - heardAt;
   show('age', `Seen from ${cluster.node} · `, isStale()
     ? el('span', 'toned warning', `${coarse(age)} old`) : 'live');
+  renderCountdown(age);
   if (isStale() !== document.body.classList.contains('stale')) render();
+}
+
+function renderCountdown(age) {
+  $('countdown').hidden = cluster.lock_left_ms === null || isStale();
+  const seconds = Math.ceil((cluster.lock_left_ms - age) / 1000);
+  show('countdown', seconds > 0 ? ['The lock expires in ', el('b', '', `${seconds} s`), ' at the latest.']
+    : seconds > -5 ? 'The lock is due to expire.'
+      : `The lock has not expired, so ${cluster.leader} seems to renew it: check the network from ${cluster.node} to its API.`);
 }
 
 function renderModes() {
@@ -101,6 +110,10 @@ function summary() {
     return ['unknown', 'Old data.', `${cluster.node} has not answered since ${clock(heardAt)}; this page keeps trying.`];
   }
   const {level, headline} = cluster, risks = check?.findings.length;
+  // The check also finds settings with which a running primary takes no writes.
+  const noWrites = check?.findings.find(finding =>
+    ['commits-wait', 'read-only-default'].includes(finding.id) && finding.members.includes(cluster.leader));
+  if (noWrites && ['ok', 'warning'].includes(level)) return ['critical', 'Trouble.', noWrites.text];
   if (level !== 'ok') return [level, {busy: 'In progress.', warning: 'Attention.', critical: 'Trouble.'}[level], headline];
   if (!check) return ['unknown', checkFailed ? 'Running, but not checked.' : 'Checking…', headline];
   if (!risks) return ['ok', 'All is well.', headline];
@@ -134,7 +147,8 @@ function renderBanner() {
       : `${cluster.node} has not read the store since it started, and knows no other member.`), otherPages());
   } else {
     show('advice',
-      cluster.level === 'ok' && check?.status === 'CRITICAL' && el('p', '', check.findings[0].text),
+      cluster.level === 'ok' && check?.status === 'CRITICAL' && check.findings[0].text !== sentence
+        && el('p', '', check.findings[0].text),
       cluster.scheduled_switchover && el('p', '', `A switchover is scheduled for ${clock(cluster.scheduled_switchover)}.`),
       pending.length > 0 && el('p', '', `A restart is pending on ${count(pending.length, 'member')}.`));
   }
@@ -147,10 +161,11 @@ const ROLES = {primary: 'Primary', standby_leader: 'Standby leader', replica: 'R
 
 function condition(m) {
   const leads = m.name === cluster.leader;
-  if (!m.listed && m.answers && m.role === 'primary') return ['critical', 'a primary, gone from the store'];
-  if (!m.listed) return ['warning', 'gone from the store'];
+  if (!m.listed && m.answers && m.role === 'primary') return ['critical', 'a primary, cut off from the store'];
+  if (!m.listed) return ['warning', m.answers ? 'cut off from the store' : 'down'];
   if (!m.answers) return [leads ? 'critical' : 'warning', 'does not answer'];
   if (m.state !== 'running') return [leads || /hung|fail|crash/.test(m.state) ? 'critical' : 'warning', m.state];
+  if (m.commits_blocked) return ['critical', 'commits wait'];
   if (m.role === 'primary') return leads ? ['ok', 'running'] : ['warning', 'runs without the leader lock'];
   if (leads && !cluster.standby_of) return ['critical', 'read-only'];
   if (m.replay_paused) return ['warning', 'replay is paused'];
@@ -303,6 +318,7 @@ function renderRolling() {
 
 // lease_released and point_of_no_return only repeat their neighbours.
 const PHASES = {
+  writes_end: ['critical', 'Writes have ended'],
   server_hung: ['critical', 'Server hangs'],
   stop_begun: ['warning', 'Stop begins'],
   shutdown_checkpoint: ['warning', 'Last WAL is written'],
@@ -321,7 +337,11 @@ const PHASES = {
 
 // One row for each phase, at its first time. Its bar is the time since the row above.
 function timeLine(change) {
-  const rows = new Map(), start = Date.parse(change.at);
+  const rows = new Map(), start = Date.parse(change.outage?.since ?? change.at);
+  if (start < Date.parse(change.at)) {
+    rows.set('writes_end', {phase: 'writes_end', ms: 0, members: [change.from],
+      text: `The last commit that ${change.to} has, or else the end of its stream`});
+  }
   for (const moment of change.phases.filter(each => Object.hasOwn(PHASES, each.phase))) {
     if (!rows.has(moment.phase)) rows.set(moment.phase, {...moment, ms: Date.parse(moment.at) - start, members: []});
     rows.get(moment.phase).members.push(moment.member);
@@ -339,20 +359,32 @@ function timeLine(change) {
   })));
 }
 
+function outage({least_ms, most_ms}) {
+  const time = most_ms - least_ms < 1000 ? span(most_ms) : `Between ${span(least_ms)} and ${span(most_ms)}`;
+  return `${time} without writes`;
+}
+
+// A primary that wrote its shutdown checkpoint has published the end of its WAL.
+function loss(change) {
+  if (change.kept_synchronous_commits) return 'no synchronous commit was lost';
+  if (change.lost_bytes) return `at least ${bytes(change.lost_bytes)} of WAL were lost`;
+  const stopped = change.phases.some(moment => moment.phase === 'shutdown_checkpoint');
+  return change.outage && !stopped && change.from !== change.to && 'whether commits were lost is not known';
+}
+
 const unfolded = new Map(); // by the reader's own choice
 
 function renderChanges() {
   const changes = cluster.changes.map((change, i) => {
-    const start = Date.parse(change.at), writable = change.phases.find(moment => moment.phase === 'writable');
+    const start = Date.parse(change.at);
     const age = Date.parse(cluster.at) - start;
     const title = change.from && change.from !== change.to ? `${change.from} → ${change.to || 'no leader yet'}`
       : change.to ? `${change.to} became the leader${change.from && ' again'}` : 'A new leader';
-    const notes = [change.cause && capital(change.cause), change.timeline && `timeline ${change.timeline}`,
-      // No journal has the moment at which a leader died, so the time says where it begins.
-      writable && `writable ${span(Date.parse(writable.at) - start)} after `
-        + ({leader_gone: 'the lock was free', stop_begun: 'the stop began'}[change.phases[0].phase] ?? 'the first phase')];
+    const notes = [change.cause && capital(change.cause), change.timeline && `timeline ${change.timeline}`];
+    const cost = [change.outage && outage(change.outage), loss(change)].filter(Boolean).join(' · ');
     const head = [el('b', '', change.to || change.from || !change.phases.length ? title : 'No leader yet'),
       el('span', 'quiet when', `${clock(start)} · ${age < 60e3 ? 'just now' : `${coarse(age - age % 60e3).replace('60 s', '1 min')} ago`}`),
+      cost && el('span', 'cause cost', capital(cost)),
       el('span', 'quiet cause', notes.filter(Boolean).join(' · '))];
     if (!change.phases.length) return el('div', 'change', head);
     const details = el('details', 'change', Object.assign(el('summary', '', head), {id: `change-${start}`}), timeLine(change));
@@ -370,7 +402,9 @@ const warn = text => el('span', 'toned warning', text);
 const ACTIONS = {
   switchover: () => {
     const leader = cluster.leader, says = name => check?.members.find(each => each.name === name);
-    const rank = m => check?.candidates.includes(m.name) ? check.candidates.indexOf(m.name) : cluster.members.length;
+    // The check is missing for a moment after each change, and may name a member that only a failover can choose.
+    const unfit = m => !m.streams || cluster.synchronous_mode !== 'off' && !m.sync, last = cluster.members.length;
+    const rank = m => unfit(m) ? last + 1 : check?.candidates.includes(m.name) ? check.candidates.indexOf(m.name) : last;
     return {
       title: 'Switch over', question: 'New leader',
       choices: cluster.members.filter(m => m.listed && m.name !== leader).sort((a, b) => rank(a) - rank(b))
@@ -382,7 +416,8 @@ const ACTIONS = {
           `${m.name} receives the last WAL and becomes the leader; no commit is lost.`
             + (m.replay_lag === null ? '' : ` Its replay is ${bytes(m.replay_lag)} behind now.`),
           `${leader} starts again as a replica.`,
-          says(m.name)?.reason && warn(`${m.name} ${says(m.name).reason}, so the leader may refuse.`)]})};
+          says(m.name)?.reason ? warn(`${m.name} ${says(m.name).reason}, so the leader may refuse.`)
+            : unfit(m) && warn(`${m.name} ${m.streams ? 'is no synchronous standby' : 'does not stream'}, so the leader may refuse.`)]})};
   },
   restart: () => {
     const listed = cluster.members.filter(m => m.listed), pending = listed.filter(m => m.pending_restart);
@@ -515,7 +550,7 @@ async function get(path, field) {
 }
 
 const shape = () => JSON.stringify([cluster.leader, cluster.paused, cluster.store_answers,
-  cluster.members.map(m => [m.name, m.answers, m.state, m.streams, m.sync])]);
+  cluster.members.map(m => [m.name, m.answers, m.state, m.streams, m.sync, m.commits_blocked])]);
 let checkedShape = '', checkDue = 0, checking = false, polling = false, timer = 0;
 
 // The agent keeps a check for a moment, so the first one after a change is repeated soon.

@@ -6,6 +6,7 @@ import io.matriarch.agent.page.Headline;
 import io.matriarch.agent.page.LeaderChanges;
 import io.matriarch.agent.page.Overview;
 import io.matriarch.core.api.NodeStatus;
+import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.NodeName;
 import java.time.Instant;
@@ -33,6 +34,7 @@ class OverviewTest {
           Map.entry("hung", "{'state':'unknown','role':'primary','hung':true}"),
           Map.entry("empty", "{'state':'stopped','role':'uninitialized'}"),
           Map.entry("drove", "{'state':'running','rolling_restart':{'id':'r','state':'done'}}"),
+          Map.entry("blocked", "{'state':'running','role':'primary','commits_blocked':true}"),
           Map.entry("silent", "{}"),
           Map.entry(
               "sync", "{'state':'running','role':'primary','replication':[{'sync_state':'sync'}]}"),
@@ -56,6 +58,8 @@ class OverviewTest {
           a | true  | primary idle idle       | 'synchronous_mode':true,'synchronous_mode_strict':true | CRITICAL | wait for a synchronous standby
           a | true  | async streams streams   | 'synchronous_mode':true,'synchronous_mode_strict':true | CRITICAL | wait for a synchronous standby
           a | true  | sync streams streams    | 'synchronous_mode':true,'synchronous_mode_strict':true | OK | both replicas follow
+          a | true  | blocked streams streams | | CRITICAL | wait for a synchronous standby
+          a | false | blocked streams streams | | CRITICAL | wait for a synchronous standby
           a | true  | primary streams primary | | CRITICAL | a and c each run as a primary
           a | true  | silent idle idle        | | CRITICAL | waits up to 30 s for its lock
           a | true  | silent idle idle        | 'pause':true | CRITICAL | will not replace it
@@ -125,7 +129,7 @@ class OverviewTest {
             + "[3,9,'failover from a','2030-01-01T03:00:21+00:00','b'],"
             + "[4,9,'switchover from b','2030-01-01T03:00:42+00:00','c']]";
 
-    assertThat(LeaderChanges.merged(told, Optional.of(json(history))))
+    assertThat(LeaderChanges.merged(told, Optional.of(json(history)), ClusterConfig.DEFAULT))
         .map(
             change ->
                 "%s>%s '%s' with %d"

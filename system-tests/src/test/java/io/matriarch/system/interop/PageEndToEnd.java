@@ -75,11 +75,19 @@ class PageEndToEnd {
     browser.open("http://" + watcher.spec().rest() + "/ha/ui");
     browser.await("#headline", "both replicas follow");
     second.kill();
-    browser.await("#headline", "The leader " + second.name() + " does not answer");
+    browser.await(
+        "#banner:has(#countdown:not([hidden]) b) #headline",
+        "The leader " + second.name() + " does not answer");
     browser.picture("failover");
     browser.await("#changes", "Failover from " + second.name());
     browser.await("#headline", "the cluster waits for " + second.name() + " to come back");
     browser.await(".card.absent", second.name());
+    browser.await(".card.absent .state", "down");
+    browser.await(
+        ".change:first-child .cost", "without writes \u00b7 no synchronous commit was lost");
+    // The lock outlives its leader by ttl less loop_wait, or more.
+    assertThat(Long.parseLong(browser.run("cluster.changes[0].outage.most_ms")))
+        .isGreaterThan(5000);
     browser.await("#findings .verdict", " ");
     browser.picture("after-failover");
 

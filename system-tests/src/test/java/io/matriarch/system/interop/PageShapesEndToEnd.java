@@ -190,6 +190,17 @@ class PageShapesEndToEnd {
     assertThat(commands).containsExactly(new Command.PatchConfig("{\"pause\":true}"));
   }
 
+  @Test
+  void aSwitchoverOffersTheSynchronousStandbyAlsoWithoutACheck() throws Exception {
+    replica("pg-00", 0, Map.of(), Map.of());
+    replica("pg-02", 0, Map.of(), Map.of());
+    open("pg-01", Role.PRIMARY, "{\"synchronous_mode\": true}", true);
+    browser.await("#headline", "both replicas follow");
+
+    assertThat(browser.run("check = null; $('switchover').click(); $('choice').value"))
+        .isEqualTo("pg-02");
+  }
+
   private void fits(String picture) throws Exception {
     for (int width : List.of(360, 1280)) {
       browser.look(width, "light");
