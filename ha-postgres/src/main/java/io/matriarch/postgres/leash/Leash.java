@@ -87,7 +87,7 @@ public final class Leash implements Watchdog, Suspender {
     this.socket = socket;
     this.ticker = ticker;
     this.suspension = new Suspension(socket, ticker);
-    this.check = new SuspensionCheck(dataDir, ticker);
+    this.check = new SuspensionCheck(dataDir, ticker, () -> CpuQuota.processors(Path.of("/")));
   }
 
   /**
@@ -205,10 +205,12 @@ public final class Leash implements Watchdog, Suspender {
   @Override
   public void suspendAt(MonoTime instant, Duration within) throws ResourceException {
     MonoTime deadline = ticker.now().plus(within);
+    // The node allows an order the peer lease's length, and the voters leave a leash half of that.
+    Duration margin = within.dividedBy(2);
     boolean never = instant.equals(MonoTime.MAX);
     if (!never) {
       refuseUnlessAble();
-      check.beforeOrder(instant);
+      check.beforeOrder(instant, margin);
     }
     Optional<Long> postmaster = never ? Optional.empty() : check.postmaster();
     suspension.want(instant);
@@ -222,8 +224,7 @@ public final class Leash implements Watchdog, Suspender {
     } catch (IOException e) {
       repairAndDeliver(deadline);
     }
-    // The node allows an order the peer lease's length, and the voters leave a leash half of that.
-    check.confirmed(instant, postmaster, suspension.shown(), within.dividedBy(2));
+    check.confirmed(instant, postmaster, suspension.shown(), margin);
   }
 
   private boolean isCompiled() {

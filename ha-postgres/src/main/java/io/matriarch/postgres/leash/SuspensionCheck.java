@@ -8,7 +8,9 @@ import io.matriarch.postgres.os.ProcessFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Optional;
+import java.util.function.DoubleSupplier;
 
 /** Looks whether an order that the leash has confirmed has its effect. One call at a time. */
 final class SuspensionCheck {
@@ -18,15 +20,28 @@ final class SuspensionCheck {
   private static final String LATE =
       "the leash has woken too late to be relied on; give the machine more processor time, or raise fast_failover_scale";
 
+  /**
+   * The quota that a margin of half a second needs. With a fifth of it, a sudden load can keep the
+   * leash from running for seconds, and no earlier lateness warns of that.
+   */
+  private static final double LEAST_PROCESSORS = 0.5;
+
+  private static final Duration QUOTA_READ_EVERY = Duration.ofSeconds(2);
+
   private final Path dataDir;
   private final Ticker ticker;
+  private final DoubleSupplier quota;
+  private double processors;
+  private MonoTime quotaDue = MonoTime.MIN;
+  private boolean quotaTold;
   private MonoTime last = MonoTime.MAX;
   private MonoTime confirmedAt = MonoTime.MAX;
   private MonoTime lateAt = MonoTime.MIN;
 
-  SuspensionCheck(Path dataDir, Ticker ticker) {
+  SuspensionCheck(Path dataDir, Ticker ticker, DoubleSupplier quota) {
     this.dataDir = dataDir;
     this.ticker = ticker;
+    this.quota = quota;
   }
 
   /** The postmaster that works in the data directory now. */
@@ -37,10 +52,31 @@ final class SuspensionCheck {
         .filter(LeashProcess::isPostgres);
   }
 
-  /** Throws if a new peer lease would rest on a leash that was late. */
-  synchronized void beforeOrder(MonoTime instant) throws ResourceException {
-    if (instant.isFinite() && last.equals(MonoTime.MAX) && wasLate()) {
-      throw new ResourceException(LATE);
+  /** Throws if a new peer lease would rest on a leash that was late, or may be under load. */
+  synchronized void beforeOrder(MonoTime instant, Duration margin) throws ResourceException {
+    if (instant.isFinite() && last.equals(MonoTime.MAX)) {
+      requireQuota(margin);
+      if (wasLate()) {
+        throw new ResourceException(LATE);
+      }
+    }
+  }
+
+  private void requireQuota(Duration margin) throws ResourceException {
+    if (ticker.now().hasReached(quotaDue)) {
+      quotaDue = ticker.now().plus(QUOTA_READ_EVERY);
+      processors = quota.getAsDouble();
+    }
+    long leastScale = (long) Math.ceil(LEAST_PROCESSORS / processors);
+    quotaTold = Math.ceil(margin.toMillis() / 500.0) < leastScale;
+    if (quotaTold) {
+      throw new ResourceException(
+          String.format(
+              Locale.ROOT,
+              "under a CPU quota of %.2f processors the leash can be late; raise the quota to %s, or fast_failover_scale to %d",
+              processors,
+              LEAST_PROCESSORS,
+              leastScale));
     }
   }
 
@@ -60,6 +96,10 @@ final class SuspensionCheck {
     MonoTime now = ticker.now();
     confirmedAt = instant.equals(last) ? confirmedAt : now;
     last = instant;
+    // Only once, like a late leash below.
+    if (!quotaTold && instant.isFinite() && now.isBefore(instant)) {
+      requireQuota(margin);
+    }
 
     if (instant.equals(MonoTime.MAX) || before.isEmpty() || !before.equals(postmaster())) {
       return;

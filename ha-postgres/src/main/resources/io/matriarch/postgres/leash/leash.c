@@ -124,12 +124,14 @@ static const char *head_of(int directory, const char *name) {
   return head;
 }
 
-static int is_stopped(pid_t pid) {
+static char state_of(pid_t pid) {
   char path[32];
   snprintf(path, sizeof path, "/proc/%d/stat", pid);
   const char *name_end = strrchr(head_of(AT_FDCWD, path), ')');
-  return name_end != NULL && name_end[2] == 'T';
+  return name_end != NULL ? name_end[2] : 0;
 }
+
+static int is_stopped(pid_t pid) { return state_of(pid) == 'T'; }
 
 /* What the system calls a process; its children are called the same. */
 static const char *name_of(int process) {
@@ -235,15 +237,20 @@ static int adopt(pid_t pid) {
   return 1;
 }
 
-/* A process that somebody else has stopped gets no mark, so it is not resumed. The first mark
- * outlasts the death of this process, the second a partner that resumes at this moment. */
-static int stop(pid_t pid) {
-  if (is_stopped(pid) || !has_come(shared->suspend_at)) return 1;
+/* The first mark outlasts the death of this process, the second a partner that resumes now. */
+static int stop_now(pid_t pid) {
+  if (!has_come(shared->suspend_at)) return 1;
   mark(pid);
   int found = kill(pid, SIGSTOP) == 0;
   mark(pid);
   return found;
 }
+
+/* A process that somebody else has stopped gets no mark, so it is not resumed. */
+static int stop(pid_t pid) { return is_stopped(pid) || stop_now(pid); }
+
+/* Busy processes come first: they compete with the leash, and a signal would wake the others. */
+static int stop_busy(pid_t pid) { return state_of(pid) == 'R' && stop_now(pid); }
 
 /* Only a postmaster's children have a title; "postgres --single" and the like must run. */
 static int stop_backend(pid_t pid) {
@@ -305,8 +312,8 @@ static int is_replica(void) {
          strstr(head_of(AT_FDCWD, of_server("postmaster.pid")), "\nready") == NULL;
 }
 
-/* Stops a primary, the postmaster first. Returns the milliseconds until the next look, which is
- * soon while the postmaster may be in the middle of a fork. */
+/* Stops a primary. Returns the milliseconds until the next look, which is soon
+ * while the postmaster may be in the middle of a fork. */
 static int suspend(void) {
   static int orphans = 1; /* none can appear without a postmaster */
   if (postmaster_pid) orphans = 1;
@@ -314,6 +321,7 @@ static int suspend(void) {
   int settled = 1;
   if (postmaster_pid) {
     settled = is_stopped(postmaster_pid);
+    if (!settled) for_children(stop_busy);
     stop(postmaster_pid);
     if (!for_children(stop)) for_others(stop);
   } else if (orphans) {
