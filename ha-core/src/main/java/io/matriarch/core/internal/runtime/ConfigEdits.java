@@ -122,12 +122,12 @@ final class ConfigEdits {
       Optional<SortedMap<NodeName, MemberReview>> answers,
       int attempt) {
     if (status.view().isEmpty()) {
-      return now(CommandResult.failed(NO_STORE));
+      return now(CommandResult.notBegun(NO_STORE));
     }
     Optional<Versioned> stored = stored(status);
     String before = stored.map(Versioned::value).orElse("{}");
     if (edit.merges() && (stored.isEmpty() || !ClusterConfig.isUsable(before))) {
-      return now(CommandResult.failed("the DCS holds no valid configuration to be changed"));
+      return now(CommandResult.notBegun("the DCS holds no valid configuration to be changed"));
     }
     ConfigChange change = edit.change().apply(ConfigChange.of(ClusterConfig.parse(before)));
     if (stored.isPresent() && change.isEmpty()) {
@@ -153,7 +153,13 @@ final class ConfigEdits {
             result ->
                 result.outcome() == Outcome.CONFLICT && attempt < ChangeJudge.ATTEMPTS
                     ? run(edit, answers, attempt + 1)
-                    : now(new CommandResult(result.outcome(), result.text(), store.notes())));
+                    : now(
+                        new CommandResult(
+                            result.outcome(),
+                            result.text(),
+                            store.notes(),
+                            result.cause(),
+                            result.reasons())));
   }
 
   private ChangeJudge judge(NodeStatus status) {
