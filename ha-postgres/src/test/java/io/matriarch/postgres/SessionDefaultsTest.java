@@ -7,6 +7,7 @@ import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.postgres.sql.Connections;
+import io.matriarch.postgres.sql.StatusQuery;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -40,6 +41,7 @@ class SessionDefaultsTest {
       GRANT nobody TO rewinder;
       ALTER ROLE postgres SET role = nobody;
       ALTER ROLE postgres SET session_authorization = nobody;
+      ALTER ROLE postgres SET synchronous_commit = off;
       ALTER ROLE rewinder SET role = nobody;
       CREATE FUNCTION public.pg_is_in_recovery() RETURNS boolean LANGUAGE sql AS 'SELECT false';
       ALTER DATABASE postgres SET search_path = public, pg_catalog;
@@ -69,13 +71,14 @@ class SessionDefaultsTest {
     Connections connections = new Connections(() -> a.config, Optional::empty);
     assertThat(ask(connections, TIMEOUTS)).as("before the version is known").isEqualTo("0");
     assertThat(ask(connections, TIMEOUTS)).as("afterwards").isEqualTo("0");
+    assertThat(ask(connections, "SELECT " + StatusQuery.SYNCHRONOUS_COMMIT)).isEqualTo("on");
 
     TestNode b = node("b").cloneFrom(a);
     await().atMost(ThreeNodes.SOON).until(() -> b.look().streaming());
     b.promote();
     run(a, "CREATE TABLE public.lost ()");
     a.stop(StopMode.IMMEDIATE);
-    run(b, "SET statement_timeout = 0; CHECKPOINT");
+    run(b, "CHECKPOINT");
     a.resource.realign(new FollowRequest(b.asSource(), a.cluster), new TestTask());
     b.retainFor("a");
     a.startFollowing(b);
@@ -96,6 +99,7 @@ class SessionDefaultsTest {
   private static void run(TestNode node, String sql) throws SQLException {
     try (Connection session = open(new Connections(() -> node.config, Optional::empty));
         Statement statement = session.createStatement()) {
+      statement.execute("SET statement_timeout = 0");
       statement.execute(sql);
     }
   }
@@ -109,7 +113,11 @@ class SessionDefaultsTest {
     }
   }
 
-  private static Connection open(Connections connections) throws SQLException {
-    return connections.local("test", Duration.ofSeconds(3));
+  private static Connection open(Connections connections) {
+    return await()
+        .atMost(ThreeNodes.SOON)
+        .pollInSameThread()
+        .ignoreExceptionsInstanceOf(SQLException.class)
+        .until(() -> connections.local("test", Duration.ofSeconds(3)), session -> true);
   }
 }

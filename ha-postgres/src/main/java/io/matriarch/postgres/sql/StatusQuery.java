@@ -20,10 +20,28 @@ import java.util.TreeMap;
 
 /** Everything that one look needs, in one round trip. For PostgreSQL 13 and newer. */
 public final class StatusQuery {
+  /**
+   * An expression for the {@code synchronous_commit} that applications get. A default of the
+   * agent's own role hides it, and only then are the server's files read.
+   */
+  public static final String SYNCHRONOUS_COMMIT =
+      """
+      CASE WHEN EXISTS (SELECT FROM pg_db_role_setting, unnest(setconfig) AS own
+                         WHERE pg_get_userbyid(setrole) = session_user
+                           AND starts_with(own, 'synchronous_commit='))
+           THEN COALESCE((SELECT CASE WHEN lower(setting) IN ('false', 'no', '0') THEN 'off'
+                                      WHEN lower(setting) IN ('true', 'yes', '1') THEN 'on'
+                                      ELSE lower(setting) END
+                            FROM pg_file_settings WHERE lower(name) = 'synchronous_commit'
+                           ORDER BY seqno DESC LIMIT 1), 'on')
+           ELSE (SELECT reset_val FROM pg_settings WHERE name = 'synchronous_commit') END
+      """;
+
   // Whether it is in recovery is asked once, and first: a promotion in between must not make the
   // statement call a function that only the other role has.
   private static final String SQL =
       """
+      WITH commits AS (SELECT %s AS level)
       SELECT s.recovery
            , current_setting('server_version_num')::int AS version
            , to_char(pg_postmaster_start_time(), 'YYYY-MM-DD HH24:MI:SS.USTZH:TZM') AS started
@@ -62,13 +80,12 @@ public final class StatusQuery {
                (SELECT usename, application_name, host(client_addr) AS client_addr, state
                      , sync_state, sync_priority, pid
                      , pg_wal_lsn_diff(
-                         CASE (SELECT reset_val FROM pg_settings WHERE name = 'synchronous_commit')
+                         CASE (SELECT level FROM commits)
                            WHEN 'remote_apply' THEN replay_lsn
                            ELSE flush_lsn END, '0/0')::bigint AS confirmed
                      , pg_wal_lsn_diff(replay_lsn, '0/0')::bigint AS replayed
                      , CASE WHEN flush_lsn > replay_lsn
-                             AND (SELECT reset_val = 'remote_apply' FROM pg_settings
-                                   WHERE name = 'synchronous_commit')
+                             AND (SELECT level = 'remote_apply' FROM commits)
                             THEN NOT EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep')
                        END AS unasked
                   FROM pg_stat_replication) r)::text AS senders
@@ -83,12 +100,11 @@ public final class StatusQuery {
            , extract(epoch FROM current_setting('recovery_min_apply_delay')::interval) * 1000
                AS replay_delay_ms
            , CASE WHEN s.recovery OR current_setting('synchronous_standby_names') = '' THEN false
-               ELSE (SELECT reset_val NOT IN ('off', 'local') FROM pg_settings
-                      WHERE name = 'synchronous_commit') END AS commits_wait
+               ELSE (SELECT level NOT IN ('off', 'local') FROM commits) END AS commits_wait
         FROM (SELECT pg_is_in_recovery() AS recovery OFFSET 0) s
         LEFT JOIN pg_stat_get_wal_receiver() w ON true
       """
-          .formatted(ConfigurationFiles.STANDBY_NAMES_OF);
+          .formatted(SYNCHRONOUS_COMMIT, ConfigurationFiles.STANDBY_NAMES_OF);
 
   private StatusQuery() {}
 
