@@ -118,6 +118,11 @@ public final class LeaderChanges {
           Stream.of("stop_begun", "server_exited")
               .map(this::first)
               .anyMatch(Optional.of(start)::equals);
+      // A primary that took its lock again may never have stopped; "writable" is then a later
+      // start.
+      if (!seen && from.equals(to) && predecessor().isEmpty()) {
+        return Optional.empty();
+      }
       return Optional.of(
           seen
               ? Outage.seen(start, commits)

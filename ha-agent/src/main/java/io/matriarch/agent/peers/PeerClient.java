@@ -112,6 +112,7 @@ public final class PeerClient implements AutoCloseable {
   }
 
   /** A host name that the client refuses is looked up before. */
+  @SuppressWarnings("CollectionUndefinedEquality") // requests are told apart by identity
   private CompletableFuture<HttpResponse<byte[]>> send(
       URI published, Function<URI, HttpRequest.Builder> request) {
     URI address = names.toDial(published);

@@ -41,10 +41,12 @@ public final class StatusJson {
   /** The fact that leading depends on a watchdog which cannot be used. */
   private static final String WATCHDOG_MISSING = "WATCHDOG_MISSING";
 
+  @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Rendered(NodeStatus status, StatusNow.Trust trust, byte[] body) {}
 
   private final AtomicReference<Rendered> last = new AtomicReference<>();
 
+  @SuppressWarnings("ReferenceEquality") // each step makes a new snapshot
   public byte[] body(StatusNow at) {
     Rendered rendered = last.get();
     StatusNow.Trust trust = at.trust();

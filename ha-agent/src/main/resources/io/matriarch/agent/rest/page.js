@@ -376,14 +376,14 @@ const unfolded = new Map(); // by the reader's own choice
 
 function renderChanges() {
   const changes = cluster.changes.map((change, i) => {
-    const start = Date.parse(change.at);
-    const age = Date.parse(cluster.at) - start;
+    const start = Date.parse(change.at), since = Date.parse(change.outage?.since ?? change.at);
+    const age = Date.parse(cluster.at) - since;
     const title = change.from && change.from !== change.to ? `${change.from} → ${change.to || 'no leader yet'}`
       : change.to ? `${change.to} became the leader${change.from && ' again'}` : 'A new leader';
     const notes = [change.cause && capital(change.cause), change.timeline && `timeline ${change.timeline}`];
     const cost = [change.outage && outage(change.outage), loss(change)].filter(Boolean).join(' · ');
     const head = [el('b', '', change.to || change.from || !change.phases.length ? title : 'No leader yet'),
-      el('span', 'quiet when', `${clock(start)} · ${age < 60e3 ? 'just now' : `${coarse(age - age % 60e3).replace('60 s', '1 min')} ago`}`),
+      el('span', 'quiet when', `${clock(since)} · ${age < 60e3 ? 'just now' : `${coarse(age - age % 60e3).replace('60 s', '1 min')} ago`}`),
       cost && el('span', 'cause cost', capital(cost)),
       el('span', 'quiet cause', notes.filter(Boolean).join(' · '))];
     if (!change.phases.length) return el('div', 'change', head);

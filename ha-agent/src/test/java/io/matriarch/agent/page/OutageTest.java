@@ -64,6 +64,21 @@ class OutageTest {
   }
 
   @Test
+  void aPrimaryThatOnlyTookItsLockAgainHadNoOutage() {
+    told.put(
+        B,
+        LeaderChanges.told(
+            B,
+            List.of(
+                entry(0, Phase.LEASE_WON, B, null),
+                entry(100, Phase.LEASE_LOST, null, null),
+                entry(101, Phase.LEASE_WON, B, null),
+                entry(9000, Phase.WRITABLE, null, null))));
+
+    assertThat(change()).containsEntry("from", "b").containsEntry("outage", null);
+  }
+
+  @Test
   void publishedWalBeyondTheForkIsLostAndLessProvesNothing() {
     takeOver(new Predecessor(second(76), second(80), new Lsn(5000), false));
     assertThat(change()).containsEntry("lost_bytes", 4000);
