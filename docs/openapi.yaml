@@ -13,6 +13,11 @@ info:
     after a second). A stalled client is dropped within 15 s.
 
 
+    A command that is not done names its cause in the header Matriarch-Cause: NOT_BEGUN, BUSY,
+    NOT_NEEDED, NO_CANDIDATE, START_FAILED, ABORTED, UNFINISHED or NONE. The first four had no
+    effect. Programs should read this header, since the text may change.
+
+
     A change that a browser sends for a page of another origin is refused with 403, unless
     Access-Control-Allow-Origin in restapi.http_extra_headers admits that origin. A star admits only
     requests that need a preflight. A proxy without TLS must pass Host on, or set X-Forwarded-Host.

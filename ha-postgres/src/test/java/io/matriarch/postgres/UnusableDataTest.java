@@ -9,6 +9,7 @@ import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.DataState;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
+import io.matriarch.core.resource.StartFailed;
 import io.matriarch.core.resource.StopMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -103,7 +104,7 @@ class UnusableDataTest {
     Files.delete(library);
 
     assertThatThrownBy(a::startAsPrimary)
-        .isInstanceOf(ResourceException.class)
+        .isInstanceOf(StartFailed.class)
         .hasMessageContaining("did not start")
         .hasMessageContaining("could not access file \"" + library);
   }

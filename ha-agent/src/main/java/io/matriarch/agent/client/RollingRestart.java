@@ -25,7 +25,10 @@ public record RollingRestart(String id, State state, List<String> steps, String 
   public enum State {
     /** The leader's agent works on it. */
     RUNNING,
-    /** All members that were asked for are restarted, and the replicas stream. */
+    /**
+     * All members that were asked for are restarted, and the replicas stream. The message names a
+     * member that is down, and a delayed replica that streams only later.
+     */
     DONE,
     /** It has stopped at a failure. The members that were left keep running. */
     FAILED,

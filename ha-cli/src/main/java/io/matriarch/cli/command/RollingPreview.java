@@ -17,9 +17,13 @@ import java.util.stream.Collectors;
 /** Says what a rolling restart would do, before one begins and in a dry run. */
 record RollingPreview(Terminal terminal, Cluster cluster) {
 
-  /** Prints the warnings about this run. */
+  /** Prints the warnings about this run, unless the command only follows one that is under way. */
   void warn(RollingRestart.Request request) {
-    warn(preview(snapshot(), request));
+    if (Run.in(cluster.state().configDocument())
+        .filter(run -> run.state() == Run.State.RUNNING)
+        .isEmpty()) {
+      warn(preview(snapshot(), request));
+    }
   }
 
   /** Prints the steps and the warnings of {@code restart --rolling --pending} after a change. */

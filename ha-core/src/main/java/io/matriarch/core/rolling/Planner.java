@@ -354,13 +354,15 @@ public final class Planner {
 
   /**
    * Those that cost least come first. Our agents come before Patroni's, since they quote a server
-   * that does not start, and start it with its last good settings.
+   * that does not start, and start it with its last good settings. A delayed replica comes last,
+   * since it confirms no commit for long after its start.
    */
   private List<Server> replicas(Predicate<Server> wanted) {
     return cluster.replicas().stream()
         .filter(wanted)
         .sorted(
-            Comparator.comparing((Server server) -> !server.ours())
+            Comparator.comparing(Server::delayed)
+                .thenComparing(server -> !server.ours())
                 .thenComparing(Server::synchronous)
                 .thenComparing(server -> !cascades(server))
                 .thenComparing(Server::name))

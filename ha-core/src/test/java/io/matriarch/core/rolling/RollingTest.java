@@ -131,7 +131,7 @@ class RollingTest {
 
     says(N2, "'replay_delay_ms':3600000");
     assertThat(run().message())
-        .isEqualTo("restarted n2, n3, n1; n2 replays with a delay, and does not stream yet");
+        .isEqualTo("restarted n3, n2, n1; n2 replays with a delay, and does not stream yet");
     assertThat(leader).isEqualTo(N3);
   }
 

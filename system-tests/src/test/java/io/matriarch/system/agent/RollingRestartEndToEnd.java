@@ -180,6 +180,9 @@ class RollingRestartEndToEnd {
     assertThat(result.code()).as(result.output()).isEqualTo(1);
     assertThat(result.output()).contains("FATAL", "the change of shared_buffers is taken back");
     assertThat(Json.compact(config().get("postgresql"))).doesNotContain("8000GB").contains("5MB");
+    Result revert = ctl(List.of("edit-config", DemoCluster.SCOPE, "--revert", "--force"));
+    assertThat(revert.code()).as(revert.output()).isEqualTo(1);
+    assertThat(revert.output()).contains("taken back already");
     cluster.awaitHealthy(SOON);
     assertThat(writer.ledger().errors()).isEqualTo(errors);
     tell("taken back", from, result);
@@ -270,10 +273,15 @@ class RollingRestartEndToEnd {
   }
 
   private Result roll(String... options) throws Exception {
+    return ctl(
+        List.of("restart", DemoCluster.SCOPE, "--rolling", "--force", "--timeout=120"), options);
+  }
+
+  private Result ctl(List<String> arguments, String... options) throws Exception {
     List<String> command = new ArrayList<>();
     command.add(Launcher.find().resolveSibling("matriarchctl").toString());
     command.addAll(List.of("-c", cluster.nodes().get(0).spec().configuration().toString()));
-    command.addAll(List.of("restart", DemoCluster.SCOPE, "--rolling", "--force", "--timeout=120"));
+    command.addAll(arguments);
     command.addAll(List.of(options));
     Path output = running.work().path().resolve("ctl.log");
     Process process =
