@@ -153,7 +153,7 @@ class CommandsTest {
   @Test
   void aReplicaIsReplacedAndALeaderIsNot() throws Exception {
     assertThat(ask(leader, new Command.Reinitialize(false, false)))
-        .isEqualTo(CommandResult.failed("I am the leader, can not reinitialize"));
+        .isEqualTo(CommandResult.notBegun("I am the leader, can not reinitialize"));
     assertThat(ask(replica, new Command.Reinitialize(false, false)))
         .isEqualTo(CommandResult.done("reinitialize started"));
     await()
@@ -268,7 +268,7 @@ class CommandsTest {
                 Optional.of(replica),
                 Optional.empty()));
 
-    assertThat(result).isEqualTo(CommandResult.failed("DCS is not accessible"));
+    assertThat(result).isEqualTo(CommandResult.notBegun("DCS is not accessible"));
     assertThat(ask(replica, new Command.PatchConfig("{\"ttl\":40}")).outcome())
         .isEqualTo(Outcome.FAILED);
     herd.store.down(false);
