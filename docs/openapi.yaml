@@ -344,7 +344,7 @@ paths:
     get:
       tags: [explanation]
       summary: What this member tells another one for a check
-      responses: {"200": {description: "Leash, certificates' times, slots, archiving and some settings, up to 5 s old. The fields may change."}, "503": {description: "Too many requests wait."}}
+      responses: {"200": {description: "Its trials of what a take-over needs, leash, certificates' times, slots, archiving and some settings, up to 5 s old. The fields may change."}, "503": {description: "Too many requests wait."}}
   /ha/rules:
     get:
       tags: [explanation]
@@ -670,7 +670,7 @@ components:
         lag_bytes: {type: integer, nullable: true, description: WAL that the first candidate lacks.}
         members: {type: array, items: {type: object, properties: {name: {type: string}, can_take_over: {type: boolean, nullable: true}, reason: {type: string, nullable: true}}}}
         findings: {type: array, items: {type: object, properties: {id: {type: string}, status: {type: string}, members: {type: array, items: {type: string}}, text: {type: string}, remedy: {type: string}}}}
-        not_checked: {type: array, items: {type: string}, description: What this kind of store never tells.}
+        not_checked: {type: array, items: {type: string}, description: What was not tried.}
     Rules:
       type: object
       properties:

@@ -1,6 +1,7 @@
 package io.matriarch.postgres;
 
 import io.matriarch.core.model.Call;
+import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MemberReview;
@@ -30,6 +31,7 @@ import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
 import io.matriarch.postgres.archive.ArchiveGate;
 import io.matriarch.postgres.archive.ArchiveKeeper;
+import io.matriarch.postgres.check.Inspection;
 import io.matriarch.postgres.hang.HangWatch;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.live.ChangeReviewer;
@@ -92,6 +94,7 @@ public final class PostgresResource
   private final StartTask start;
   private final LiveConfiguration live;
   private final ChangeReviewer reviewer;
+  private final Inspection inspection;
 
   /**
    * Takes the server as it is; nothing is started or stopped yet.
@@ -129,6 +132,7 @@ public final class PostgresResource
     promote = new PromoteTask(instance, checkpoints, slots.consumers(), archive);
     start = new StartTask(instance, interrupted, promote);
     live = new LiveConfiguration(instance);
+    inspection = new Inspection(instance, slots);
     reviewer =
         new ChangeReviewer(
             instance,
@@ -397,7 +401,12 @@ public final class PostgresResource
 
   @Override
   public Map<String, Object> inspect(Call call) throws ResourceException {
-    return new Inspection(instance, slots).ask(call.deadline());
+    return inspection.ask(Optional.empty(), call.deadline());
+  }
+
+  @Override
+  public Map<String, Object> inspect(ClusterView view, Call call) throws ResourceException {
+    return inspection.ask(Optional.of(view), call.deadline());
   }
 
   @Override

@@ -8,10 +8,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** What the loss of the leader would lead to. An empty answer means that it is not known. */
-public final class Forecast {
+final class Forecast {
   /**
    * Whether one member could take over.
    *
@@ -24,14 +25,15 @@ public final class Forecast {
   }
 
   private final Observations seen;
+  private final Needs needs;
+  private final Optional<Succession> election;
   private final List<Chance> chances;
   private final List<MemberFacts> candidates;
 
-  Forecast(Observations seen) {
+  Forecast(Observations seen, Needs needs) {
     this.seen = seen;
-    List<PeerStatus> answers = seen.members().stream().map(MemberFacts::peer).toList();
-    Optional<Succession> election =
-        seen.view().map(view -> Succession.of(view, seen.config(), answers));
+    this.needs = needs;
+    election = seen.view().map(any -> election(member -> true));
     List<NodeName> winners = election.map(Succession::winners).orElse(List.of());
     chances =
         seen.replicas().stream()
@@ -47,6 +49,20 @@ public final class Forecast {
             .map(Chance::member)
             .sorted(Comparator.comparing(member -> !winners.contains(member.name())))
             .toList();
+  }
+
+  private Succession election(Predicate<MemberFacts> heard) {
+    List<PeerStatus> answers =
+        seen.members().stream()
+            .map(one -> heard.test(one) ? one.peer() : PeerStatus.unreachable(one.name()))
+            .toList();
+    return Succession.of(seen.view().orElseThrow(), seen.config(), answers);
+  }
+
+  /** The election may choose this member, whatever else it lacks. */
+  boolean mayBeElected(MemberFacts member) {
+    return !seen.leads(member)
+        && election.filter(held -> !held.objections().containsKey(member.name())).isPresent();
   }
 
   private Chance withoutStore(MemberFacts member) {
@@ -77,13 +93,33 @@ public final class Forecast {
     if (member.lacksStore()) {
       return cannot(member, "cannot read the store");
     }
-    return objection.map(why -> cannot(member, why)).orElseGet(() -> fit(member, election));
+    return objection
+        .or(() -> needs.reason(member, Needs.Effect.PREVENTS))
+        .or(() -> withFewerAnswers(member))
+        .map(why -> cannot(member, why))
+        .or(() -> needs.reason(member, Needs.Effect.MAY_PREVENT).map(why -> unknown(member, why)))
+        .orElseGet(() -> fit(member, election));
+  }
+
+  /** The objection in the member's own election, if that would lack answers which the check has. */
+  private Optional<String> withFewerAnswers(MemberFacts member) {
+    Predicate<MemberFacts> heard = other -> needs.hears(member, other);
+    return seen.replicas().stream().allMatch(heard)
+        ? Optional.empty()
+        : Optional.ofNullable(election(heard).objections().get(member.name()));
   }
 
   /** A fit member waits for the winners, also for one that never claims the lock. */
   private Chance fit(MemberFacts member, Succession election) {
     List<MemberFacts> winners =
         seen.replicas().stream().filter(one -> election.winners().contains(one.name())).toList();
+    List<MemberFacts> inVain =
+        winners.stream()
+            .filter(one -> needs.reason(one, Needs.Effect.PREVENTS).isPresent())
+            .toList();
+    if (!inVain.isEmpty()) {
+      return unknown(member, "may lose the election to " + Words.names(inVain, "or"));
+    }
     if (winners.stream().anyMatch(one -> !one.lacksStore() && !one.runsPatroni())) {
       return new Chance(member, Optional.of(true), "");
     }
@@ -110,13 +146,8 @@ public final class Forecast {
     return candidates;
   }
 
-  /** {@return how many members could take over} */
-  public int candidateCount() {
-    return candidates.size();
-  }
-
   /** {@return whether a member would take over} */
-  public Optional<Boolean> survives() {
+  Optional<Boolean> survives() {
     if (!candidates.isEmpty()) {
       return Optional.of(true);
     }
@@ -137,7 +168,7 @@ public final class Forecast {
   }
 
   /** {@return whether that member may lack commits that were acknowledged} */
-  public Optional<Boolean> losesCommits() {
+  Optional<Boolean> losesCommits() {
     if (candidates.isEmpty()) {
       return Optional.empty();
     }
@@ -158,7 +189,7 @@ public final class Forecast {
   }
 
   /** {@return the bytes of the leader's WAL that the likeliest candidate lacks} */
-  public Optional<Long> lagBytes() {
+  Optional<Long> lagBytes() {
     Optional<Position> best = candidates.stream().findFirst().flatMap(one -> one.peer().position());
     return seen.leader()
         .flatMap(leader -> leader.peer().position())

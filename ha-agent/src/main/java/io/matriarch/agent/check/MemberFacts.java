@@ -1,30 +1,35 @@
 package io.matriarch.agent.check;
 
 import io.matriarch.core.config.Json;
+import io.matriarch.core.model.Endpoint;
 import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Signal;
+import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.peer.PeerStatus;
+import io.matriarch.core.wire.Trial;
+import io.matriarch.core.wire.Trial.Need;
+import io.matriarch.core.wire.Trial.Outcome;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * One member's answers, read as named facts. A fact that a member did not tell is never a risk; the
  * silence itself is a finding.
  *
  * @param published its record in the store
- * @param peer its answer as an election reads it
  * @param status its answer to {@code GET /patroni}; empty without one
  * @param facts its answer to {@code GET /ha/facts}; empty without one
  */
 public record MemberFacts(
-    MemberRecord published,
-    PeerStatus peer,
-    Map<String, Object> status,
-    Map<String, Object> facts) {
+    MemberRecord published, Optional<MemberStatus> status, Map<String, Object> facts) {
 
   /**
    * A replication slot.
@@ -45,12 +50,25 @@ public record MemberFacts(
   /** The time in which the certificate under this setting is valid. */
   record Validity(String setting, Instant from, Instant until) {}
 
+  /** The file system of the data or the WAL. */
+  record Disk(long freeBytes, long totalBytes) {}
+
+  /** Facts under another name are none: addresses are used again. */
+  public MemberFacts {
+    facts = published.name().value().equals(facts.get("node")) ? facts : Map.of();
+  }
+
+  /** Its answer as an election reads it. */
+  PeerStatus peer() {
+    return status.map(PeerStatus::of).orElseGet(() -> PeerStatus.unreachable(name()));
+  }
+
   NodeName name() {
     return published.name();
   }
 
   boolean answers() {
-    return !status.isEmpty();
+    return status.isPresent();
   }
 
   boolean runsPatroni() {
@@ -58,31 +76,116 @@ public record MemberFacts(
   }
 
   boolean serverRuns() {
-    return peer.reachable();
+    return peer().reachable();
   }
 
   boolean streams() {
-    return serverRuns() && peer.streaming().orElse(true);
+    return serverRuns() && peer().streaming().orElse(true);
   }
 
   /** From a stream or from the archive. */
   boolean receivesWal() {
-    return streams() || status.containsKey("replication_state");
+    return streams() || status.flatMap(MemberStatus::replicationState).isPresent();
   }
 
   /** Replay is paused, or has more than {@code max_wal_size} before it. */
   boolean replayBehind() {
-    Map<String, Object> xlog = object(status.get("xlog"));
-    long replayed = number(xlog, "replayed_location");
-    long left = replayed == 0 ? 0 : number(xlog, "received_location") - replayed;
-    return flag(xlog, "paused") || (maxWalBytes() > 0 && left > maxWalBytes());
+    long left =
+        status
+            .flatMap(MemberStatus::wal)
+            .flatMap(
+                wal ->
+                    wal.received()
+                        .flatMap(end -> wal.replayed().map(done -> end.bytes() - done.bytes())))
+            .orElse(0L);
+    return status.filter(MemberStatus::replayPaused).isPresent()
+        || (maxWalBytes() > 0 && left > maxWalBytes());
   }
 
   /** By its own {@code pg_stat_replication}, whatever the store says. */
   boolean hasSynchronousStandby() {
-    return Json.asArray(status.get("replication")).orElse(List.of()).stream()
-        .map(sender -> String.valueOf(object(sender).get("sync_state")))
-        .anyMatch(Set.of("sync", "quorum")::contains);
+    return status.filter(MemberStatus::hasSynchronousStandby).isPresent();
+  }
+
+  boolean commitsBlocked() {
+    return status.filter(MemberStatus::commitsBlocked).isPresent();
+  }
+
+  List<String> streamsTo() {
+    return status.stream()
+        .flatMap(told -> told.walSenders().stream())
+        .filter(MemberStatus.WalSender::streaming)
+        .map(MemberStatus.WalSender::name)
+        .toList();
+  }
+
+  /** The operator's {@code synchronous_standby_names} after a promotion. */
+  SyncStandbys standbysAsPrimary() {
+    return new SyncStandbys(
+        false,
+        (int) number(server(), "standby_count"),
+        SyncStandbys.names(texts(server().get("standby_names"))));
+  }
+
+  /** Where it has published its server and its REST API. */
+  Stream<String> addresses() {
+    return Stream.of(published.connUrl(), published.apiUrl())
+        .flatMap(url -> Endpoint.of(url).stream())
+        .map(at -> at.host().toLowerCase(Locale.ROOT) + (at.port() < 0 ? "" : ":" + at.port()))
+        .distinct();
+  }
+
+  /** The IP addresses of its machine, as far as they matter. */
+  List<String> machine() {
+    return texts(facts.get("machine"));
+  }
+
+  /** The IP addresses of each server of the store that it knows and reaches. */
+  List<List<String>> storeServers() {
+    return Json.asArray(facts.get("store_servers")).orElse(List.of()).stream()
+        .map(MemberFacts::texts)
+        .toList();
+  }
+
+  boolean madeTrials() {
+    return server().containsKey("trials");
+  }
+
+  Optional<Trial> trial(Need need) {
+    return trials(need).findFirst();
+  }
+
+  Optional<Trial> trial(Need need, MemberFacts peer) {
+    return trials(need).filter(trial -> trial.peer().equals(peer.name().value())).findFirst();
+  }
+
+  boolean failed(Need need) {
+    return trials(need).anyMatch(trial -> trial.outcome() == Outcome.FAILED);
+  }
+
+  private Stream<Trial> trials(Need need) {
+    return Stream.of(facts, server())
+        .flatMap(part -> Trial.decode(part.get("trials")).stream())
+        .filter(trial -> trial.need() == need);
+  }
+
+  /** Those whose size is known. */
+  List<Disk> disks() {
+    return Json.asArray(server().get("disks")).orElse(List.of()).stream()
+        .map(MemberFacts::object)
+        .map(disk -> new Disk(number(disk, "free_bytes"), number(disk, "total_bytes")))
+        .filter(disk -> disk.totalBytes() > 0)
+        .toList();
+  }
+
+  long segmentBytes() {
+    return number(server(), "segment_bytes");
+  }
+
+  /** One waiting segment is no backlog, however little the replicas keep. */
+  boolean archiveFarBehind() {
+    long kept = number(server(), "archive_keep_bytes");
+    return kept > 0 && number(server(), "unarchived_bytes") > Math.max(kept / 2, segmentBytes());
   }
 
   /** A role or a database has its own {@code synchronous_commit}, which waits for no standby. */
@@ -92,7 +195,7 @@ public record MemberFacts(
 
   /** Its LSN is older than the question, so an election would ask again. */
   boolean answersLate() {
-    return peer.tags().values().containsKey("stale");
+    return peer().signals().has(Signal.STALE);
   }
 
   boolean mayLead() {
@@ -101,7 +204,8 @@ public record MemberFacts(
 
   /** It told of its agent, and of its server if that runs. */
   boolean inspected() {
-    return facts.containsKey("guarded") && (!serverRuns() || facts.containsKey("resource"));
+    return facts.keySet().containsAll(Set.of("guarded", "trials", "machine"))
+        && (!serverRuns() || facts.containsKey("resource"));
   }
 
   boolean unguarded() {
@@ -122,8 +226,9 @@ public record MemberFacts(
 
   /** The LSNs of a gap in the archive, as "from START to END". */
   Optional<String> archiveGap() {
-    Map<?, ?> gap = object(status.get("archive_gap"));
-    return Optional.ofNullable(gap.get("to")).map(to -> "from " + gap.get("from") + " to " + to);
+    return status
+        .flatMap(MemberStatus::archiveGap)
+        .map(gap -> "from " + gap.from() + " to " + gap.to());
   }
 
   Optional<String> agentVersion() {
@@ -161,7 +266,7 @@ public record MemberFacts(
   /** A consumer could go on with this slot here after a failover. */
   boolean hasCopyOf(Slot slot) {
     return slot.logical()
-        ? Json.asArray(status.get("logical_slots")).orElse(List.of()).contains(slot.name())
+        ? status.map(MemberStatus::logicalSlots).orElse(List.of()).contains(slot.name())
         : slots().stream().anyMatch(own -> own.name().equals(slot.name()) && !own.lost());
   }
 
@@ -190,6 +295,10 @@ public record MemberFacts(
 
   private Map<String, Object> server() {
     return object(facts.get("resource"));
+  }
+
+  private static List<String> texts(Object array) {
+    return Json.asArray(array).orElse(List.of()).stream().map(String::valueOf).toList();
   }
 
   private static Instant instant(Object times, String field) {

@@ -1,12 +1,13 @@
 package io.matriarch.agent.check;
 
-import static io.matriarch.agent.check.Finding.Status.CRITICAL;
-import static io.matriarch.agent.check.Finding.Status.UNKNOWN;
-import static io.matriarch.agent.check.Finding.Status.WARNING;
+import static io.matriarch.agent.client.Assessment.Status.CRITICAL;
+import static io.matriarch.agent.client.Assessment.Status.UNKNOWN;
+import static io.matriarch.agent.client.Assessment.Status.WARNING;
 
-import io.matriarch.agent.check.Finding.Status;
 import io.matriarch.agent.check.MemberFacts.Slot;
 import io.matriarch.agent.check.MemberFacts.Validity;
+import io.matriarch.agent.client.Assessment.Finding;
+import io.matriarch.agent.client.Assessment.Status;
 import io.matriarch.core.api.FastFailover;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.NodeName;
@@ -43,9 +44,11 @@ final class Risks {
   }
 
   /** The rows that hold, the worst first. */
-  static List<Finding> find(Observations seen, Forecast forecast) {
+  static List<Finding> find(Observations seen, Needs needs, Forecast forecast) {
     Risks risks = new Risks(seen, forecast);
     risks.takeOver();
+    needs.lacks().forEach(risks::lack);
+    risks.addresses();
     risks.replicas();
     risks.store();
     risks.agents();
@@ -84,6 +87,14 @@ final class Risks {
         "The leader %s takes no writes: PostgreSQL is in recovery.",
         "Wait if it is being promoted; otherwise run matriarchctl why.");
     members(
+        "commits-wait",
+        CRITICAL,
+        m -> seen.leads(m) && m.commitsBlocked(),
+        "Commits on %s wait for a synchronous standby that does not stream.",
+        seen.synchronous()
+            ? "Start a replica, or mend one; matriarchctl why shows what it waits for."
+            : "Correct synchronous_standby_names, or start the standby that it names.");
+    members(
         "second-primary",
         CRITICAL,
         m -> seen.leaderName().isPresent() && !seen.leads(m) && m.peer().primary(),
@@ -114,6 +125,38 @@ final class Risks {
         seen.leaderName().isPresent() && !paused && fast.wanted() && !fast.inForce(),
         "Fast failover is not in force: " + fast.reason() + ".",
         "Remove that cause; until then a failover takes up to ttl.");
+  }
+
+  /** The election knows nothing of lacks, so one member that it may choose in vain is critical. */
+  private void lack(Needs.Lack lack) {
+    MemberFacts member = lack.member();
+    Status status =
+        switch (lack.effect()) {
+          case PREVENTS -> forecast.mayBeElected(member) ? CRITICAL : WARNING;
+          case HARMS -> WARNING;
+          case MAY_PREVENT, UNKNOWN -> UNKNOWN;
+        };
+    add(
+        lack.id(),
+        status,
+        List.of(member),
+        member.name() + " " + lack.reason() + ".",
+        lack.remedy());
+  }
+
+  private void addresses() {
+    grouped(MemberFacts::addresses)
+        .forEach(
+            (address, on) -> {
+              if (on.size() > 1) {
+                add(
+                    "same-address",
+                    CRITICAL,
+                    on,
+                    "%s publish the same address, %s.".formatted(Words.names(on, "and"), address),
+                    "Give each member a connect_address of its own, which the others reach.");
+              }
+            });
   }
 
   private void replicas() {
@@ -154,6 +197,7 @@ final class Risks {
           && meantTo
           && member.streams()
           && !member.lacksStore()
+          && !forecast.mayBeElected(member)
           && !forecast.candidates().isEmpty()) {
         add(
             "unfit-replica",
@@ -240,6 +284,18 @@ final class Risks {
         MemberFacts::archivingFails,
         "Archiving fails or stands still on %s: WAL piles up, and the archive falls behind.",
         "Read the server's log, and mend archive_command or its destination.");
+    members(
+        "archive-backlog",
+        WARNING,
+        MemberFacts::archiveFarBehind,
+        "Unarchived WAL on %s exceeds half of archive_keep_size. Beyond that size, a failover leaves a gap in the archive.",
+        "Mend or speed up archive_command, or raise archive_keep_size.");
+    members(
+        "disk-nearly-full",
+        WARNING,
+        m -> m.disks().stream().anyMatch(disk -> disk.freeBytes() < disk.totalBytes() / 20),
+        "The disk of the data or the WAL is more than 95% full on %s.",
+        "Make room or enlarge it; slots and a failing archive keep WAL.");
     each(
         "archive-gap",
         WARNING,
@@ -411,7 +467,7 @@ final class Risks {
         "member-unchecked",
         UNKNOWN,
         m -> m.answers() && !m.runsPatroni() && !m.inspected(),
-        "Leash, slots, archiving or certificates are not known for %s.",
+        "Not all that a take-over needs is known for %s.",
         "Upgrade an older agent; otherwise check that it can connect to PostgreSQL.");
     each(
         "certificate-unreadable",

@@ -1,5 +1,6 @@
 /**
- * Judges whether a cluster would survive the loss of its primary. {@code Observations} go in and a
- * {@code Report} comes out, without IO or a clock. {@code Risks} has a row for each finding.
+ * Judges whether a cluster would survive the loss of its primary. {@code Observations} go into
+ * {@code Report}. {@code Needs} reads the members' trials, {@code Forecast} asks the core's
+ * election, and {@code Risks} has a row for each finding. Only {@code Machine} does IO.
  */
 package io.matriarch.agent.check;

@@ -103,6 +103,27 @@ public record Assessment(
   }
 
   /**
+   * {@return this report, with one more thing that was not tried}
+   *
+   * @param what in words that follow "Not checked:"
+   */
+  public Assessment withNotChecked(String what) {
+    return new Assessment(
+        cluster,
+        node,
+        status,
+        verdict,
+        leader,
+        survives,
+        candidates,
+        losesCommits,
+        lagBytes,
+        replicas,
+        findings,
+        Stream.concat(notChecked.stream(), Stream.of(what)).toList());
+  }
+
+  /**
    * Reads an answer to {@code GET /ha/check}. Unknown fields are passed over. Never fails.
    *
    * @param json the answer
@@ -182,7 +203,9 @@ public record Assessment(
   }
 
   private static Optional<Status> statusOf(Map<String, Object> json) {
-    return Stream.of(Status.values()).filter(one -> one.name().equals(json.get("status"))).findAny();
+    return Stream.of(Status.values())
+        .filter(one -> one.name().equals(json.get("status")))
+        .findAny();
   }
 
   private static <T> Optional<T> field(Map<String, Object> json, String name, Class<T> type) {

@@ -1,13 +1,15 @@
 package io.matriarch.agent.rest;
 
-import io.matriarch.agent.check.Finding;
-import io.matriarch.agent.check.Forecast;
+import io.matriarch.agent.check.Machine;
 import io.matriarch.agent.check.MemberFacts;
 import io.matriarch.agent.check.Observations;
 import io.matriarch.agent.check.Report;
+import io.matriarch.agent.client.Assessment;
+import io.matriarch.agent.client.Assessment.Finding;
 import io.matriarch.agent.config.RestSection;
 import io.matriarch.agent.config.TlsSection;
 import io.matriarch.agent.peers.Peers;
+import io.matriarch.agent.peers.Reply;
 import io.matriarch.agent.peers.Roster;
 import io.matriarch.agent.status.MetricsText;
 import io.matriarch.agent.status.StatusJson;
@@ -15,17 +17,16 @@ import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
-import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
-import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.store.StoreServers;
 import io.matriarch.core.tls.PemException;
 import io.matriarch.core.tls.PemFile;
-import io.matriarch.core.wire.MemberStatusCodec;
+import io.matriarch.core.wire.Trial;
+import io.matriarch.core.wire.Trial.Need;
+import io.matriarch.core.wire.Trial.Outcome;
 import io.matriarch.core.wire.Versions;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -46,7 +47,7 @@ import java.util.function.Supplier;
 
 /**
  * Gathers the facts of a check and serves its result. However many clients ask, the members are
- * asked once in two seconds at most, and PostgreSQL and the store's servers once in five.
+ * asked once in two seconds at most, and each member makes its trials once in five.
  */
 final class CheckRoutes implements AutoCloseable {
   private static final int WAITING_AT_MOST = 64;
@@ -67,15 +68,14 @@ final class CheckRoutes implements AutoCloseable {
   private final Ticker ticker;
   private final Peers peers;
   private final BoundedWaits waits = new BoundedWaits(WAITING_AT_MOST);
-  private final Shared<Report> report = new Shared<>(REPORT_LIFE, this::check);
-  private final Shared<Map<String, Object>> inspection =
-      new Shared<>(FACTS_LIFE, () -> blocking(this::inspect, Map.of()));
+  private final Shared<Assessment> report = new Shared<>(REPORT_LIFE, this::check);
+  private final Shared<Map<String, Object>> inspection = new Shared<>(FACTS_LIFE, this::gather);
   private final Shared<Optional<StoreServers>> storeServers;
 
   /** No queue: a thread that hangs on a stalled disk must not let work pile up. */
   private final ThreadPoolExecutor threads =
       new ThreadPoolExecutor(
-          0, 6, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), CheckRoutes::thread);
+          0, 8, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), CheckRoutes::thread);
 
   private volatile boolean apiOpen;
   private volatile List<X509Certificate> shown = List.of();
@@ -98,7 +98,10 @@ final class CheckRoutes implements AutoCloseable {
 
   List<Route> routes() {
     return List.of(
-        Route.open("GET", "ha/check", request -> answer(report, this::document)),
+        Route.open(
+            "GET",
+            "ha/check",
+            request -> answer(report, checked -> Answer.json(checked.document()))),
         Route.open("GET", "ha/metrics", request -> answer(report, this::metrics)),
         Route.open("GET", "ha/facts", request -> answer(inspection, this::facts)));
   }
@@ -130,23 +133,17 @@ final class CheckRoutes implements AutoCloseable {
             done -> done.map(form).orElseGet(() -> Answer.text(503, "the check did not end")));
   }
 
-  private Answer document(Report checked) {
-    Map<String, Object> json = StatusJson.nodeDocument(node.status());
-    json.putAll(checked.document());
-    return Answer.json(json);
-  }
-
-  private Answer metrics(Report checked) {
+  private Answer metrics(Assessment checked) {
     NodeStatus status = node.status();
     MetricsText text = new MetricsText(status.cluster().scope(), status.name().value());
-    Forecast forecast = checked.forecast();
+
     text.gauge(
         "check_status", "0: OK, 1: WARNING, 2: CRITICAL, 3: UNKNOWN.", checked.status().code());
-    if (forecast.survives().isPresent()) {
+    if (checked.survives().isPresent()) {
       text.gauge(
-          "check_candidates", "Members that could take over now.", forecast.candidateCount());
+          "check_candidates", "Members that could take over now.", checked.candidates().size());
     }
-    forecast
+    checked
         .losesCommits()
         .ifPresent(
             loses ->
@@ -154,7 +151,7 @@ final class CheckRoutes implements AutoCloseable {
                     "check_loses_commits",
                     "1 if a failover can lose acknowledged commits.",
                     loses));
-    forecast
+    checked
         .lagBytes()
         .ifPresent(
             lag -> text.gauge("check_lag_bytes", "WAL that the likeliest candidate lacks.", lag));
@@ -174,6 +171,56 @@ final class CheckRoutes implements AutoCloseable {
     json.put("api_open", apiOpen);
     json.putAll(inspected);
     return Answer.json(json);
+  }
+
+  /** This member's own facts. A part that does not come in time is left out. */
+  private CompletableFuture<Map<String, Object>> gather() {
+    NodeStatus status = node.status();
+    Map<NodeName, MemberRecord> others = new TreeMap<>();
+    status.view().ifPresent(view -> others.putAll(view.members()));
+    Optional<MemberRecord> self = Optional.ofNullable(others.remove(status.name()));
+    CompletableFuture<Map<String, Object>> machine =
+        storeServers
+            .get()
+            .thenCompose(
+                store ->
+                    blocking(
+                        () -> Machine.facts(self, store.orElse(StoreServers.UNTOLD)), Map.of()));
+    CompletableFuture<Map<String, Object>> server = blocking(this::inspect, Map.of());
+    return server
+        .thenCombine(machine, CheckRoutes::merged)
+        .thenCombine(reach(others), CheckRoutes::merged);
+  }
+
+  private CompletableFuture<Map<String, Object>> reach(Map<NodeName, MemberRecord> others) {
+    return peers
+        .callAll(others.values(), Peers.Request.status(INSPECTION))
+        .thenApply(
+            replies -> {
+              List<Trial> trials =
+                  others.values().stream()
+                      .map(other -> reached(other, replies.get(other.name())))
+                      .toList();
+              return Map.of("trials", Trial.encode(trials));
+            });
+  }
+
+  private static Trial reached(MemberRecord other, Reply reply) {
+    if (reply.status(other).isPresent()) {
+      return Trial.of(Need.API, Optional.empty()).with(other.name());
+    }
+    boolean certain = reply.undelivered() || reply.misaddressed() || reply.code().isPresent();
+    return new Trial(
+        Need.API,
+        other.name().value(),
+        certain ? Outcome.FAILED : Outcome.UNKNOWN,
+        reply.code().isPresent() ? "the answer is not its status" : reply.failure());
+  }
+
+  private static Map<String, Object> merged(Map<String, Object> some, Map<String, Object> more) {
+    Map<String, Object> all = new TreeMap<>(some);
+    all.putAll(more);
+    return all;
   }
 
   /** Blocks. The paths of certificates are replaced by their times. */
@@ -218,7 +265,7 @@ final class CheckRoutes implements AutoCloseable {
   }
 
   /** The store is read first, as in an election: no member then seems behind what it publishes. */
-  private CompletableFuture<Report> check() {
+  private CompletableFuture<Assessment> check() {
     CompletableFuture<Optional<StoreServers>> servers = storeServers.get();
     // Asked each time, which keeps the list of members for a check without the store.
     Optional<ClusterView> before = lastView.get();
@@ -234,7 +281,7 @@ final class CheckRoutes implements AutoCloseable {
             threads);
   }
 
-  private Report judge(
+  private Assessment judge(
       Optional<ClusterView> view, List<MemberFacts> members, Optional<StoreServers> store) {
     NodeStatus status = node.status();
     status.view().ifPresent(roster::note);
@@ -252,44 +299,22 @@ final class CheckRoutes implements AutoCloseable {
   }
 
   private CompletableFuture<List<MemberFacts>> members(Optional<ClusterView> view) {
-    List<CompletableFuture<MemberFacts>> asked =
-        view.stream()
-            .flatMap(known -> known.members().values().stream())
-            .map(this::member)
-            .toList();
-    return CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new))
-        .thenApply(all -> asked.stream().map(CompletableFuture::join).toList());
-  }
-
-  private CompletableFuture<MemberFacts> member(MemberRecord member) {
-    CompletableFuture<byte[]> facts =
-        member.native_()
-            ? get(member, Peers.Request.get("ha/facts", ANSWER))
-            : CompletableFuture.completedFuture(new byte[0]);
-    return get(member, Peers.Request.status(ANSWER))
-        .thenCombine(facts, (status, told) -> read(member, status, told));
-  }
-
-  /** An answer under another name is none: addresses are used again. */
-  static MemberFacts read(MemberRecord member, byte[] status, byte[] facts) {
-    String name = member.name().value();
-    Optional<MemberStatus> told =
-        object(status).flatMap(json -> MemberStatusCodec.decode(member, json));
-    return new MemberFacts(
-        member,
-        told.map(PeerStatus::of).orElse(PeerStatus.unreachable(member.name())),
-        object(status).filter(json -> told.isPresent()).orElse(Map.of()),
-        object(facts).filter(json -> name.equals(json.get("node"))).orElse(Map.of()));
-  }
-
-  private static Optional<Map<String, Object>> object(byte[] body) {
-    return Json.object(new String(body, StandardCharsets.UTF_8));
-  }
-
-  private CompletableFuture<byte[]> get(MemberRecord member, Peers.Request request) {
+    List<MemberRecord> all =
+        view.stream().flatMap(known -> known.members().values().stream()).toList();
+    List<MemberRecord> ours = all.stream().filter(MemberRecord::native_).toList();
     return peers
-        .call(member, request)
-        .thenApply(reply -> reply.body().getBytes(StandardCharsets.UTF_8));
+        .statuses(all, ANSWER)
+        .thenCombine(
+            peers.callAll(ours, Peers.Request.get("ha/facts", ANSWER)),
+            (statuses, facts) ->
+                all.stream()
+                    .map(
+                        member ->
+                            new MemberFacts(
+                                member,
+                                Optional.ofNullable(statuses.get(member.name())),
+                                member.native_() ? facts.get(member.name()).document() : Map.of()))
+                    .toList());
   }
 
   private <T> CompletableFuture<T> blocking(Supplier<T> work, T unknown) {
@@ -309,7 +334,7 @@ final class CheckRoutes implements AutoCloseable {
   }
 
   @Override
-  public synchronized void close() {
+  public void close() {
     threads.shutdownNow();
   }
 

@@ -3,12 +3,18 @@ package io.matriarch.agent.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
-import io.matriarch.agent.check.Finding;
-import io.matriarch.agent.check.Report;
+import io.matriarch.agent.check.Machine;
+import io.matriarch.agent.client.Assessment;
+import io.matriarch.agent.client.Assessment.Finding;
 import io.matriarch.agent.config.RestSection;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.store.StoreServers;
 import io.matriarch.core.wire.MemberCodec;
+import io.matriarch.core.wire.Trial;
+import io.matriarch.core.wire.Trial.Need;
+import io.matriarch.core.wire.Trial.Outcome;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -187,6 +193,110 @@ class CheckTest {
               c.b.silent();
               c.a.facts.put("api_open", true);
             }));
+  }
+
+  @TestFactory
+  Stream<DynamicTest> needs() {
+    String none = "CRITICAL no-candidate [], ";
+    return Stream.of(
+        row("", CheckedCluster::strict),
+        row("CRITICAL commits-wait [a]", c -> c.a.status.put("commits_blocked", true)),
+        row("CRITICAL store-on-primary [b]", c -> c.b.knowsStoreOn("a")),
+        row("CRITICAL store-on-primary [b]", c -> c.b.knowsStoreOn("a", "a", "c")),
+        row("", c -> c.b.knowsStoreOn("a", "c")),
+        row("CRITICAL same-address [b, c]", c -> c.c.host = "B"),
+        row("WARNING api-unreachable [b]", c -> c.b.tried(Need.API, "c", Outcome.FAILED)),
+        row(
+            none + "WARNING api-unreachable [b], WARNING api-unreachable [c]",
+            c -> {
+              c.synchronous("quorum", 1, "b,c").b.tried(Need.API, "c", Outcome.FAILED);
+              c.c.tried(Need.API, "b", Outcome.FAILED);
+            }),
+        row("WARNING reload-fails [b]", c -> c.b.fails(Need.RELOAD)),
+        row(
+            none + "CRITICAL reload-fails [b]",
+            c -> c.synchronous("quorum", 1, "b,c").b.fails(Need.RELOAD)),
+        row("CRITICAL not-writable [b]", c -> c.b.fails(Need.FILES)),
+        row("CRITICAL program-missing [b]", c -> c.b.fails(Need.PRE_PROMOTE)),
+        row("WARNING program-missing [c]", c -> c.strict().c.fails(Need.PRE_PROMOTE)),
+        row("WARNING program-missing [b]", c -> c.b.fails(Need.PROGRAMS)),
+        row("CRITICAL disk-full [b]", c -> c.b.disk(31 * MB, 100 * MB)),
+        row("WARNING disk-nearly-full [a]", c -> c.a.disk(49 * MB, 1000 * MB)),
+        row("", c -> c.a.disk(50 * MB, 1000 * MB)),
+        row("", c -> c.a.disk(0, 0)),
+        row(
+            "WARNING archive-backlog [a]",
+            c ->
+                c.a.server.putAll(
+                    Map.of("archive_keep_bytes", 64 * MB, "unarchived_bytes", 48 * MB))),
+        row(
+            "",
+            c ->
+                c.a.server.putAll(
+                    Map.of("archive_keep_bytes", 64 * MB, "unarchived_bytes", 32 * MB))),
+        row("WARNING cannot-follow [b]", c -> c.a.tried(Need.ADDRESS, "b", Outcome.FAILED)),
+        row("WARNING cannot-follow [b]", c -> c.b.tried(Need.ADMISSION, "c", Outcome.FAILED)),
+        row(
+            "",
+            c -> {
+              c.c.tried(Need.LOGIN, "b", Outcome.FAILED);
+              c.b.tried(Need.ADMISSION, "c", Outcome.SKIPPED);
+            }),
+        row("UNKNOWN not-tried [b]", c -> c.c.server.put("trials", List.of())),
+        row(
+            "UNKNOWN not-tried [b], UNKNOWN no-standby-left [b]",
+            c -> c.strict().c.tried(Need.ADDRESS, "b", Outcome.UNKNOWN)),
+        row(
+            none + "CRITICAL no-standby-left [b], WARNING cannot-follow [b]",
+            c -> c.strict().c.tried(Need.LOGIN, "b", Outcome.FAILED)),
+        row(none + "CRITICAL no-standby-left [b]", c -> c.strict().nodes.remove("c")),
+        row(none + "CRITICAL no-standby-left [b]", c -> c.strict().c.tags.put("nosync", true)),
+        row("", c -> c.strict().c.tags.put("replicatefrom", "a")),
+        row("CRITICAL no-standby-left [b]", c -> c.b.waitsFor(1, "a", "b")),
+        row("CRITICAL no-standby-left [b]", c -> c.b.waitsFor(2, "*")),
+        row("", c -> c.b.waitsFor(1, "C")),
+        row("WARNING too-few-senders-or-slots [b]", c -> c.b.fails(Need.CAPACITY)),
+        row("CRITICAL clients-refused [b]", c -> c.b.fails(Need.CLIENTS)),
+        row("CRITICAL read-only-default [b]", c -> c.b.fails(Need.WRITES)),
+        row("UNKNOWN member-unchecked [b]", c -> c.b.facts.remove("trials")),
+        verdict(null, "c may lose the election to b", c -> c.b.fails(Need.WRITES)),
+        verdict(true, "now, c takes over", c -> c.b.behind(10).fails(Need.WRITES)));
+  }
+
+  @Test
+  void whatWasNotTriedIsSaid() {
+    Assessment report =
+        changed(
+            c -> {
+              c.b.patroni = true;
+              c.b.facts.clear();
+              c.c.knowsStoreOn("proxy");
+              c.c.tried(Need.CLIENTS, "", Outcome.SKIPPED);
+            });
+    assertThat(report.notChecked())
+        .hasSize(4)
+        .startsWith(
+            "what a take-over needs on b, which tried nothing",
+            "whether c would reach the store without the primary's machine",
+            "whether c would admit clients, since why");
+  }
+
+  @Test
+  void serversAreToldByAddressAndOnlyIfTheyAnswer() {
+    StoreServers store =
+        new StoreServers(
+            3,
+            List.of("127.0.0.2:1"),
+            List.of(),
+            false,
+            List.of("127.0.0.1:1", "127.0.0.2:1", "[::1]:1"));
+    assertThat(
+            Machine.facts(
+                Optional.of(
+                    MemberRecord.addressOnly(NodeName.of("a"), "http://127.0.0.3:1/patroni")),
+                store))
+        .containsEntry("machine", List.of("127.0.0.3"))
+        .containsEntry("store_servers", List.of(List.of("127.0.0.1"), List.of("0:0:0:0:0:0:0:1")));
   }
 
   private static CheckedCluster withoutStreams(CheckedCluster cluster) {
@@ -397,6 +507,25 @@ class CheckTest {
     }
   }
 
+  @Test
+  void aMemberTriesTheOthersAddresses() throws Exception {
+    FixedNode node = new FixedNode(Statuses.primary().build());
+    try (RestServer server = RestServer.start(Loopback.section(), node, new TestTicker())) {
+      Statuses keys = Statuses.primary();
+      keys.members.clear();
+      NodeName other = NodeName.of("other");
+      keys.members.put(
+          other, MemberRecord.addressOnly(other, "http://127.0.0.1:" + server.port() + "/patroni"));
+      node.status = keys.build();
+      Map<String, Object> facts =
+          Json.object(Http.to(server).get("/ha/facts").body()).orElseThrow();
+      assertThat(Trial.decode(facts.get("trials")))
+          .singleElement()
+          .extracting(Trial::need, Trial::peer, Trial::outcome)
+          .containsExactly(Need.API, "other", Outcome.FAILED);
+    }
+  }
+
   /** The members have no address, so nobody is asked. */
   private static String check(Http http, FixedNode node, TestTicker ticker, String... members)
       throws Exception {
@@ -414,12 +543,14 @@ class CheckTest {
     return dynamicTest(
         expected.isEmpty() ? "OK" : expected,
         () -> {
-          Report report = changed(change);
+          Assessment report = changed(change);
           assertThat(
                   report.findings().stream()
                       .map(one -> one.status() + " " + one.id() + " " + one.members())
                       .collect(Collectors.joining(", ")))
               .isEqualTo(expected);
+          assertThat(Json.object(Json.compact(report.document())).flatMap(Assessment::decode))
+              .contains(report);
           assertThat(report.status().name())
               .isEqualTo(expected.isEmpty() ? "OK" : expected.split(" ", 2)[0]);
           assertThat(report.findings())
@@ -439,7 +570,7 @@ class CheckTest {
         });
   }
 
-  private static Report changed(Consumer<CheckedCluster> change) {
+  private static Assessment changed(Consumer<CheckedCluster> change) {
     CheckedCluster cluster = new CheckedCluster();
     change.accept(cluster);
     return cluster.report();

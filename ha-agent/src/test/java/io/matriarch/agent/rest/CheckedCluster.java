@@ -3,6 +3,7 @@ package io.matriarch.agent.rest;
 import io.matriarch.agent.check.MemberFacts;
 import io.matriarch.agent.check.Observations;
 import io.matriarch.agent.check.Report;
+import io.matriarch.agent.client.Assessment;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterView;
@@ -12,7 +13,11 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.store.StoreServers;
 import io.matriarch.core.wire.MemberCodec;
+import io.matriarch.core.wire.MemberStatusCodec;
 import io.matriarch.core.wire.SyncCodec;
+import io.matriarch.core.wire.Trial;
+import io.matriarch.core.wire.Trial.Need;
+import io.matriarch.core.wire.Trial.Outcome;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -22,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** The answers of a healthy cluster, for tests to spoil: a leads, b and c stream. */
 final class CheckedCluster {
@@ -36,6 +42,8 @@ final class CheckedCluster {
     final Map<String, Object> server = new LinkedHashMap<>();
     final Map<String, Object> settings = new LinkedHashMap<>();
     final List<Object> slots = new ArrayList<>();
+    final List<Trial> trials = new ArrayList<>();
+    String host;
     boolean patroni;
 
     private Node(String name) {
@@ -46,6 +54,33 @@ final class CheckedCluster {
       settings.putAll(Map.of("server_version", "18.1", "synchronous_commit", "on"));
       server.putAll(Map.of("settings", settings, "slots", slots, "max_wal_bytes", 1L << 30));
       facts.putAll(Map.of("node", name, "version", "0.1.0", "guarded", true, "resource", server));
+      facts.putAll(Map.of("trials", List.of(), "machine", List.of(name)));
+      knowsStoreOn("a", "b", "c");
+      server.put("segment_bytes", 16 << 20);
+      Stream.of("a", "b", "c").forEach(peer -> tried(Need.LOGIN, peer, Outcome.PASSED));
+      host = name;
+    }
+
+    void knowsStoreOn(String... machines) {
+      facts.put("store_servers", Stream.of(machines).map(List::of).toList());
+    }
+
+    void tried(Need need, String peer, Outcome outcome) {
+      trials.removeIf(trial -> trial.need() == need && trial.peer().equals(peer));
+      trials.add(new Trial(need, peer, outcome, "why"));
+      server.put("trials", Trial.encode(trials));
+    }
+
+    void fails(Need need) {
+      tried(need, "", Outcome.FAILED);
+    }
+
+    void waitsFor(int count, String... names) {
+      server.putAll(Map.of("standby_count", count, "standby_names", List.of(names)));
+    }
+
+    void disk(long freeBytes, long totalBytes) {
+      server.put("disks", List.of(Map.of("free_bytes", freeBytes, "total_bytes", totalBytes)));
     }
 
     Node behind(long bytes) {
@@ -105,25 +140,31 @@ final class CheckedCluster {
     return this;
   }
 
+  CheckedCluster strict() {
+    synchronous("on", 0, "b").keys.config =
+        "{\"synchronous_mode\": true, \"synchronous_mode_strict\": true}";
+    return this;
+  }
+
   CheckedCluster standby() {
     keys.config = "{\"standby_cluster\": {\"host\": \"far\"}}";
     a.behind(0).status.put("role", "standby_leader");
     return this;
   }
 
-  Report report() {
+  Assessment report() {
     List<MemberFacts> members = new ArrayList<>();
     nodes.forEach(
         (name, node) -> {
           Map<String, Object> key = new LinkedHashMap<>(Map.of("tags", node.tags));
+          key.put("conn_url", "postgres://" + node.host + ":5432/postgres");
           if (!node.patroni) {
             key.put("matriarch", "0.1.0");
           }
           MemberRecord member = MemberCodec.decode(NodeName.of(name), Json.compact(key));
           keys.members.put(member.name(), member);
           members.add(
-              CheckRoutes.read(
-                  member, SpacedJson.bytes(node.status), SpacedJson.bytes(node.facts)));
+              new MemberFacts(member, MemberStatusCodec.decode(member, node.status), node.facts));
         });
     NodeStatus status = keys.build();
     Optional<ClusterView> view =

@@ -32,7 +32,7 @@ class CheckCommandTest {
   @ParameterizedTest
   @CsvSource({"OK, 0", "WARNING, 1", "CRITICAL, 2", "UNKNOWN, 3"})
   void statusIsFirstLineAndExitCode(String status, int code) {
-    batman.api(0).answers(ROUTE, 200, report(status, "no-leash"));
+    batman.api(0).answers(ROUTE, 200, report(0, status, "no-leash"));
 
     assertThat(batman.run(terminal, "check")).isEqualTo(code);
     assertThat(terminal.printed().lines())
@@ -47,20 +47,20 @@ class CheckCommandTest {
 
   @Test
   void memberThatHasTheStoreIsPreferred() {
-    batman.api(0).answers(ROUTE, 200, report("UNKNOWN", "store-away"));
+    batman.api(0).answers(ROUTE, 200, report(0, "UNKNOWN", "store-away"));
     batman.api(1).close();
-    batman.api(2).answers(ROUTE, 200, report("WARNING", "store-cut-off"));
+    batman.api(2).answers(ROUTE, 200, report(2, "WARNING", "store-cut-off"));
 
     assertThat(batman.run(terminal, "check", "-f", "json")).isEqualTo(1);
     assertThat(Json.object(terminal.printed()))
-        .isEqualTo(Json.object(report("WARNING", "store-cut-off")));
+        .isEqualTo(Json.object(report(2, "WARNING", "store-cut-off")));
   }
 
   @Test
   void withoutTheStoreTheConfiguredAgentIsAsked(@TempDir Path home) throws IOException {
     String agent = "127.0.0.1:" + batman.api(1).port();
     batman.configure(home, "scope: batman\nrestapi: {connect_address: '" + agent + "'}\n");
-    batman.api(1).answers(ROUTE, 200, report("CRITICAL", "store-away"));
+    batman.api(1).answers(ROUTE, 200, report(1, "CRITICAL", "store-away"));
     batman.store().down(true);
 
     assertThat(batman.run(terminal, "check")).isEqualTo(2);
@@ -79,11 +79,11 @@ class CheckCommandTest {
         home,
         "scope: batman\nrestapi: {connect_address: 127.0.0.1, listen: '127.0.0.1:%d'}\n"
             .formatted(batman.api(1).port()));
-    batman.api(1).answers(ROUTE, 200, report("OK", "none").replace("batman", "robin"));
+    batman.api(1).answers(ROUTE, 200, report(1, "OK", "none").replace("batman", "robin"));
     batman.store().down(true);
 
     assertThat(batman.run(terminal, "check")).isEqualTo(3);
-    assertThat(batman.api(1).requests()).containsExactly(ROUTE);
+    assertThat(batman.api(1).requests()).containsExactly(ROUTE, "GET /cluster");
   }
 
   @Test
@@ -113,12 +113,14 @@ class CheckCommandTest {
     assertThat(terminal.printed()).startsWith("MATRIARCH UNKNOWN - ").hasLineCount(1);
   }
 
-  private static String report(String status, String id) {
+  private static String report(int node, String status, String id) {
     return """
         {"cluster": "batman", "status": "%1$s", "verdict": "a|b takes over.", "survives": true,
+         "node": "pg%3$d", "leader": "pg1", "loses_commits": null,
+         "members": [{"name": "c", "can_take_over": false, "reason": "is paused"}],
          "candidates": ["a|b"], "lag_bytes": 16, "not_checked": ["the store"],
-         "findings": [{"id": "%2$s", "status": "%1$s", "text": "Two\\nlines.", "remedy": "Mend it."}]}
+         "findings": [{"id": "%2$s", "status": "%1$s", "members": ["c"], "text": "Two\\nlines.", "remedy": "Mend it."}]}
         """
-        .formatted(status, id);
+        .formatted(status, id, node);
   }
 }

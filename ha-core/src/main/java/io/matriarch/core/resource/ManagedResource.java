@@ -1,6 +1,7 @@
 package io.matriarch.core.resource;
 
 import io.matriarch.core.model.Call;
+import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Permit;
 import java.util.Map;
 
@@ -104,6 +105,19 @@ public interface ManagedResource extends AutoCloseable {
    */
   default Map<String, Object> inspect(Call call) throws ResourceException {
     return Map.of();
+  }
+
+  /**
+   * As {@link #inspect(Call)}, which it calls by default. A resource may also try here, without any
+   * effect, whether it could follow the other members.
+   *
+   * @param view the store's keys, as last read
+   * @param call until when
+   * @return as there
+   * @throws ResourceException the resource cannot be asked
+   */
+  default Map<String, Object> inspect(ClusterView view, Call call) throws ResourceException {
+    return inspect(call);
   }
 
   /** Releases connections and threads in bounded time; does not stop the resource itself. */

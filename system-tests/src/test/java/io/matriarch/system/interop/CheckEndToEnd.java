@@ -48,12 +48,16 @@ class CheckEndToEnd {
   private DemoCluster cluster;
   private DemoNode leader;
 
-  @BeforeEach
-  void start() throws Exception {
-    Neighbours.prometheus();
+  static void assumeSoundEtcd() throws IOException {
     assumeTrue(
         EtcdProgram.find().isPresent() && !EtcdProgram.require().version().matches(FAULTY),
         "no etcd without known faults found; ./verify fetches one");
+  }
+
+  @BeforeEach
+  void start() throws Exception {
+    Neighbours.prometheus();
+    assumeSoundEtcd();
     mixed = MixedCluster.prepare(StoreKind.ETCD, Collections.nCopies(3, Neighbours.ours()));
     cluster = mixed.cluster();
     MixedCluster.edit(
@@ -88,6 +92,7 @@ class CheckEndToEnd {
       cluster.awaitHealthy(SOON);
       makeRisks();
       awaitFindings(
+          "archive-backlog",
           "archiving-fails",
           "certificate-expires",
           "no-leash",
@@ -123,10 +128,13 @@ class CheckEndToEnd {
     awaitFindings("member-missing");
     ctl("reload", DemoCluster.SCOPE, "--force");
     awaitFindings();
-    assertThat(ctl("check"))
+    String printed = ctl("check");
+    assertThat(printed)
         .startsWith("MATRIARCH OK - herd: ")
-        .contains("no acknowledged commit is lost")
-        .hasLineCount(1);
+        .contains("no acknowledged commit is lost");
+    assertThat(printed.lines().skip(1))
+        .isNotEmpty()
+        .allMatch(line -> line.startsWith("Not checked: "));
 
     etcd.get(0).destroyForcibly();
     Wait.until("a silent server", SOON, () -> findings().contains("store-server-silent"));
@@ -140,12 +148,13 @@ class CheckEndToEnd {
   }
 
   private void makeRisks() throws Exception {
-    MixedCluster.patch(leader, "{\"synchronous_mode\": true}");
+    MixedCluster.patch(leader, "{\"synchronous_mode\": true, \"archive_keep_size\": \"48MB\"}");
     MixedCluster.patch(leader, archiveCommand("false " + PASSWORD));
     sql(
         leader,
         "SELECT pg_create_physical_replication_slot('by_hand', true)",
         "CREATE ROLE hasty",
+        "SELECT pg_switch_wal()",
         "ALTER ROLE hasty SET synchronous_commit = off",
         "SELECT pg_switch_wal()");
     Path pem = certificateWithOneDayLeft();

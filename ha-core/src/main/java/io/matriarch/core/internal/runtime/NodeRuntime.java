@@ -336,8 +336,13 @@ public final class NodeRuntime implements HaNode {
   public Map<String, Object> inspect(Duration within) {
     WatchdogState watchdog = state.watchdog();
     boolean guarded = watchdog.need() != WatchdogState.Need.NONE && watchdog.problem().isEmpty();
+    Optional<ClusterView> view = state.store().view();
     try {
-      return Map.of("guarded", guarded, "resource", plugins.resource().inspect(call(within)));
+      Map<String, Object> resource =
+          view.isPresent()
+              ? plugins.resource().inspect(view.get(), call(within))
+              : plugins.resource().inspect(call(within));
+      return Map.of("guarded", guarded, "resource", resource);
     } catch (ResourceException e) {
       LOG.debug("the resource cannot be inspected: {}", e.getMessage());
       return Map.of("guarded", guarded);

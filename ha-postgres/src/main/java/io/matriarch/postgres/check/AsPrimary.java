@@ -1,0 +1,107 @@
+package io.matriarch.postgres.check;
+
+import io.matriarch.core.config.Values;
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.ReplicationSource;
+import io.matriarch.core.model.SyncStandbys;
+import io.matriarch.core.wire.Trial;
+import io.matriarch.core.wire.Trial.Need;
+import io.matriarch.core.wire.Trial.Outcome;
+import io.matriarch.postgres.Credentials;
+import io.matriarch.postgres.control.DataDirectory;
+import io.matriarch.postgres.instance.Instance;
+import io.matriarch.postgres.parameters.EffectiveSettings;
+import io.matriarch.postgres.parameters.HbaClient;
+import io.matriarch.postgres.parameters.ServerRole;
+import io.matriarch.postgres.parameters.StandbyNames;
+import io.matriarch.postgres.sql.AdminConnection;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The configuration that the server would have after a promotion.
+ *
+ * @param parameters those of {@link #PARAMETERS} that a file sets
+ * @param hba the lines of {@code pg_hba.conf}, as {@link DataDirectory#lines} gives them
+ * @param otherHba the promotion would write these lines in place of a replica's
+ */
+record AsPrimary(Map<String, String> parameters, List<String> hba, boolean otherHba) {
+  private static final String READ_ONLY = "default_transaction_read_only";
+  private static final String STANDBY_NAMES = "synchronous_standby_names";
+  private static final List<String> PARAMETERS = List.of(READ_ONLY, STANDBY_NAMES);
+
+  /** The agent's sessions override defaults, so {@code pg_settings} does not tell them. */
+  private static final String LINES =
+      """
+      SELECT lower(name), setting, sourcefile FROM pg_file_settings
+       WHERE lower(name) = ANY (?) AND sourcefile <> current_setting('config_file') ORDER BY seqno
+      """;
+
+  private record Line(String name, String value, String file) {}
+
+  static AsPrimary of(Instance instance, AdminConnection server, MonoTime deadline)
+      throws SQLException, IOException {
+    EffectiveSettings settings = instance.settings();
+    ServerRole role =
+        settings.standby().isPresent() ? ServerRole.STANDBY_LEADER : ServerRole.PRIMARY;
+    Map<String, String> configured = new HashMap<>(settings.parameters());
+    configured.putAll(settings.variants().parameters().getOrDefault(role, Map.of()));
+    configured.keySet().retainAll(PARAMETERS);
+    Map<String, String> parameters = new HashMap<>(configured);
+    for (Line line :
+        server.query(
+            deadline,
+            LINES,
+            PARAMETERS,
+            row -> new Line(row.getString(1), row.getString(2), row.getString(3)))) {
+      if (!configured.containsKey(line.name()) || line.file().endsWith("/postgresql.auto.conf")) {
+        parameters.put(line.name(), line.value());
+      }
+    }
+    Path file = Path.of(server.query(deadline, "SHOW hba_file", row -> row.getString(1)).get(0));
+    Map<ServerRole, List<String>> byRole = settings.variants().pgHba();
+    List<String> next = byRole.getOrDefault(role, settings.pgHba());
+    boolean other =
+        file.equals(instance.files().hba())
+            && !next.isEmpty()
+            && !next.equals(byRole.getOrDefault(ServerRole.REPLICA, settings.pgHba()));
+    return new AsPrimary(
+        parameters,
+        other ? next.stream().map(DataDirectory::line).toList() : DataDirectory.lines(file),
+        other);
+  }
+
+  /** The operator's {@code synchronous_standby_names}, which count without a synchronous mode. */
+  SyncStandbys standbys() {
+    return StandbyNames.parse(parameters.getOrDefault(STANDBY_NAMES, "")).orElse(SyncStandbys.NONE);
+  }
+
+  Trial writes() {
+    return Trial.of(
+        Need.WRITES,
+        Values.bool(parameters.get(READ_ONLY)).filter(on -> on).map(on -> READ_ONLY + " is on"));
+  }
+
+  /**
+   * Lines that are not in force can only be read, so this trial never passes. Blocks for a name.
+   */
+  Trial admission(Credentials role, ReplicationSource follower) {
+    Credentials named =
+        new Credentials(DataDirectory.line(role.user()), role.password(), role.connection());
+    Optional<String> refusal =
+        new HbaClient(named, Optional.empty(), false, HbaClient.source(follower.host()))
+            .refusal(hba);
+    return new Trial(
+        Need.ADMISSION,
+        follower.name().value(),
+        refusal.isPresent() ? Outcome.FAILED : Outcome.SKIPPED,
+        refusal
+            .map(why -> "in the pg_hba for a primary, " + why)
+            .orElse("the pg_hba for a primary is not in force yet"));
+  }
+}
