@@ -52,6 +52,15 @@ class PagesTest {
     assertThat(missing).isEmpty();
   }
 
+  @Test
+  void theReadmeLeadsToEveryPage() throws IOException {
+    assertThat(matches(LINK, ROOT.resolve("README.md")))
+        .containsAll(
+            files(ROOT.resolve("docs"), ".md").stream()
+                .map(page -> ROOT.relativize(page).toString())
+                .toList());
+  }
+
   private static boolean exists(Path page, String link) throws IOException {
     String[] parts = link.split("#", 2);
     Path target = parts[0].isEmpty() ? page : page.resolveSibling(parts[0]);
