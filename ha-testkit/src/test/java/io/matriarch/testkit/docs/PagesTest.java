@@ -18,6 +18,7 @@ class PagesTest {
   private static final Pattern LINK = Pattern.compile("\\]\\((?!\\w+:)([^)\\s]+)\\)");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
   private static final Pattern MESSAGE = Pattern.compile("(?m)^\\| `([^`]+)` \\|");
+  private static final Pattern FINDING = Pattern.compile("\"([a-z]+(?:-[a-z]+)+)\"");
 
   @Test
   void everyLinkLeadsToAFileAndAHeading() throws IOException {
@@ -59,6 +60,21 @@ class PagesTest {
             files(ROOT.resolve("docs"), ".md").stream()
                 .map(page -> ROOT.relativize(page).toString())
                 .toList());
+  }
+
+  @Test
+  void everyFindingOfCheckIsExplained() throws IOException {
+    List<String> findings = new ArrayList<>();
+    for (Path file :
+        files(ROOT.resolve("ha-agent/src/main/java/io/matriarch/agent/check"), ".java")) {
+      findings.addAll(matches(FINDING, file));
+    }
+    String page = Files.readString(ROOT.resolve("docs/monitoring.md"));
+
+    assertThat(findings)
+        .contains("no-leader", "cannot-follow")
+        .filteredOn(id -> !page.contains("`" + id + "`"))
+        .isEmpty();
   }
 
   private static boolean exists(Path page, String link) throws IOException {
