@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
+import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.core.api.CommandResult.Outcome;
 import io.matriarch.core.api.HaNode;
 import io.matriarch.core.api.JournalEntry;
@@ -14,6 +15,7 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.RestartConditions;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.model.Versioned;
+import io.matriarch.core.resource.StartFailed;
 import io.matriarch.testkit.store.StoreKeys;
 import java.time.Duration;
 import java.util.List;
@@ -148,6 +150,17 @@ class CommandsTest {
     assertThat(herd.resource(leader.value()).starts.get()).isEqualTo(starts + 1);
     assertThat(herd.store.leader()).contains(leader);
     assertThat(herd.resource(leader.value()).writable()).isTrue();
+  }
+
+  @Test
+  void aRestartTellsThatTheServerDidNotStart() throws Exception {
+    herd.resource(leader.value()).startFailure = Optional.of(new StartFailed("any words"));
+
+    CommandResult result =
+        ask(leader, new Command.Restart(RestartConditions.NONE, Optional.empty()));
+
+    assertThat(result.cause()).isEqualTo(Cause.START_FAILED);
+    assertThat(result.reasons()).containsExactly("any words");
   }
 
   @Test

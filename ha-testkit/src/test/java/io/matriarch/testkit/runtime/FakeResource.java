@@ -48,6 +48,7 @@ final class FakeResource implements ReplicatedResource, BootstrappableResource {
   private volatile Runnable onClose = () -> {};
   final AtomicInteger fenced = new AtomicInteger();
   final AtomicInteger starts = new AtomicInteger();
+  volatile Optional<ResourceException> startFailure = Optional.empty();
 
   synchronized boolean writable() {
     return alive && role == Role.PRIMARY;
@@ -165,8 +166,12 @@ final class FakeResource implements ReplicatedResource, BootstrappableResource {
   }
 
   @Override
-  public void start(StartRequest request, TaskContext task) throws TaskCancelled {
+  public void start(StartRequest request, TaskContext task)
+      throws TaskCancelled, ResourceException {
     starts.incrementAndGet();
+    if (startFailure.isPresent()) {
+      throw startFailure.get();
+    }
     if (request.permit().isPresent()) {
       task.passPointOfNoReturn(request.permit().get());
     }
