@@ -111,7 +111,7 @@ public final class Rolling {
   }
 
   private static Optional<NodeName> leader(ClusterView view) {
-    return view.leader().map(LeaderRecord::holder).filter(view.members()::containsKey);
+    return view.leader().map(LeaderRecord::holder).filter(name -> view.member(name).isPresent());
   }
 
   private Turn decide() {
