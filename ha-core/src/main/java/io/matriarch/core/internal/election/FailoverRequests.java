@@ -1,8 +1,10 @@
 package io.matriarch.core.internal.election;
 
 import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.Schedules;
+import io.matriarch.core.internal.state.TaskSlot;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.NodeName;
@@ -172,8 +174,17 @@ public final class FailoverRequests {
     if (s.state().stateless()) {
       return due(s) && !feasible(s);
     }
+    // The answers that began the stop would seem to lag behind each LSN that is published during
+    // it.
+    TaskSlot.Running task = s.state().tasks().running().orElse(null);
+    boolean actedOn =
+        task != null
+            && task.spec() instanceof TaskSpec.Stop stop
+            && stop.handingOver()
+            && !s.survey().doneAt().isAfter(task.startedAt());
     return due(s)
         && s.surveyDone()
+        && !actedOn
         && !feasible(s)
         && s.state()
             .switchover()
