@@ -14,6 +14,7 @@ import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.Signal;
 import io.matriarch.core.model.Signals;
@@ -27,6 +28,7 @@ import io.matriarch.core.wire.EpochsCodec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -55,7 +57,10 @@ public final class Rehearsal {
     this.leaderless = leaderless;
   }
 
-  /** The election at once, or if nobody wins that, when unlisted members may stand as well. */
+  /**
+   * The election at once, or if nobody wins that, when unlisted members may stand as well and
+   * candidates have fetched what they lack.
+   */
   public static Rehearsal of(
       ClusterView view, ClusterConfig config, Collection<PeerStatus> answers) {
     Optional<NodeName> leader = view.leader().map(LeaderRecord::holder);
@@ -157,7 +162,9 @@ public final class Rehearsal {
     ResourceReportBuilder report =
         ResourceReport.builder(
             ResourceReport.DataState.PRESENT, ResourceReport.RunPhase.RUNNING, Role.REPLICA);
-    self.position().ifPresent(report::position);
+    self.position()
+        .map(own -> epochs.isPresent() ? afterFetching(own) : own)
+        .ifPresent(report::position);
     report.identity(view.initialize().map(Versioned::value));
     SurveyState survey = SurveyState.begun(1, new TreeSet<>(), now, now);
     Map<NodeName, Fetched> fetched = new TreeMap<>();
@@ -183,5 +190,21 @@ public final class Rehearsal {
             .sync(empty.sync().withContinuity(continuity).withFetched(fetched))
             .build(),
         now);
+  }
+
+  /**
+   * A candidate fetches from members that are ahead and do not take over. Only its own timeline is
+   * sure to continue its WAL.
+   */
+  private Position afterFetching(Position own) {
+    if (leaderless.isZero() || config.standbyCluster().isPresent()) {
+      return own;
+    }
+    return members.stream()
+        .filter(peer -> !peer.primary() && Candidacy.tellsItsCopy(peer))
+        .flatMap(peer -> peer.position().stream())
+        .filter(end -> end.epoch() == own.epoch() && end.offset() > own.offset())
+        .max(Comparator.naturalOrder())
+        .orElse(own);
   }
 }

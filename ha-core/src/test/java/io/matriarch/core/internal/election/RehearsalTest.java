@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Epochs;
+import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
@@ -35,22 +36,30 @@ class RehearsalTest {
     assertThat(winners("b2")).isEmpty();
   }
 
+  @Test
+  void aCandidateThatLagsTooFarFetchesFromAMemberThatMayNotLead() {
+    long end = 64 << 20;
+    PeerStatus lagging = answer("b", "b1", 100);
+    PeerStatus source =
+        new PeerStatus(
+            NodeName.of("c"),
+            true,
+            false,
+            Optional.of(new Position(1, end)),
+            new Tags(Map.of("nofailover", true)),
+            false,
+            Optional.of(true));
+    ClusterView view = view(Optional.empty(), new LeaderBeacon(end, new TreeMap<>(), List.of()));
+
+    assertThat(Rehearsal.of(view, ClusterConfig.DEFAULT, List.of(lagging)).winners()).isEmpty();
+    assertThat(Rehearsal.of(view, ClusterConfig.DEFAULT, List.of(lagging, source)).winners())
+        .containsExactly(lagging.name());
+  }
+
   private static List<NodeName> winners(String copyOfB) {
     Epoch epoch = new Epoch(3, OPENING, true, new TreeMap<>(Map.of("a", "a1", "b", "b1")));
     String sync = SyncCodec.encode(new Sync("a", List.of("b"), 0, Optional.of(epoch)));
-    ClusterView empty = ClusterView.empty(new MonoTime(0));
-    ClusterView view =
-        new ClusterView(
-            empty.sentAt(),
-            empty.leader(),
-            empty.members(),
-            empty.config(),
-            Optional.of(new Versioned("7000", "1")),
-            empty.failover(),
-            empty.history(),
-            Optional.of(new Versioned(sync, "1")),
-            empty.failsafe(),
-            empty.status());
+    ClusterView view = view(Optional.of(new Versioned(sync, "1")), LeaderBeacon.EMPTY);
     ClusterConfig config = ClusterConfig.parse("{\"synchronous_mode\": true}");
     return Rehearsal.of(view, config, List.of(answer("b", copyOfB, 100), answer("c", "c1", 200)))
         .winners();
@@ -62,5 +71,20 @@ class RehearsalTest {
     Copy own = Copy.of(name, end, List.of(), new Epochs(copy, 3, 0, OPENING), OPENING);
     Tags tags = new Tags(Map.of(Signal.EPOCHS.tag(), own.tag()));
     return new PeerStatus(name, true, false, Optional.of(end), tags, false, Optional.of(true));
+  }
+
+  private static ClusterView view(Optional<Versioned> sync, LeaderBeacon status) {
+    ClusterView empty = ClusterView.empty(new MonoTime(0));
+    return new ClusterView(
+        empty.sentAt(),
+        empty.leader(),
+        empty.members(),
+        empty.config(),
+        Optional.of(new Versioned("7000", "1")),
+        empty.failover(),
+        empty.history(),
+        sync,
+        empty.failsafe(),
+        status);
   }
 }
