@@ -47,6 +47,7 @@ public final class SimMain {
     if (options.recording().isPresent()) {
       return replay(options.recording().get());
     }
+    System.out.println("the first seed is " + options.firstSeed());
     if (options.report().isPresent()) {
       return report(options.report().get(), options);
     }
@@ -101,7 +102,8 @@ public final class SimMain {
 
   private static int report(Path file, SimOptions options) throws IOException {
     StrengthReport report =
-        StrengthReport.of(options.threads(), options.budgetOr(Duration.ofMinutes(1)));
+        StrengthReport.of(
+            options.firstSeed(), options.threads(), options.budgetOr(Duration.ofMinutes(1)));
     Files.writeString(file, report.text());
     System.out.println(report.summary() + "; see " + file);
     return report.failures();

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.Optional;
+import java.util.SplittableRandom;
 
 /** What to run. */
 final class SimOptions {
@@ -14,7 +15,9 @@ final class SimOptions {
           + " --planted FILE (for the report)";
   private static final Duration NO_END = Duration.ofDays(365);
 
-  private long firstSeed = 1;
+  /** A search that always began at 1 would only repeat the last one. */
+  private long firstSeed = new SplittableRandom().nextLong(1_000_000, 1_000_000_000_000L);
+
   private long endSeed = Long.MAX_VALUE;
   private Duration budget = NO_END;
   private int threads = Runtime.getRuntime().availableProcessors();
@@ -68,7 +71,7 @@ final class SimOptions {
     endSeed = end;
   }
 
-  /** Where to begin. */
+  /** Where to begin: at random, unless seeds were named. */
   long firstSeed() {
     return firstSeed;
   }

@@ -169,8 +169,12 @@ class PeerLeaseMutationTest {
             () -> succeeding(Optional::isPresent),
             slowStore,
             isolated),
-        twoWriters(
-            "the store's lease delays the suspension", 1, 2, 0, SuspendsWithTheLease::new, cutOff),
+        new Mutation(
+            "the store's lease delays the suspension",
+            1,
+            Calm.fast(2, Replication.ASYNC, false, 0, List.of(cutOff)),
+            SuspendsWithTheLease::new,
+            Set.of("S18")),
         twoWriters(
             "a restarted agent resumes its server",
             1,
@@ -187,6 +191,12 @@ class PeerLeaseMutationTest {
             IgnoresVersion::new,
             slowStore,
             isolated),
+        new Mutation(
+            "a suspended server is never resumed",
+            1,
+            Calm.fast(2, Replication.ASYNC, false, 0, List.of(ofLeader(Fault.ISOLATION, 0, 15))),
+            NeverFreesTheLeash::new,
+            Set.of("L4")),
         new Mutation(
             "a replica votes while it streams",
             4,
@@ -309,6 +319,15 @@ class PeerLeaseMutationTest {
           state.lease() instanceof LeaseState.Held held
               ? MonoTime.later(instant, held.times().validUntil())
               : instant);
+    }
+  }
+
+  private static final class NeverFreesTheLeash extends Miswired {
+    @Override
+    public void order(SimSuspender suspender, MonoTime instant, NodeState state) {
+      if (instant.isFinite()) {
+        suspender.suspendAt(instant);
+      }
     }
   }
 

@@ -6,6 +6,7 @@ import io.matriarch.core.internal.machine.HaMachine;
 import io.matriarch.testkit.sim.fault.Swarm;
 import io.matriarch.testkit.sim.run.RunResult;
 import io.matriarch.testkit.sim.run.SeedRun;
+import io.matriarch.testkit.sim.run.StartupScenario;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -19,7 +20,7 @@ class ShortTtlSimTest {
       Duration ttl = Duration.ofSeconds(3 + seed % 4);
       Swarm swarm = Swarm.of(seed).hurried(ttl);
 
-      RunResult run = SeedRun.of(seed, swarm, HaMachine.standard());
+      RunResult run = SeedRun.quietly(seed, swarm, StartupScenario.SMOOTH, HaMachine.standard());
 
       assertThat(run.violation()).as("seed %d, %s", seed, swarm.summary()).isEmpty();
     }

@@ -17,10 +17,10 @@ class SimOptionsTest {
   }
 
   @Test
-  void aBudgetOfTimeBeginsWithTheFirstSeed() {
+  void aBudgetOfTimeBeginsWithARandomSeed() {
     SimOptions options = parse("--seconds", "60");
 
-    assertThat(options.firstSeed()).isEqualTo(1);
+    assertThat(options.firstSeed()).isNotEqualTo(parse("--seconds", "60").firstSeed());
     assertThat(options.budget()).isEqualTo(Duration.ofSeconds(60));
     assertThat(options.alone()).isFalse();
   }

@@ -3,6 +3,7 @@ package io.matriarch.testkit.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.internal.machine.HaMachine;
+import io.matriarch.testkit.sim.check.Invariant;
 import io.matriarch.testkit.sim.election.ElectionRun;
 import io.matriarch.testkit.sim.run.Campaign;
 import io.matriarch.testkit.sim.run.Report;
@@ -25,16 +26,16 @@ class SimSmokeTest {
 
   @Test
   void noSeedBreaksAnInvariant() {
-    int threads = Runtime.getRuntime().availableProcessors();
 
-    Report report =
-        new Campaign(HaMachine::standard, threads, 1).run(1, SEEDS + 1, Duration.ofHours(1));
+    Report report = new Campaign(HaMachine::standard, 1, 1).run(1, SEEDS + 1, Duration.ofHours(1));
 
     LOG.info("{}", report.text());
     assertThat(report.failed().stream().map(SimSmokeTest::story).toList()).isEmpty();
     assertThat(report.failedElections().stream().map(SimSmokeTest::story).toList()).isEmpty();
     assertThat(report.clusters().runs()).isEqualTo(SEEDS);
     assertThat(report.clusterHours()).isPositive();
+    assertThat(List.of(Invariant.S20, Invariant.S21, Invariant.S22, Invariant.L2, Invariant.L6))
+        .allMatch(invariant -> report.counts().armedSeconds(invariant) > 0);
     assertThat(report.elections().elections()).isPositive();
   }
 

@@ -14,6 +14,7 @@ import io.matriarch.testkit.store.HeldLease;
 import io.matriarch.testkit.store.StoreImage;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -26,6 +27,7 @@ public final class AgreementChecker implements Checker {
   private final Map<Integer, AgreementWatch> watches = new TreeMap<>();
   private final Map<Integer, MonoTime> agreedUntil = new TreeMap<>();
   private final Map<Integer, MonoTime> promisedUntil = new TreeMap<>();
+  private final Map<Integer, MonoTime> forgottenUntil = new TreeMap<>();
 
   public AgreementChecker(Findings findings, List<SimNode> nodes) {
     this.findings = findings;
@@ -36,7 +38,8 @@ public final class AgreementChecker implements Checker {
   @Override
   public void awake(SimNode node) {
     if (node.agent().filter(agent -> agent.state().decision().isEmpty()).isPresent()) {
-      promisedUntil.remove(node.index());
+      Optional.ofNullable(promisedUntil.remove(node.index()))
+          .ifPresent(end -> forgottenUntil.put(node.index(), end));
       watches.remove(node.index());
     }
   }
@@ -49,7 +52,7 @@ public final class AgreementChecker implements Checker {
     agreedUntil.merge(node.index(), agreed, MonoTime::later);
     FailsafeState claimed = step.next().failsafe();
     if (claimed.validAt(now) && claims(claimed).isAfter(agreedUntil.get(node.index()))) {
-      findings.violated("S10", node + " counts on more than the others agreed to");
+      findings.violated(Invariant.S10, node + " counts on more than the others agreed to");
     }
     promises(node, step, now);
   }
@@ -61,7 +64,10 @@ public final class AgreementChecker implements Checker {
   private void promises(SimNode node, Step step, MonoTime now) {
     boolean claims = Orders.include(step, LeaseEffect.Acquire.class);
     if (claims && now.isBefore(promisedUntil.getOrDefault(node.index(), MonoTime.MIN))) {
-      findings.violated("S10", node + " claims to lead although it promised to stand still");
+      findings.violated(
+          Invariant.S10, node + " claims to lead although it promised to stand still");
+    } else if (claims && now.isBefore(forgottenUntil.getOrDefault(node.index(), MonoTime.MIN))) {
+      findings.excused(Invariant.S10, Exemption.FORGOTTEN_PROMISE);
     }
     for (NodeEffect.ReplyFailsafe reply : Orders.of(step, NodeEffect.ReplyFailsafe.class)) {
       if (reply.answer() instanceof FailsafeAnswer.Accepted) {
@@ -84,7 +90,7 @@ public final class AgreementChecker implements Checker {
         .ifPresent(
             node ->
                 findings.violated(
-                    "S10",
+                    Invariant.S10,
                     lease.holder() + " takes the lead although " + node + " goes on by agreement"));
   }
 

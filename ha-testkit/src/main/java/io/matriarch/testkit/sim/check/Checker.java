@@ -4,6 +4,7 @@ import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.peerlease.PeerLeaseEffect;
 import io.matriarch.core.model.Term;
+import io.matriarch.core.rolling.Run;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.Wal;
 import io.matriarch.testkit.store.StoreImage;
@@ -22,6 +23,9 @@ public interface Checker {
 
   /** A machine that stood still, and its clock with it, is about to go on. */
   default void thawing(SimNode node, Duration pause) {}
+
+  /** The node's host is about to fail. */
+  default void crashing(SimNode node) {}
 
   /** An agent began to run, or goes on after a pause. */
   default void awake(SimNode node) {}
@@ -58,6 +62,9 @@ public interface Checker {
 
   /** An operator has changed the dynamic configuration. */
   default void configured() {}
+
+  /** A rolling restart has begun, taken a step or ended. */
+  default void rolled(Run run) {}
 
   /** Called once a second. */
   default void secondPassed() {}

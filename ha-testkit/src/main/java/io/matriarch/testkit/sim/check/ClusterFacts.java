@@ -2,9 +2,12 @@ package io.matriarch.testkit.sim.check;
 
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.FailoverRequest;
+import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Versioned;
+import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.wire.FailoverCodec;
 import io.matriarch.core.wire.SyncCodec;
 import io.matriarch.core.wire.SyncCodec.Sync;
@@ -15,6 +18,7 @@ import io.matriarch.testkit.sim.postgres.CopyTools;
 import io.matriarch.testkit.sim.postgres.SimPostgres;
 import io.matriarch.testkit.sim.store.SimStore;
 import io.matriarch.testkit.sim.world.World;
+import io.matriarch.testkit.store.StoreFlavour;
 import io.matriarch.testkit.store.StoreImage;
 import io.matriarch.testkit.store.StoreKeys;
 import java.time.Duration;
@@ -65,6 +69,33 @@ public final class ClusterFacts implements Checker {
     return store.image();
   }
 
+  ClusterView view() {
+    return image().view(new MonoTime(world.nanos()), "", store.flavour());
+  }
+
+  /**
+   * The leader key was not renewed for its ttl. Where readers judge expiry, it stays in the store.
+   */
+  boolean leaseHasRunOut() {
+    return image()
+        .lease()
+        .filter(
+            held ->
+                new MonoTime(world.nanos())
+                    .isBefore(held.touches().get(held.touches().size() - 1).plus(held.ttl())))
+        .isEmpty();
+  }
+
+  /** What the members whose agents run would answer now. */
+  List<PeerStatus> statuses() {
+    return nodes.stream().flatMap(node -> node.status().stream()).map(PeerStatus::of).toList();
+  }
+
+  /** A read can miss the last writes, which is a fault of the store. */
+  boolean readsLag() {
+    return store.flavour() == StoreFlavour.OBSERVED;
+  }
+
   private String text(String key) {
     return image().document(key).map(Versioned::value).orElse("{}");
   }
@@ -107,6 +138,15 @@ public final class ClusterFacts implements Checker {
                         .map(text -> ClusterConfig.parse(text.value()))
                         .filter(old -> old.synchronous().mode() != Mode.OFF)
                         .isPresent());
+  }
+
+  Optional<SimNode> leader() {
+    for (SimNode node : nodes) {
+      if (holdsLock(node)) {
+        return Optional.of(node);
+      }
+    }
+    return Optional.empty();
   }
 
   boolean holdsLock(SimNode node) {

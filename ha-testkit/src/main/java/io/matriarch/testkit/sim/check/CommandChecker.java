@@ -48,12 +48,12 @@ public final class CommandChecker implements Checker {
     for (NodeEffect.Reply reply : Orders.of(step, NodeEffect.Reply.class)) {
       if (mine.remove(reply.replyId()) == null) {
         findings.violated(
-            "S7", node + " has answered command " + reply.replyId() + " once too often");
+            Invariant.S7, node + " has answered command " + reply.replyId() + " once too often");
       }
     }
     for (Map.Entry<Long, MonoTime> waits : mine.entrySet()) {
       if (now.isAfter(waits.getValue().plus(LONGEST))) {
-        findings.violated("S7", node + " has not answered command " + waits.getKey());
+        findings.violated(Invariant.S7, node + " has not answered command " + waits.getKey());
       }
     }
   }

@@ -2,8 +2,6 @@ package io.matriarch.testkit.sim.check;
 
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.effect.LeaseEffect;
-import io.matriarch.core.internal.election.Situation;
-import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.plan.Fact;
@@ -17,6 +15,7 @@ import io.matriarch.core.wire.FailsafeCodec;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.Wal;
 import io.matriarch.testkit.sim.store.SimStore;
+import io.matriarch.testkit.store.StoreKeys;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -34,6 +33,7 @@ public final class ElectionChecker implements Checker {
   private final SimStore store;
   private final long maximumLag;
   private final Answers answers = new Answers();
+  private boolean wasSynchronous;
 
   /**
    * @param maximumLag who lacks more than that of what was last published does not count
@@ -56,19 +56,22 @@ public final class ElectionChecker implements Checker {
     if (claims
         && node.server().standby()
         && !resumes(step)
-        && !named(node, step)
+        && !switchesOver(node, step)
         && !goesOnInPause(step)) {
-      Situation known = new Situation(step.next(), step.next().now());
-      // Under a document with an epoch a higher timeline means nothing, and S13 judges the data.
-      judge(
-          node,
-          known.epoch().isPresent() ? name -> false : listed(step),
-          name ->
-              stoodBack(step, name)
-                  || unheardOf(step, name)
-                  || deposed(step, name)
-                  || SyncMembers.passedOver(known, name));
+      judge(node, step);
     }
+  }
+
+  @Override
+  public void secondPassed() {
+    wasSynchronous |= store.image().document(StoreKeys.SYNC).isPresent();
+  }
+
+  /** In a synchronous mode a higher timeline means nothing, and S13 judges the data. */
+  private boolean goesByLsn(Step step) {
+    return step.next().config().synchronous().mode() == Mode.OFF
+        || step.next().inStandbyCluster()
+        || !wasSynchronous;
   }
 
   /** In pause a standby leader takes a free lock without an election, as a primary does. */
@@ -93,33 +96,33 @@ public final class ElectionChecker implements Checker {
    * cluster has commits of its own.
    */
   private static boolean resumes(Step step) {
-    Situation situation = new Situation(step.next(), step.next().now());
+
     boolean promotes = !step.next().inStandbyCluster();
-    return situation
-        .leader()
+    return step.next()
+        .store()
+        .view()
+        .flatMap(ClusterView::leader)
         .filter(
             record ->
-                record.holder().equals(situation.self())
+                record.holder().equals(step.next().self())
                     && (record.heldByThisSession() || !promotes))
         .isPresent();
   }
 
   /**
-   * A failover by hand is no election. Neither is a switchover whose candidate has all that the
-   * leader published, or one in a synchronous mode or a standby cluster: S13 and S15 judge those.
+   * A switchover is no election if its candidate has all that the leader published, or in a
+   * synchronous mode or a standby cluster: S13 and S15 judge those.
    */
-  private boolean named(SimNode node, Step step) {
+  private boolean switchesOver(SimNode node, Step step) {
     boolean requested =
         step.next().decision().filter(made -> made.facts().has(Fact.REQUEST_NAMES_ME)).isPresent();
-    return ClusterFacts.byHand(
-            step.next().store().view().flatMap(ClusterView::failover), node.name())
-        || (requested
-            && (step.next().config().synchronous().mode() != Mode.OFF
-                || step.next().inStandbyCluster()
-                || node.server()
-                    .wal()
-                    .filter(wal -> wal.end() >= store.image().status().position())
-                    .isPresent()));
+    return requested
+        && (step.next().config().synchronous().mode() != Mode.OFF
+            || step.next().inStandbyCluster()
+            || node.server()
+                .wal()
+                .filter(wal -> wal.end() >= store.image().status().position())
+                .isPresent());
   }
 
   /** The voters removed its key a moment ago, so nobody asks it. S18 checks that it is fenced. */
@@ -153,19 +156,29 @@ public final class ElectionChecker implements Checker {
         .noneMatch(view -> view.members().containsKey(name));
   }
 
-  private void judge(SimNode node, Predicate<NodeName> listed, Predicate<NodeName> notAsked) {
+  private void judge(SimNode node, Step step) {
     Optional<Position> own = node.server().wal().map(Wal::position);
-    answers
-        .within(node, JUST)
-        .filter(status -> !status.tags().nofailover() && !notAsked.test(status.name()))
-        .filter(
-            status ->
-                status.primary()
-                    || listed.test(status.name()) && mayLead(status) && isAhead(status, own))
-        .findFirst()
-        .ifPresent(
-            status ->
-                findings.violated("S2", node + " claims to lead although it just heard " + status));
+    boolean byHand =
+        ClusterFacts.byHand(step.next().store().view().flatMap(ClusterView::failover), node.name());
+    for (PeerStatus status : answers.within(node, JUST).toList()) {
+      boolean better =
+          status.primary()
+              || (goesByLsn(step) && status.position().isPresent() && isAhead(status, own));
+      if (better
+          && !findings.excuses(Invariant.S2, Exemption.FAILOVER_BY_HAND, byHand)
+          && !findings.excuses(Invariant.S2, Exemption.AHEAD_CANNOT_LEAD, !counts(status, step))) {
+        findings.violated(Invariant.S2, node + " claims to lead although it just heard " + status);
+      }
+    }
+  }
+
+  private boolean counts(PeerStatus status, Step step) {
+    NodeName name = status.name();
+    return !status.tags().nofailover()
+        && !stoodBack(step, name)
+        && !unheardOf(step, name)
+        && !deposed(step, name)
+        && (status.primary() || (listed(step).test(name) && mayLead(status)));
   }
 
   private boolean mayLead(PeerStatus status) {

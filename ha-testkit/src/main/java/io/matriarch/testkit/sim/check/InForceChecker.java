@@ -72,19 +72,22 @@ public final class InForceChecker implements Checker {
   public void secondPassed() {
     long changed = unrest.changes() - changes;
     changes += changed;
+    boolean ready =
+        !slowMessages
+            && inForceSeconds >= IN_FORCE_SECONDS
+            && calmSeconds
+                > config.timing().loopWait().plus(config.timing().retryTimeout()).toSeconds()
+            && unrest.onlyOf(NOTICED);
+    if (inForceSeconds > 0) {
+      findings.second(Invariant.L5, ready);
+    }
     if (changed > 0) {
-      boolean armed =
-          changed == 1
-              && !slowMessages
-              && inForceSeconds >= IN_FORCE_SECONDS
-              && calmSeconds
-                  > config.timing().loopWait().plus(config.timing().retryTimeout()).toSeconds()
-              && unrest.onlyOf(NOTICED)
-              && leader.filter(this::hasVanished).isPresent();
+      boolean armed = ready && changed == 1 && leader.filter(this::hasVanished).isPresent();
       secondsLeft =
           armed ? PROMISED_LENGTHS * config.failover().peerLease().orElseThrow().toSeconds() : -1;
     } else if (secondsLeft >= 0 && secondsLeft-- == 0) {
-      findings.violated("L5", "fast failover was in force, and no voter has removed the key");
+      findings.violated(
+          Invariant.L5, "fast failover was in force, and no voter has removed the key");
     }
     calmSeconds = changed > 0 ? 0 : calmSeconds + 1;
     leader = facts.nodes().stream().filter(InForceChecker::leadsInForce).findFirst();

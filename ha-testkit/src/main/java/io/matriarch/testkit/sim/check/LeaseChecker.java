@@ -28,6 +28,7 @@ public final class LeaseChecker implements Checker {
   private final List<SimNode> nodes;
   private final SimStore store;
   private final Set<Term> stolen = new TreeSet<>();
+  private final Set<Term> takenOver = new TreeSet<>();
 
   private final Map<Integer, MonoTime> countedFrom = new TreeMap<>();
 
@@ -45,7 +46,7 @@ public final class LeaseChecker implements Checker {
   /** {@link PeerLeaseChecker} sees to it that the holder takes no writes. */
   @Override
   public void takenOver(SimNode holder, Term term) {
-    stolen.add(term);
+    takenOver.add(term);
   }
 
   @Override
@@ -79,22 +80,31 @@ public final class LeaseChecker implements Checker {
                     state.lease() instanceof LeaseState.Held held
                         ? Optional.of(held)
                         : Optional.empty())
-            .filter(held -> trueTime(node).isBefore(held.times().validUntil()));
+            .filter(held -> node.clock().now().isBefore(held.times().validUntil()));
     Optional<Term> truth = store.image().lease().map(HeldLease::term);
     boolean wrong =
         belief
             .map(held -> held.token().term())
-            .filter(term -> !stolen.contains(term))
+            .filter(term -> !takenOver.contains(term))
             .filter(term -> !truth.equals(Optional.of(term)))
             .isPresent();
-    if (wrong) {
+    if (wrong && !isExcused(node, belief.get())) {
       findings.violated(
-          "S4",
+          Invariant.S4,
           node
               + " believes to hold the lease of term "
               + belief.get().token().term()
               + ", the store's is "
               + truth.map(Term::toString).orElse("nobody's"));
     }
+  }
+
+  private boolean isExcused(SimNode node, LeaseState.Held held) {
+    return findings.excuses(
+            Invariant.S4, Exemption.KEY_REMOVED, stolen.contains(held.token().term()))
+        || findings.excuses(
+            Invariant.S4,
+            Exemption.FROZEN_MACHINE,
+            trueTime(node).hasReached(held.times().validUntil()));
   }
 }

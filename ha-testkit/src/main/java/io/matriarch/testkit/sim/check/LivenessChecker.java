@@ -13,7 +13,6 @@ import io.matriarch.testkit.sim.postgres.Branch;
 import io.matriarch.testkit.sim.postgres.Wal;
 import io.matriarch.testkit.store.StoreKeys;
 import java.time.Duration;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,7 +29,9 @@ import java.util.stream.Stream;
 public final class LivenessChecker implements Checker {
   /** These may last; what they do to a candidate or a voter is looked at here. */
   static final Set<Fault> TOLERATED =
-      EnumSet.of(
+      Fault.tagsAnd(
+          Fault.ROLLING_RESTART,
+          Fault.MEMBER_REPLACED,
           Fault.NODE_CRASH,
           Fault.SERVER_CRASH,
           Fault.FROZEN_SERVER,
@@ -39,7 +40,6 @@ public final class LivenessChecker implements Checker {
           Fault.ISOLATION,
           Fault.OLDER_AGENT,
           Fault.FAST_FAILOVER_CHANGED,
-          Fault.NOFAILOVER,
           Fault.REFUSED_PROMOTION,
           Fault.STALLED_STREAM,
           Fault.SLOW_STREAM,
@@ -99,7 +99,7 @@ public final class LivenessChecker implements Checker {
               .compareTo(bound)
           > 0) {
         findings.violated(
-            "L2",
+            Invariant.L2,
             "nobody was elected for "
                 + bound.toSeconds()
                 + " s although "
@@ -107,10 +107,11 @@ public final class LivenessChecker implements Checker {
                 + " lacks nothing");
       }
     }
+    findings.second(Invariant.L2, !fitSince.isEmpty());
   }
 
   /** Clients can write to it, or it holds a lease and nothing forbids its promotion. */
-  private static boolean leads(SimNode node) {
+  static boolean leads(SimNode node) {
     if (node.server().halted()) {
       return false;
     }
@@ -172,7 +173,10 @@ public final class LivenessChecker implements Checker {
         && others.stream().allMatch(other -> isNoObstacle(wal(other), most))
         && commits.complete(most)
         && hasWhatIsPublished(most)
-        && proves(sync, node, most, others);
+        && proves(
+            sync,
+            most,
+            Stream.concat(Stream.of(node), others.stream().filter(other -> hears(node, other))));
   }
 
   private static Wal wal(SimNode node) {
@@ -214,6 +218,7 @@ public final class LivenessChecker implements Checker {
         HistoryCodec.clusterTimeline(
             facts.image().document(StoreKeys.HISTORY).map(Versioned::value));
     return !node.agent().orElseThrow().state().settings().tags().nofailover()
+        && !(facts.synchronous() && node.tags().nosync())
         && !node.server().pace().promotionRefused()
         && node.server().wal().orElseThrow().branch().timeline() >= timeline;
   }
@@ -227,13 +232,13 @@ public final class LivenessChecker implements Checker {
     return facts.answers(other, SECOND) && facts.linked(node, other, SECOND);
   }
 
-  private boolean proves(Sync sync, SimNode node, Wal fetched, List<SimNode> others) {
+  static boolean proves(Sync sync, Wal fetched, Stream<SimNode> heard) {
     List<SimNode> voters =
-        Stream.concat(Stream.of(node), others.stream().filter(other -> hears(node, other)))
+        heard
             .filter(voter -> SyncChecker.isTheListedCopy(voter, sync))
             .filter(voter -> wal(voter).isPrefixOf(fetched))
             .toList();
     return voters.size() > sync.quorum()
-        || voters.stream().anyMatch(voter -> sync.provesComplete(voter.name()));
+        || voters.stream().anyMatch(voter -> voter.name().value().equals(sync.leader()));
   }
 }

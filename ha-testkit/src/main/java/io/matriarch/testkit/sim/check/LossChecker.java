@@ -34,6 +34,10 @@ public final class LossChecker implements Checker {
   private final Map<String, Long> publishedAtClaim = new TreeMap<>();
   private final Map<String, Map<Long, Long>> publishedWhenSent = new TreeMap<>();
   private final Map<NodeName, Long> last = new TreeMap<>();
+  private final Map<NodeName, Excess> excesses = new TreeMap<>();
+
+  /** What was really published when a node got the lock, and why it is judged by less. */
+  private record Excess(long published, Exemption exemption) {}
 
   public LossChecker(Findings findings, SimStore store, long maximumLag) {
     this.findings = findings;
@@ -51,6 +55,7 @@ public final class LossChecker implements Checker {
       // The promotion of a standby cluster is no failover, and its WAL is the remote site's.
       publishedAtClaim.remove(node.session().orElseThrow());
       last.put(node.name(), 0L);
+      excesses.remove(node.name());
     }
     if (event instanceof LeaseEvent.Answered answered
         && answered.result() instanceof LeaseResult.Refused) {
@@ -94,6 +99,14 @@ public final class LossChecker implements Checker {
     long first = lastOf(held.holder(), again);
     long published = Math.min(leastRead(before, held), Math.min(sent, first));
     last.put(held.holder(), published);
+    excesses.remove(held.holder());
+    if (before.document(StoreKeys.SYNC).isEmpty()
+        && ClusterFacts.byHand(before.document(StoreKeys.FAILOVER), held.holder())) {
+      excesses.put(
+          held.holder(), new Excess(before.status().position(), Exemption.FAILOVER_BY_HAND));
+    } else if (published > 0) {
+      excesses.put(held.holder(), new Excess(before.status().position(), Exemption.UNREAD_LSN));
+    }
     return published;
   }
 
@@ -126,13 +139,17 @@ public final class LossChecker implements Checker {
     long lost = published - before.end();
     if (lost > maximumLag) {
       findings.violated(
-          "S2",
+          Invariant.S2,
           node
               + " was promoted "
               + lost
               + " bytes behind the last published position, "
               + maximumLag
               + " allowed");
+    } else {
+      Optional.ofNullable(excesses.remove(node.name()))
+          .filter(excess -> excess.published() - before.end() > maximumLag)
+          .ifPresent(excess -> findings.excused(Invariant.S2, excess.exemption()));
     }
   }
 }

@@ -79,15 +79,18 @@ public final class PauseChecker implements Checker {
     }
     if (step.next().config().paused()) {
       boolean fences =
-          !(event instanceof TaskEvent.Finished)
-              && !endsWhatWasBegun(step)
+          Orders.include(step, ResourceEffect.Fence.class)
               && !failsOverByHand(step)
-              && !endsSuspendedPrimary(node, step)
-              && Orders.include(step, ResourceEffect.Fence.class);
-      if (fences
-          || (unwanted && !endsSuspendedPrimary(node, step))
-          || !step.guard().equals(GuardOrders.NONE)) {
-        findings.violated("S8", node + " acts in pause: " + step.effects() + step.guard());
+              && !findings.excuses(
+                  Invariant.S8,
+                  Exemption.BEGUN_BEFORE_PAUSE,
+                  event instanceof TaskEvent.Finished || endsWhatWasBegun(step));
+      boolean acts =
+          (fences || unwanted)
+              && !findings.excuses(
+                  Invariant.S8, Exemption.SUSPENDED_BEFORE_PAUSE, endsSuspendedPrimary(node, step));
+      if (acts || !step.guard().equals(GuardOrders.NONE)) {
+        findings.violated(Invariant.S8, node + " acts in pause: " + step.effects() + step.guard());
       }
     }
   }

@@ -83,9 +83,10 @@ public final class PeerLeaseChecker implements Checker {
   public void writable(SimNode node) {
     if (node.server().writable()
         && node.server().instance() == replacedInstance[node.index()]
-        && world.nanos() >= excusedUntil[node.index()]) {
+        && !findings.excuses(
+            Invariant.S18, Exemption.FROZEN_MACHINE, world.nanos() < excusedUntil[node.index()])) {
       findings.violated(
-          "S18", "clients can write to " + node + " after the voters removed its key");
+          Invariant.S18, "clients can write to " + node + " after the voters removed its key");
     }
   }
 
@@ -93,9 +94,12 @@ public final class PeerLeaseChecker implements Checker {
   public void secondPassed() {
     for (SimNode node : facts.nodes()) {
       boolean needless = node.server().suspended() && unrest.onlyOf(HARMLESS);
+      if (node.server().suspended()) {
+        findings.second(Invariant.L4, needless);
+      }
       suspendedFor[node.index()] = needless ? suspendedFor[node.index()] + 1 : 0;
       if (suspendedFor[node.index()] > SECONDS) {
-        findings.violated("L4", node + " stays suspended without cause");
+        findings.violated(Invariant.L4, node + " stays suspended without cause");
       }
     }
   }

@@ -175,7 +175,7 @@ public final class PermitChecker implements Checker {
   @Override
   public void becomingPrimary(SimNode node) {
     if (node.clock().now().hasReached(right(node).end())) {
-      findings.violated("S3", node + " sets out to become primary without the right to be");
+      findings.violated(Invariant.S3, node + " sets out to become primary without the right to be");
     }
   }
 
@@ -193,26 +193,35 @@ public final class PermitChecker implements Checker {
 
   private void judge(SimNode node) {
     Right right = right(node);
-    MonoTime end = right.end();
-    if (!guarded) {
-      end = MonoTime.later(end, right.awakeSince());
-    }
-    if (!guarded) {
-      end = MonoTime.later(end, writableSince(node));
-    }
-    if (inherited.contains(node.index())) {
-      // A pause has released the leash, so nothing tells the agent to look before its usual time.
-      Duration untilLook =
-          node.agent()
-              .filter(any -> right.adoption().isAfter(right.awakeSince()) && guarded)
-              .map(agent -> agent.state().config().timing().loopWait())
-              .orElse(Duration.ZERO);
-      end = MonoTime.later(end, writableSince(node).plus(untilLook).plus(LONGEST_LOOK));
-    }
-    if (end.equals(MonoTime.MIN) || node.clock().now().isAfter(end.plus(BUDGET))) {
+    if (!lasts(node, MonoTime.later(right.lease(), right.creation())) && !isExcused(node, right)) {
       findings.violated(
-          "S3", "clients can write to " + node + " since its right to be primary ended");
+          Invariant.S3, "clients can write to " + node + " since its right to be primary ended");
     }
+  }
+
+  private boolean isExcused(SimNode node, Right right) {
+    MonoTime noticed = MonoTime.later(right.awakeSince(), writableSince(node));
+    return findings.excuses(Invariant.S3, Exemption.PAUSE, right.unlimited())
+        || findings.excuses(Invariant.S3, Exemption.ADOPTION, lasts(node, right.adoption()))
+        || findings.excuses(Invariant.S3, Exemption.NO_LEASH, !guarded && lasts(node, noticed))
+        || findings.excuses(
+            Invariant.S3,
+            Exemption.INHERITED_PROMOTION,
+            inherited.contains(node.index()) && lasts(node, promotionSeen(node, right)));
+  }
+
+  private MonoTime promotionSeen(SimNode node, Right right) {
+    // A pause has released the leash, so nothing tells the agent to look before its usual time.
+    Duration untilLook =
+        node.agent()
+            .filter(any -> right.adoption().isAfter(right.awakeSince()) && guarded)
+            .map(agent -> agent.state().config().timing().loopWait())
+            .orElse(Duration.ZERO);
+    return writableSince(node).plus(untilLook).plus(LONGEST_LOOK);
+  }
+
+  private static boolean lasts(SimNode node, MonoTime end) {
+    return !end.equals(MonoTime.MIN) && !node.clock().now().isAfter(end.plus(BUDGET));
   }
 
   private MonoTime writableSince(SimNode node) {

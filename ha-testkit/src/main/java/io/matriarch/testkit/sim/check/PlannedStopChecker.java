@@ -31,7 +31,18 @@ public final class PlannedStopChecker implements Checker {
   private final Map<Integer, MonoTime> validUntil = new TreeMap<>();
   private Optional<Stop> stop = Optional.empty();
 
-  private record Stop(SimNode leader, Wal lastCommit, Duration awaitedUntil, boolean synchronous) {}
+  private record Stop(
+      SimNode leader,
+      Wal lastCommit,
+      Duration awaitedUntil,
+      boolean synchronous,
+      Optional<Exemption> exemption) {
+    Stop excused(Exemption why, boolean applies) {
+      return applies && exemption.isEmpty()
+          ? new Stop(leader, lastCommit, awaitedUntil, synchronous, Optional.of(why))
+          : this;
+    }
+  }
 
   public PlannedStopChecker(Findings findings, ClusterFacts facts, Claims claims) {
     this.findings = findings;
@@ -47,7 +58,7 @@ public final class PlannedStopChecker implements Checker {
   @Override
   public void stepped(SimNode node, Event event, Step step) {
     if (event instanceof LeaseEvent.Failed) {
-      releasing.remove(node.index());
+      releasing.replace(node.index(), MonoTime.MIN);
     }
     if (step.next().lease() instanceof LeaseState.Held held) {
       validUntil.put(node.index(), held.times().validUntil());
@@ -70,21 +81,30 @@ public final class PlannedStopChecker implements Checker {
   @Override
   public void leaderKeyChanged(StoreImage before, StoreImage after) {
     for (SimNode node : facts.nodes()) {
-      // A release that never arrives leaves no more in the store than a crash does.
-      boolean released =
-          releasing.containsKey(node.index())
-              && before.lease().filter(held -> held.holder().equals(node.name())).isPresent()
-              && node.clock().now().isBefore(releasing.remove(node.index()));
-      Wal last = lastCommits.get(node.index());
-      if (released && last != null) {
-        stop =
-            Optional.of(new Stop(node, last, facts.now().plus(waitedFor()), facts.synchronous()));
+      if (releasing.containsKey(node.index())
+          && before.lease().filter(held -> held.holder().equals(node.name())).isPresent()) {
+        stopped(node, node.clock().now().isBefore(releasing.remove(node.index())));
       }
       if (facts.holdsLock(node)) {
         stop =
-            stop.filter(
-                made -> !claims.byHand(node) && facts.now().compareTo(made.awaitedUntil()) < 0);
+            stop.map(
+                made ->
+                    made.excused(Exemption.FAILOVER_BY_HAND, claims.byHand(node))
+                        .excused(
+                            Exemption.STOP_NOT_AWAITED,
+                            facts.now().compareTo(made.awaitedUntil()) >= 0));
       }
+    }
+  }
+
+  /** A release that never arrives leaves no more in the store than a crash does. */
+  private void stopped(SimNode leader, boolean released) {
+    Wal last = lastCommits.get(leader.index());
+    if (last != null && (released || stop.isEmpty())) {
+      Stop made =
+          new Stop(
+              leader, last, facts.now().plus(waitedFor()), facts.synchronous(), Optional.empty());
+      stop = Optional.of(made.excused(Exemption.STOP_NOT_RECORDED, !released));
     }
   }
 
@@ -95,20 +115,20 @@ public final class PlannedStopChecker implements Checker {
 
   @Override
   public void leaderKeyStolen(SimNode holder) {
-    releasing.remove(holder.index());
+    releasing.replace(holder.index(), MonoTime.MIN);
   }
 
   /** The agent has ended while its release was unanswered, and the key goes with its session. */
   @Override
   public void asleep(SimNode node) {
     if (node.agent().isEmpty()) {
-      releasing.remove(node.index());
+      releasing.replace(node.index(), MonoTime.MIN);
     }
   }
 
   @Override
   public void storeRestored() {
-    stop = Optional.empty();
+    stop = stop.map(made -> made.excused(Exemption.STOP_NOT_RECORDED, true));
   }
 
   @Override
@@ -125,18 +145,23 @@ public final class PlannedStopChecker implements Checker {
       stop.filter(
               made ->
                   SyncChecker.has(made.leader(), made.lastCommit())
-                      && !SyncChecker.has(node, made.lastCommit())
-                      && (made.synchronous() || !claims.seemedToHave(node, made.lastCommit()))
-                      && !claims.byHand(node))
-          .ifPresent(
-              made ->
-                  findings.violated(
-                      "S15",
-                      node
-                          + " leads without the last commit of "
-                          + made.leader()
-                          + ", which was stopped as planned"));
+                      && !SyncChecker.has(node, made.lastCommit()))
+          .ifPresent(made -> lost(made, node));
       stop = Optional.empty();
     }
+  }
+
+  private void lost(Stop made, SimNode successor) {
+    boolean twin = !made.synchronous() && claims.seemedToHave(successor, made.lastCommit());
+    made.excused(Exemption.FAILOVER_BY_HAND, claims.byHand(successor))
+        .excused(Exemption.TWIN_TIMELINE, twin)
+        .exemption()
+        .ifPresentOrElse(
+            why -> findings.excused(Invariant.S15, why),
+            () ->
+                findings.violated(
+                    Invariant.S15,
+                    "%s leads without the last commit of %s, which was stopped as planned"
+                        .formatted(successor, made.leader())));
   }
 }

@@ -44,21 +44,23 @@ public final class ProofChecker implements Checker {
       if (start.spec() instanceof TaskSpec.Reinitialize
           && node.server().hasWholeCopy()
           && SyncChecker.isTheListedCopy(node, sync)) {
-        findings.violated("S19", node + " discards its data, and the store says " + sync);
+        findings.violated(Invariant.S19, node + " discards its data, and the store says " + sync);
       }
     }
     for (StoreEffect.PutSync put : Orders.of(step, StoreEffect.PutSync.class)) {
       Optional<Sync> next = put.text().flatMap(SyncCodec::decode);
       if (node.server().standby()
           && next.filter(it -> !it.lists(NodeName.of(sync.leader()))).isPresent()) {
-        findings.violated("S19", node + " unlists the former leader before its own promotion");
+        findings.violated(
+            Invariant.S19, node + " unlists the former leader before its own promotion");
       }
       boolean empties = next.filter(it -> it.standbys().isEmpty()).isPresent();
       if (empties
           && sync.leader().equals(node.name().value())
           && isWhole(sync)
           && hasSuccessor(step, sync)) {
-        findings.violated("S19", node + " lists nobody although a replica streams, after " + sync);
+        findings.violated(
+            Invariant.S19, node + " lists nobody although a replica streams, after " + sync);
       }
     }
   }
@@ -86,7 +88,11 @@ public final class ProofChecker implements Checker {
         .anyMatch(
             seen ->
                 view.members().values().stream()
-                    .filter(member -> !member.tags().nosync())
+                    .filter(
+                        member ->
+                            !member.tags().nosync()
+                                && !member.tags().nostream()
+                                && member.tags().replicatefrom().isEmpty())
                     .map(MemberRecord::name)
                     .anyMatch(name -> seen.confirmed().containsKey(name.value())));
   }

@@ -7,6 +7,8 @@ import io.matriarch.core.model.MonoTime;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.world.World;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -32,13 +34,15 @@ public final class SingleWriterChecker implements Checker {
   private final boolean guarded;
   private final Duration ttl;
   private final Map<Integer, SimNode> writers = new TreeMap<>();
-  private final Map<Integer, Long> excusedUntil = new TreeMap<>();
-  private final Map<Integer, Long> unknowingUntil = new TreeMap<>();
+  private final Map<Integer, Excuse> unfenced = new TreeMap<>();
+  private final Map<Integer, Excuse> unknowing = new TreeMap<>();
   private final Set<Integer> paused = new TreeSet<>();
   private final Set<Integer> inherited = new TreeSet<>();
   private final Set<Integer> overlooked = new TreeSet<>();
   private long overlapSince = -1;
   private Duration longest = Duration.ZERO;
+
+  private record Excuse(Exemption exemption, long untilNanos) {}
 
   public SingleWriterChecker(World world, Findings findings, boolean guarded, Duration ttl) {
     this.world = world;
@@ -55,7 +59,7 @@ public final class SingleWriterChecker implements Checker {
   @Override
   public void writable(SimNode node) {
     if (inherited.remove(node.index())) {
-      excuse(node, FENCING);
+      excuse(node, Exemption.INHERITED_PROMOTION, FENCING);
     }
     writers.put(node.index(), node);
     if (writers.size() == 2) {
@@ -78,15 +82,15 @@ public final class SingleWriterChecker implements Checker {
   public void stepped(SimNode node, Event event, Step step) {
     if (step.next().config().paused()) {
       paused.add(node.index());
-      excusedUntil.put(node.index(), NEVER);
+      unfenced.put(node.index(), new Excuse(Exemption.PAUSE, NEVER));
     } else if (paused.remove(node.index())) {
-      excuse(node, AFTER_SLEEP);
+      excuse(node, Exemption.ADOPTION, AFTER_SLEEP);
     }
     if (!guarded && event instanceof ResourceEvent.Reported look) {
       if (PermitChecker.overlooks(look, node)) {
         overlooked.add(node.index());
       } else if (overlooked.remove(node.index()) && !paused.contains(node.index())) {
-        excuse(node, AFTER_SLEEP);
+        excuse(node, Exemption.ADOPTION, AFTER_SLEEP);
       }
     }
   }
@@ -95,7 +99,7 @@ public final class SingleWriterChecker implements Checker {
   public void asleep(SimNode node) {
     inherited.remove(node.index());
     if (!guarded) {
-      excusedUntil.put(node.index(), NEVER);
+      unfenced.put(node.index(), new Excuse(Exemption.NO_LEASH, NEVER));
     }
   }
 
@@ -107,21 +111,19 @@ public final class SingleWriterChecker implements Checker {
       inherited.add(node.index());
     }
     if (!guarded) {
-      excuse(node, AFTER_SLEEP);
+      excuse(node, Exemption.ADOPTION, AFTER_SLEEP);
     }
   }
 
   @Override
   public void leaderKeyStolen(SimNode holder) {
-    Duration ignorance = ttl.plus(FENCING);
-    unknowingUntil.put(holder.index(), world.nanos() + ignorance.toNanos());
-    world.after(ignorance, this::judge);
+    unknowing(holder, Exemption.KEY_REMOVED, ttl.plus(FENCING));
   }
 
   /** Both leases of a paused machine last longer than the others know, unless it renews them. */
   @Override
   public void thawing(SimNode node, Duration pause) {
-    unknowing(node, node.untilSuspended());
+    unknowing(node, Exemption.FROZEN_MACHINE, node.untilSuspended());
     Optional<MonoTime> end = node.fenceAt();
     if (end.isPresent()) {
       Duration left = node.clock().until(end.get());
@@ -130,31 +132,57 @@ public final class SingleWriterChecker implements Checker {
           left.minus(overhang),
           () -> {
             if (node.fenceAt().equals(end)) {
-              unknowing(node, overhang.plus(FENCING));
+              unknowing(node, Exemption.FROZEN_MACHINE, overhang.plus(FENCING));
             }
           });
     }
   }
 
-  private void unknowing(SimNode node, Duration span) {
-    unknowingUntil.merge(node.index(), world.nanos() + span.toNanos(), Math::max);
+  private void unknowing(SimNode node, Exemption why, Duration span) {
+    unknowing.merge(
+        node.index(),
+        new Excuse(why, world.nanos() + span.toNanos()),
+        (old, next) -> old.untilNanos() > next.untilNanos() ? old : next);
     world.after(span, this::judge);
   }
 
-  private void excuse(SimNode node, Duration span) {
-    excusedUntil.put(node.index(), world.nanos() + span.toNanos());
+  private void excuse(SimNode node, Exemption why, Duration span) {
+    unfenced.put(node.index(), new Excuse(why, world.nanos() + span.toNanos()));
     world.after(span, this::judge);
   }
 
-  private boolean excused(int index) {
+  private Optional<Exemption> exemption(int index) {
     return overlooked.contains(index)
-        || excusedUntil.getOrDefault(index, 0L) > world.nanos()
-        || unknowingUntil.getOrDefault(index, 0L) > world.nanos();
+        ? Optional.of(Exemption.NO_LEASH)
+        : lasting(unknowing, index).or(() -> lasting(unfenced, index));
   }
 
+  private Optional<Exemption> lasting(Map<Integer, Excuse> excuses, int index) {
+    return Optional.ofNullable(excuses.get(index))
+        .filter(excuse -> excuse.untilNanos() > world.nanos())
+        .map(Excuse::exemption);
+  }
+
+  @Override
+  public void secondPassed() {
+    if (!writers.isEmpty()) {
+      findings.second(Invariant.S1, exemptions().isEmpty());
+    }
+  }
+
+  private List<Exemption> exemptions() {
+    List<Exemption> all = new ArrayList<>();
+    writers.keySet().forEach(index -> exemption(index).ifPresent(all::add));
+    return all;
+  }
+
+  /** All writers but one need an exemption of their own. */
   private void judge() {
-    if (writers.size() > 1 && writers.keySet().stream().noneMatch(this::excused)) {
-      findings.violated("S1", "clients can write to " + writers.values());
+    List<Exemption> exemptions = exemptions();
+    if (writers.size() - exemptions.size() > 1) {
+      findings.violated(Invariant.S1, "clients can write to " + writers.values());
+    } else if (writers.size() > 1) {
+      exemptions.forEach(exemption -> findings.excused(Invariant.S1, exemption));
     }
   }
 }

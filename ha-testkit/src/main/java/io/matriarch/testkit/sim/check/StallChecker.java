@@ -2,6 +2,7 @@ package io.matriarch.testkit.sim.check;
 
 import io.matriarch.testkit.sim.node.SimNode;
 import java.time.Duration;
+import java.util.Optional;
 
 /** L3: outside of strict mode, commits do not go on waiting for a replica whose host is gone. */
 public final class StallChecker implements Checker {
@@ -21,17 +22,17 @@ public final class StallChecker implements Checker {
 
   @Override
   public void secondPassed() {
+    Optional<SimNode> waiting = facts.leader().filter(node -> node.server().stalls());
     boolean stalled =
-        facts.nodes().stream()
-                .anyMatch(
-                    node -> facts.holdsLock(node) && node.server().stalls() && waitsInVain(node))
+        waiting.filter(this::waitsInVain).isPresent()
             && unrest.onlyOf(LivenessChecker.TOLERATED)
             && !facts.config().synchronous().strict();
+    waiting.ifPresent(any -> findings.second(Invariant.L3, stalled));
     if (!stalled) {
       flowedAt = facts.now();
     } else if (facts.now().minus(flowedAt).compareTo(facts.config().timing().ttl().plus(NOTICING))
         > 0) {
-      findings.violated("L3", "commits still wait for a replica that is gone");
+      findings.violated(Invariant.L3, "commits still wait for a replica that is gone");
     }
   }
 

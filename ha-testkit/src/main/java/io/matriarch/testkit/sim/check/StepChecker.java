@@ -34,7 +34,7 @@ public final class StepChecker implements Checker {
     count.steps = count.window == window ? count.steps + 1 : 1;
     count.window = window;
     if (count.steps > MOST_STEPS) {
-      findings.violated("S7", node + " took " + count.steps + " steps within a second");
+      findings.violated(Invariant.S7, node + " took " + count.steps + " steps within a second");
     }
   }
 }

@@ -34,6 +34,9 @@ public final class StrictChecker implements Checker {
             || (strict()
                 && facts.nodes().stream().anyMatch(this::waits)
                 && facts.synchronousForAllReaders());
+    if (strict()) {
+      findings.second(Invariant.S14, inForce);
+    }
   }
 
   private boolean waits(SimNode node) {
@@ -50,7 +53,8 @@ public final class StrictChecker implements Checker {
     if (inForce
         && SyncChecker.leads(node, facts)
         && facts.nodes().stream().filter(each -> SyncChecker.has(each, commit)).count() < 2) {
-      findings.violated("S14", node + " acknowledges a commit in strict mode that no standby has");
+      findings.violated(
+          Invariant.S14, node + " acknowledges a commit in strict mode that no standby has");
     }
   }
 }

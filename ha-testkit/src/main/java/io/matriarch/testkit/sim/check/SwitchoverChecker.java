@@ -58,7 +58,7 @@ public final class SwitchoverChecker implements Checker {
                 .filter(made -> HANDED_OVER.contains(made.rule().id()))
                 .isPresent();
     if (hands && successor(node, step).isEmpty()) {
-      findings.violated("S11", node + " hands the lead over to nobody who has everything");
+      findings.violated(Invariant.S11, node + " hands the lead over to nobody who has everything");
     }
   }
 

@@ -71,6 +71,7 @@ public final class SyncChecker implements Checker {
     if (!node.server().systemId().equals(systemId)
         && facts.nodes().stream().noneMatch(this::complete)) {
       // Every disk was lost, and an operator has begun a new cluster.
+      findings.excused(Invariant.S13, Exemption.NO_COPY_LEFT);
       promised.clear();
     }
     systemId = node.server().systemId();
@@ -115,6 +116,10 @@ public final class SyncChecker implements Checker {
   @Override
   public void secondPassed() {
     documentRestored = documentRestored && facts.sync().filter(this::isTrue).isEmpty();
+    if (facts.synchronous()) {
+      findings.second(Invariant.S13, inForce);
+      findings.second(Invariant.S16, !documentRestored && !promised.isEmpty());
+    }
     if (!documentRestored && !promised.isEmpty()) {
       facts.sync().ifPresent(sync -> judge(sync, promised.get(promised.size() - 1)));
     }
@@ -126,16 +131,22 @@ public final class SyncChecker implements Checker {
         facts.nodes().stream()
             .filter(node -> sync.standbys().contains(node.name().value()))
             .filter(node -> isTheListedCopy(node, sync) && !has(node, commit))
-            .filter(
-                node ->
-                    restores.stream()
-                        .noneMatch(restore -> restore.node().equals(node) && restore.took(commit)))
-            .filter(node -> !electedWithout.getOrDefault(node.index(), List.of()).contains(commit))
             .toList();
-    if (lacking.size() > sync.quorum()) {
+    if (lacking.size() > sync.quorum()
+        && !findings.excuses(
+            Invariant.S16,
+            Exemption.UNNOTICED_RESTORE,
+            lacking.stream().filter(node -> !lostByRestore(node, commit)).count()
+                <= sync.quorum())) {
       findings.violated(
-          "S16", lacking + " lack an acknowledged commit, and the store says " + sync);
+          Invariant.S16, lacking + " lack an acknowledged commit, and the store says " + sync);
     }
+  }
+
+  private boolean lostByRestore(SimNode node, Wal commit) {
+    return restores.stream()
+            .anyMatch(restore -> restore.node().equals(node) && restore.took(commit))
+        || electedWithout.getOrDefault(node.index(), List.of()).contains(commit);
   }
 
   /** Any other copy under its name has no vote. */
@@ -193,7 +204,9 @@ public final class SyncChecker implements Checker {
         }
         if (claims.byHand(node)) {
           // What this one lacks is given up, whoever is promoted in the end.
-          promised.removeIf(commit -> !has(node, commit));
+          if (promised.removeIf(commit -> !has(node, commit))) {
+            findings.excused(Invariant.S13, Exemption.FAILOVER_BY_HAND);
+          }
         } else if (before.lease().filter(held -> held.holder().equals(node.name())).isEmpty()) {
           // Its successor lists it as the former leader, even if it was never promoted.
           electedWithout.put(
@@ -228,8 +241,10 @@ public final class SyncChecker implements Checker {
         promised.stream()
             .filter(commit -> !has(node, commit) && !forgottenUnseen(node, commit))
             .count();
-    if (lost > 0 && !claims.byHand(node)) {
-      findings.violated("S13", node + " leads without " + lost + " commits that were acknowledged");
+    if (!findings.excuses(Invariant.S13, Exemption.FAILOVER_BY_HAND, claims.byHand(node))
+        && !findings.excuses(Invariant.S13, Exemption.UNNOTICED_RESTORE, lost == 0)) {
+      findings.violated(
+          Invariant.S13, node + " leads without " + lost + " commits that were acknowledged");
     }
     promised.removeIf(commit -> !has(node, commit));
     overruleAllBut(node);

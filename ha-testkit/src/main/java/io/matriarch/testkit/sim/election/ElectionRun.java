@@ -1,7 +1,9 @@
 package io.matriarch.testkit.sim.election;
 
 import io.matriarch.core.internal.machine.HaMachine;
+import io.matriarch.testkit.sim.check.CheckCounts;
 import io.matriarch.testkit.sim.check.Findings;
+import io.matriarch.testkit.sim.check.Invariant;
 import io.matriarch.testkit.sim.check.RecentFaults;
 import io.matriarch.testkit.sim.check.RowCoverage;
 import io.matriarch.testkit.sim.check.Tally;
@@ -15,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** One seed's election from beginning to end: disturb, heal, judge. */
 public final class ElectionRun {
@@ -66,6 +69,7 @@ public final class ElectionRun {
       long steps,
       long traceHash,
       Map<String, Tally> rows,
+      CheckCounts counts,
       List<TraceLine> trace)
       implements TracedRun {
 
@@ -100,6 +104,13 @@ public final class ElectionRun {
     return new ElectionRun(seed, swarm, machine, false, true).run();
   }
 
+  /** Runs a seed quietly, until one of those invariants breaks. */
+  public static Result hunting(long seed, HaMachine machine, Set<String> invariants) {
+    ElectionRun run = new ElectionRun(seed, ElectionSwarm.of(seed), machine, false, false);
+    run.findings.heedOnly(invariants);
+    return run.run();
+  }
+
   private Result run() {
     arena.participants().forEach(ElectionMember::start);
     swarm.troubles().forEach(planned -> world.after(planned.at(), () -> strike(planned)));
@@ -115,6 +126,7 @@ public final class ElectionRun {
         judge.steps(),
         world.trace().hash(),
         rows.rows(),
+        findings.counts(),
         world.trace().lines());
   }
 
@@ -173,7 +185,8 @@ public final class ElectionRun {
               .count();
       since = leaders == 1 ? since : world.now();
       if (world.now().compareTo(end) > 0) {
-        findings.violated("L1", "nobody leads within " + longestRecovery().toSeconds() + " s");
+        findings.violated(
+            Invariant.L1, "nobody leads within " + longestRecovery().toSeconds() + " s");
       }
     }
   }

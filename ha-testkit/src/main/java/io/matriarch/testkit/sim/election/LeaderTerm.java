@@ -32,10 +32,6 @@ final class LeaderTerm {
     return term;
   }
 
-  boolean sameProcess(LeaderTerm other) {
-    return life == other.life;
-  }
-
   boolean told() {
     return told;
   }

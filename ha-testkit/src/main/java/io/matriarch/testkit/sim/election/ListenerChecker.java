@@ -3,16 +3,17 @@ package io.matriarch.testkit.sim.election;
 import io.matriarch.core.internal.effect.LeaseEffect;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.model.Term;
+import io.matriarch.testkit.sim.check.Exemption;
 import io.matriarch.testkit.sim.check.FactChecker;
 import io.matriarch.testkit.sim.check.Findings;
+import io.matriarch.testkit.sim.check.Invariant;
 import io.matriarch.testkit.sim.check.RowCoverage;
 import io.matriarch.testkit.sim.world.World;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 
@@ -21,11 +22,10 @@ import java.util.function.Supplier;
  *
  * <p>F1: facts are found together as they can be. S4: while a process believes its lease valid, the
  * store still holds it for that process. E1: at no instant of the world are two permits valid. E2:
- * terms rise strictly from leadership to leadership. E3: each elected is followed by one revoked
- * before the same process is elected again. E4: who runs has been revoked before anybody else is
- * elected. E5: a lease is released only after revoked has returned. Where an operator takes a key
- * away nobody can know in time, and the answer to the claim may come after the next one's: S4, E1,
- * E2 and E4 do not hold for that term.
+ * terms rise strictly from leadership to leadership. E4: who runs has been revoked before anybody
+ * else is elected. E5: a lease is released only after revoked has returned. Where an operator takes
+ * a key away nobody can know in time, and the answer to the claim may come after the next one's:
+ * S4, E1, E2 and E4 do not hold for that term.
  */
 final class ListenerChecker {
   /** Threads of a process that was stopped wake up one after another. */
@@ -35,8 +35,8 @@ final class ListenerChecker {
   private final Findings findings;
   private final Supplier<List<ElectionMember>> participants;
   private final RowCoverage rows;
+  private final FactChecker facts;
   private final Set<Term> stolen = new TreeSet<>();
-  private final Map<Integer, LeaderTerm> last = new TreeMap<>();
   private Optional<Term> inStore = Optional.empty();
   private Optional<Term> highest = Optional.empty();
   private int elections;
@@ -51,6 +51,7 @@ final class ListenerChecker {
     this.findings = findings;
     this.participants = participants;
     this.rows = rows;
+    this.facts = new FactChecker(findings);
   }
 
   int elections() {
@@ -74,25 +75,25 @@ final class ListenerChecker {
   private void believesRightly(ElectionMember participant) {
     participant
         .believed()
-        .filter(term -> !stolen.contains(term) && !inStore.equals(Optional.of(term)))
+        .filter(term -> !inStore.equals(Optional.of(term)) && !wasRemoved(Invariant.S4, term))
         .ifPresent(
             term ->
                 findings.violated(
-                    "S4",
+                    Invariant.S4,
                     participant.name() + " believes to hold term " + term + ", it is " + inStore));
   }
 
   void threw(ElectionMember participant, RuntimeException failure) {
-    findings.violated("S0", participant.name() + "'s machine threw " + failure);
+    findings.violated(Invariant.S0, participant.name() + "'s machine threw " + failure);
   }
 
   void stepped(ElectionMember participant, Step step) {
     steps++;
     rows.count(step);
-    FactChecker.look(participant.name().value(), step, findings);
+    facts.look(participant.name().value(), step);
     boolean releases = step.effects().stream().anyMatch(LeaseEffect.Release.class::isInstance);
     if (releases && participant.tenure().filter(tenure -> !tenure.stopped()).isPresent()) {
-      findings.violated("E5", participant.name() + " releases the lease and still leads");
+      findings.violated(Invariant.E5, participant.name() + " releases the lease and still leads");
     }
     believesRightly(participant);
     onePermit();
@@ -105,14 +106,15 @@ final class ListenerChecker {
   }
 
   private void onePermit() {
-    List<ElectionMember> valid =
-        participants.get().stream()
-            .filter(p -> p.tenure().filter(LeaderTerm::permitValid).isPresent())
-            .filter(p -> !stolen.contains(p.tenure().orElseThrow().term()))
-            .toList();
+    List<ElectionMember> valid = new ArrayList<>(participants.get());
+    valid.removeIf(p -> p.tenure().filter(LeaderTerm::permitValid).isEmpty());
+    if (valid.size() > 1) {
+      valid.removeIf(p -> wasRemoved(Invariant.E1, p.tenure().orElseThrow().term()));
+    }
     if (valid.size() > 1) {
       findings.violated(
-          "E1", "both " + valid.get(0).name() + " and " + valid.get(1).name() + " may lead");
+          Invariant.E1,
+          "both " + valid.get(0).name() + " and " + valid.get(1).name() + " may lead");
     }
   }
 
@@ -122,30 +124,27 @@ final class ListenerChecker {
         participant.index(), "ELECTED", tenure.term().value(), () -> "term " + tenure.term());
     onePermit();
     boolean risen = highest.filter(term -> term.compareTo(tenure.term()) >= 0).isEmpty();
-    if (!risen && !stolen.contains(tenure.term())) {
+    if (!risen && !wasRemoved(Invariant.E2, tenure.term())) {
       findings.violated(
-          "E2",
+          Invariant.E2,
           participant.name() + " is elected with term " + tenure.term() + " after " + highest);
     }
     highest = risen ? Optional.of(tenure.term()) : highest;
-    Optional.ofNullable(last.put(participant.index(), tenure))
-        .filter(former -> former.sameProcess(tenure) && !former.over())
-        .ifPresent(
-            former ->
-                findings.violated(
-                    "E3", participant.name() + " is elected before it was done with the last"));
-    if (stolen.contains(tenure.term())) {
-      return;
-    }
+
     participants.get().stream()
-        .filter(other -> other != participant && other.hasRunFor(WAKING))
+        .filter(other -> other != participant)
         .filter(other -> other.tenure().filter(ListenerChecker::stillLeads).isPresent())
-        .filter(other -> !stolen.contains(other.tenure().orElseThrow().term()))
+        .filter(other -> !wasRemoved(Invariant.E4, tenure.term()))
+        .filter(other -> !wasRemoved(Invariant.E4, other.tenure().orElseThrow().term()))
+        .filter(
+            other ->
+                !findings.excuses(Invariant.E4, Exemption.FROZEN_PROCESS, !other.hasRunFor(WAKING)))
         .findFirst()
         .ifPresent(
             other ->
                 findings.violated(
-                    "E4", participant.name() + " is elected before " + other.name() + " is told"));
+                    Invariant.E4,
+                    participant.name() + " is elected before " + other.name() + " is told"));
   }
 
   private static boolean stillLeads(LeaderTerm tenure) {
@@ -155,8 +154,9 @@ final class ListenerChecker {
   void revoked(ElectionMember participant, LeaderTerm tenure) {
     world.note(
         participant.index(), "REVOKED", tenure.term().value(), () -> "term " + tenure.term());
-    if (last.get(participant.index()) != tenure) {
-      findings.violated("E3", participant.name() + " is revoked and was not elected");
-    }
+  }
+
+  private boolean wasRemoved(Invariant broken, Term term) {
+    return findings.excuses(broken, Exemption.KEY_REMOVED, stolen.contains(term));
   }
 }

@@ -25,14 +25,14 @@ final class EpisodePlanner {
           Fault.PARTITION,
           Fault.SHARED_ARCHIVE,
           Fault.STRAY_TIMELINE);
-  private static final List<Fault> LAGS =
+  static final List<Fault> LAGS =
       List.of(
           Fault.STALLED_STREAM,
           Fault.SLOW_STREAM,
           Fault.SLOW_FLUSH,
           Fault.SLOW_REPLAY,
           Fault.SLOW_REPLAY);
-  private static final List<Fault> CHANGES =
+  static final List<Fault> CHANGES =
       List.of(
           Fault.SWITCHOVER,
           Fault.SWITCHOVER,
@@ -58,7 +58,7 @@ final class EpisodePlanner {
           Fault.SITE_PROMOTED,
           Fault.REMOTE_FAILOVER,
           Fault.REMOTE_CUT);
-  private static final List<Fault> BLOWS =
+  static final List<Fault> BLOWS =
       List.of(
           Fault.NODE_CRASH,
           Fault.NODE_CRASH,

@@ -1,13 +1,16 @@
 package io.matriarch.testkit.sim.fault;
 
-import io.matriarch.core.model.Tags;
 import io.matriarch.testkit.sim.net.SimNetwork;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.RemoteSite;
 import io.matriarch.testkit.store.StoreKeys;
 import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 
 /**
  * Kinds of faults. Each persists for a while, else faults would cancel each other out before
@@ -15,7 +18,7 @@ import java.util.function.BiConsumer;
  */
 public enum Fault {
   /** The host with all that runs on it. */
-  NODE_CRASH(3, 120, (field, node) -> node.crash(), (field, node) -> node.boot()),
+  NODE_CRASH(3, 120, FaultTargets::crash, (field, node) -> node.boot()),
   /** The agent alone; the server goes on. */
   AGENT_CRASH(1, 90, (field, node) -> node.killAgent(), (field, node) -> node.startAgent()),
   /** A collection, a SIGSTOP; the server goes on. */
@@ -166,11 +169,7 @@ public enum Fault {
   /** The same, at a time that is set. */
   SCHEDULED_SWITCHOVER(1, 1, Operator::switchOverLater, Fault::nothing),
   /** An operator tags the node never to lead. */
-  NOFAILOVER(
-      20,
-      120,
-      (field, node) -> node.tag(Operator.NEVER_LEAD),
-      (field, node) -> node.tag(Tags.NONE)),
+  NOFAILOVER("nofailover", (field, node) -> true),
   /** An operator takes back what others have asked of the node. */
   SECOND_THOUGHTS(1, 1, (field, node) -> Operator.cancelAll(node), Fault::nothing),
   /** An operator has the node's server restarted at a time that is set. */
@@ -331,7 +330,20 @@ public enum Fault {
       1, 60, (field, node) -> field.store().full(true), (field, node) -> field.store().full(false)),
   /** The leash wakes as late as it may, and says so. */
   LATE_LEASH(
-      1, 60, (field, node) -> node.starveLeash(true), (field, node) -> node.starveLeash(false));
+      1, 60, (field, node) -> node.starveLeash(true), (field, node) -> node.starveLeash(false)),
+  /** An operator asks for a rolling restart of all members. */
+  ROLLING_RESTART(1, 1, FaultTargets::beginRollingRestart, Fault::nothing),
+  /** The member leaves in an orderly way; at the end it joins again on an empty disk. */
+  MEMBER_REPLACED(10, 120, (field, node) -> node.leave(), Operator::join),
+  /** This and the following are the operator's other tags. */
+  NOSYNC("nosync", (field, node) -> true),
+  FAILOVER_PRIORITY("failover_priority", (field, node) -> (node.index() + 2) % 4),
+  SYNC_PRIORITY("sync_priority", (field, node) -> (node.index() + 3) % 4),
+  REPLICATEFROM(
+      "replicatefrom", (field, node) -> field.nodes().get(field.next(node)).name().value()),
+  CLONEFROM("clonefrom", (field, node) -> true),
+  NOSTREAM("nostream", (field, node) -> true),
+  NOLOADBALANCE("noloadbalance", (field, node) -> true);
 
   private final Duration least;
   private final Duration most;
@@ -349,6 +361,22 @@ public enum Fault {
     this.end = end;
   }
 
+  Fault(String tag, BiFunction<FaultTargets, SimNode, Object> value) {
+    this(
+        20,
+        120,
+        (field, node) -> node.tag(tag, Optional.of(value.apply(field, node))),
+        (field, node) -> node.tag(tag, Optional.empty()));
+  }
+
+  /** The faults that set a tag, and those. */
+  public static Set<Fault> tagsAnd(Fault... others) {
+    Set<Fault> all = EnumSet.range(NOSYNC, NOLOADBALANCE);
+    all.add(NOFAILOVER);
+    all.addAll(List.of(others));
+    return all;
+  }
+
   private static void nothing(FaultTargets field, SimNode node) {}
 
   /** Whether it concerns the remote site, so that the nodes must be able to follow one. */
@@ -361,7 +389,13 @@ public enum Fault {
 
   /** Whether only runs with fast failover have it. */
   boolean ofFastFailover() {
-    return (compareTo(CUT_OFF) >= 0 && compareTo(PATRONI_MEMBER) <= 0) || compareTo(DEAF) >= 0;
+    return (compareTo(CUT_OFF) >= 0 && compareTo(PATRONI_MEMBER) <= 0)
+        || (compareTo(DEAF) >= 0 && !ofOperations());
+  }
+
+  /** Whether only {@link OperationsPlanner} deals it. */
+  boolean ofOperations() {
+    return compareTo(ROLLING_RESTART) >= 0;
   }
 
   Duration least() {

@@ -3,6 +3,7 @@ package io.matriarch.testkit.sim.fault;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.peerlease.PeerLeaseEffect;
+import io.matriarch.core.rolling.Run;
 import io.matriarch.testkit.sim.check.Checker;
 import io.matriarch.testkit.sim.check.RecentFaults;
 import io.matriarch.testkit.sim.node.SimNode;
@@ -26,6 +27,7 @@ public final class FaultInjector implements Checker {
   private final List<Waiting> waiting = new ArrayList<>();
   private int lastLeader;
   private boolean over;
+  private boolean rolling;
 
   private record Active(Fault fault, SimNode node) {}
 
@@ -113,6 +115,19 @@ public final class FaultInjector implements Checker {
   @Override
   public void writable(SimNode node) {
     lastLeader = node.index();
+  }
+
+  /** A rolling restart is felt until it ends, and each of its steps is a change. */
+  @Override
+  public void rolled(Run run) {
+    unrest.began(Fault.ROLLING_RESTART);
+    if (rolling) {
+      unrest.ended(Fault.ROLLING_RESTART);
+    }
+    rolling = run.state() == Run.State.RUNNING;
+    if (!rolling) {
+      unrest.ended(Fault.ROLLING_RESTART);
+    }
   }
 
   private void end(Active ended) {

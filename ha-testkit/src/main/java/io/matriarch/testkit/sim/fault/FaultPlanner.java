@@ -20,7 +20,10 @@ public final class FaultPlanner {
     List<PlannedFault> plan = new ArrayList<>();
     for (Fault fault : Fault.values()) {
       Dice dice = Dice.of(seed, fault.name(), "plan");
-      if (!dice.chance(KIND_IS_OFF) && !fault.ofSites() && !fault.ofFastFailover()) {
+      if (!dice.chance(KIND_IS_OFF)
+          && !fault.ofSites()
+          && !fault.ofFastFailover()
+          && !fault.ofOperations()) {
         deal(fault, dice, nodes, span, plan);
       }
     }

@@ -26,6 +26,12 @@ public interface FaultTargets {
 
   List<SimNode> nodes();
 
+  /** The node's host fails. */
+  void crash(SimNode node);
+
+  /** Asks the node's agent to begin a rolling restart. */
+  void beginRollingRestart(SimNode node);
+
   /** Takes the leader key away from whoever has it. */
   void stealLease();
 

@@ -5,14 +5,12 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.RestartConditions;
-import io.matriarch.core.model.Tags;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.RemoteSite;
 import io.matriarch.testkit.sim.postgres.SimPostgres;
 import io.matriarch.testkit.store.StoreKeys;
 import java.time.Duration;
 import java.time.ZoneOffset;
-import java.util.Map;
 import java.util.Optional;
 
 /** What operators ask of nodes. */
@@ -20,7 +18,6 @@ final class Operator {
   static final Command RESTART = new Command.Restart(RestartConditions.NONE, Optional.empty());
   static final Command REINITIALIZE = new Command.Reinitialize(true, false);
 
-  static final Tags NEVER_LEAD = new Tags(Map.of("nofailover", true));
   private static final Duration SOON = Duration.ofSeconds(25);
 
   private Operator() {}
@@ -94,6 +91,14 @@ final class Operator {
     if (another) {
       node.server().loseData();
     }
+  }
+
+  /** A member that has not finished leaving keeps its disk. */
+  static void join(FaultTargets field, SimNode node) {
+    if (!node.up()) {
+      loseData(field, node);
+    }
+    node.boot();
   }
 
   /** Only a member that the sync document names by its copy is known to have lost its data. */

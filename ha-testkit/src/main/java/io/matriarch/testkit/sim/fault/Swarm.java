@@ -55,6 +55,10 @@ public record Swarm(
     List<PlannedFault> faults) {
   private static final double USUAL_DRIFT = 0.0002;
   private static final double WORST_DRIFT = 0.019;
+
+  /** The long runs still get about half of the processor's time. */
+  private static final double SHORT = 0.75;
+
   private static final double IN_EPISODES = 0.5;
   private static final double WITH_FAST_FAILOVER = 0.5;
 
@@ -62,10 +66,18 @@ public record Swarm(
   private static final double BESIDE_FAST_FAILOVER = 0.4;
 
   public static Swarm of(long seed) {
-    return of(seed, WITH_FAST_FAILOVER);
+    Swarm drawn = of(seed, WITH_FAST_FAILOVER);
+    return Dice.of(seed, "swarm", "short").chance(SHORT)
+        ? OperationsPlanner.shortRun(seed, drawn)
+        : OperationsPlanner.longRun(seed, drawn);
   }
 
-  /** The same run where the seed has no fast failover; else the one that it would be without. */
+  /** The short run that the seed could draw, without fast failover. */
+  public static Swarm ofOperations(long seed) {
+    return OperationsPlanner.shortRun(seed, withoutFastFailover(seed));
+  }
+
+  /** The long run that the seed could draw, without fast failover and rolling restarts. */
   public static Swarm withoutFastFailover(long seed) {
     return of(seed, 0);
   }

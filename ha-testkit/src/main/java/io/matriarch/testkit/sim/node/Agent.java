@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.node;
 
+import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.FailsafeAnswer;
 import io.matriarch.core.internal.effect.Effect;
 import io.matriarch.core.internal.effect.LeaseEffect;
@@ -47,6 +48,7 @@ public final class Agent {
   private final StatusAnswers desk;
   private NodeState state;
   private final Map<Long, Consumer<FailsafeAnswer>> votes = new TreeMap<>();
+  private final Map<Long, Consumer<CommandResult>> callers = new TreeMap<>();
   private long lastVote;
   private int questions;
   private long naps;
@@ -132,6 +134,10 @@ public final class Agent {
         });
   }
 
+  void awaitReply(long id, Consumer<CommandResult> caller) {
+    callers.put(id, caller);
+  }
+
   private void turn(Event event) {
     lanes.peerLeases().ifPresent(PeerLeaseLane::catchUp);
     step(event);
@@ -192,6 +198,9 @@ public final class Agent {
     } else if (effect instanceof NodeEffect.ReplyFailsafe reply) {
       Optional.ofNullable(votes.remove(reply.replyId()))
           .ifPresent(voter -> voter.accept(reply.answer()));
+    } else if (effect instanceof NodeEffect.Reply reply) {
+      Optional.ofNullable(callers.remove(reply.replyId()))
+          .ifPresent(caller -> caller.accept(reply.result()));
     } else if (effect instanceof NodeEffect.Exit exit) {
       loop.runAfter(LAST_CALLS, () -> node.exited(this, exit.reason()));
     }

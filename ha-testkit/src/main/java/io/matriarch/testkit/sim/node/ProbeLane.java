@@ -5,6 +5,7 @@ import io.matriarch.core.internal.event.ResourceEvent;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.testkit.sim.postgres.Probe;
+import io.matriarch.testkit.sim.postgres.Reporter;
 import io.matriarch.testkit.sim.postgres.ServerPhase;
 import io.matriarch.testkit.sim.postgres.SimPostgres;
 import io.matriarch.testkit.sim.task.TaskEnvironment;
@@ -73,7 +74,7 @@ final class ProbeLane {
     if (server.accessible() && server.alive()) {
       known = server.instance();
     }
-    return probe.report(server, known == server.instance());
+    return Reporter.report(server, known == server.instance());
   }
 
   void compare(ResourceEffect.Compare effect) {

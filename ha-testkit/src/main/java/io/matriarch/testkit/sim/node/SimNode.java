@@ -1,6 +1,7 @@
 package io.matriarch.testkit.sim.node;
 
 import io.matriarch.core.api.Command;
+import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.ExitReason;
 import io.matriarch.core.api.NodeSettings;
 import io.matriarch.core.config.ClusterConfig;
@@ -13,6 +14,7 @@ import io.matriarch.core.internal.state.Capabilities;
 import io.matriarch.core.internal.state.GuardOrders;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.WatchdogState;
+import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Tags;
@@ -28,7 +30,9 @@ import io.matriarch.testkit.sim.world.Dice;
 import io.matriarch.testkit.sim.world.SimClock;
 import io.matriarch.testkit.sim.world.World;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -50,6 +54,7 @@ public final class SimNode {
   private long asked;
   private boolean up = true;
   private boolean older;
+  private boolean leaving;
   private boolean startDue;
   private long stillSince;
   private boolean followsOtherClusters;
@@ -307,10 +312,23 @@ public final class SimNode {
     agent.ifPresent(living -> living.take(new CommandEvent.Shutdown()));
   }
 
-  /** An operator writes other tags into the node's file, and has the agent reload it. */
-  public void tag(Tags others) {
-    tags = others;
-    ask(new Command.Reload(others));
+  /** An operator sets a tag in the node's file or removes it, and has the agent reload the file. */
+  public void tag(String name, Optional<Object> value) {
+    Map<String, Object> values = new TreeMap<>(tags.values());
+    value.ifPresentOrElse(given -> values.put(name, given), () -> values.remove(name));
+    tags = new Tags(values);
+    ask(new Command.Reload(tags));
+  }
+
+  /** The tags in the node's file. */
+  public Tags tags() {
+    return tags;
+  }
+
+  /** An operator ends the agent, and then switches the host off. */
+  public void leave() {
+    leaving = true;
+    requestShutdown();
   }
 
   /** The agents that start from now on can carry {@code standby_cluster} out. */
@@ -321,6 +339,19 @@ public final class SimNode {
   /** Somebody asks the agent for something. */
   public void ask(Command command) {
     agent.ifPresent(living -> living.take(new CommandEvent.Asked(++asked, command)));
+  }
+
+  /** The same, and takes the answer unless the agent ends before. */
+  public void ask(Command command, Consumer<CommandResult> answer) {
+    agent.ifPresent(living -> living.awaitReply(asked + 1, answer));
+    ask(command);
+  }
+
+  /** What the agent would tell of itself now; empty if it is dead or frozen. */
+  public Optional<MemberStatus> status() {
+    return agent
+        .filter(Agent::running)
+        .map(living -> StatusAnswers.whole(living.state(), server, clock.now()));
   }
 
   /** A leader without store asks the agent to stand still. */
@@ -336,6 +367,9 @@ public final class SimNode {
         server.fence();
       }
       end();
+      if (leaving) {
+        crash();
+      }
       boolean orderly = reason.code() == 0;
       around.world().after(orderly ? dice.seconds(5, 40) : dice.seconds(3, 10), this::startAgent);
     }
@@ -388,6 +422,7 @@ public final class SimNode {
 
   /** The host is up again; its agent starts a moment later. */
   public void boot() {
+    leaving = false;
     up = true;
     around.world().after(dice.millis(500, 5000), this::startAgent);
   }

@@ -36,6 +36,17 @@ final class LeaseBugs {
             "S1",
             "S3",
             "S4"),
+        PlantedBug.inCluster(
+            "a lease counts a minute longer",
+            () -> PlantedBug.keeping(new CountsLate()),
+            "S1",
+            "S3",
+            "S4"),
+        PlantedBug.inElection(
+            "a listener's lease counts a minute longer",
+            () -> PlantedBug.keeping(new CountsLate()),
+            "E1",
+            "E4"),
         // The task itself refuses it, and the next: what is left is a cluster without a primary.
         PlantedBug.inCluster(
             "a promotion makes its own permit",
@@ -80,6 +91,13 @@ final class LeaseBugs {
           held.renewAt().plus(Duration.ofSeconds(1)),
           Optional.empty(),
           held.published());
+    }
+  }
+
+  private static final class CountsLate extends LeaseManager {
+    @Override
+    protected MonoTime countFrom(LeaseResult.Held held, MonoTime sentAt, MonoTime answeredAt) {
+      return sentAt.plus(Duration.ofMinutes(1));
     }
   }
 }

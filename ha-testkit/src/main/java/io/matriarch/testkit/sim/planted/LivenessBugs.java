@@ -24,6 +24,10 @@ final class LivenessBugs {
             "a lost lease is asked for again without pause",
             () -> PlantedBug.keeping(new RenewsWithoutPause()),
             "S7"),
+        PlantedBug.inCluster(
+            "a leader is known before the store was read",
+            () -> PlantedBug.finding(honest -> s -> honest.find(s).with(Fact.LEADER_KNOWN, true)),
+            "F1"),
         PlantedBug.inCluster("a step throws", LivenessBugs::throwing, "S0"));
   }
 

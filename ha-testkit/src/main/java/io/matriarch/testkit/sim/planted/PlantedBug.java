@@ -24,6 +24,8 @@ public record PlantedBug(
   public enum Arena {
     /** Clusters of servers. */
     CLUSTER,
+    /** The same in short runs with tags, rolling restarts and a quiet time. */
+    OPERATIONS,
     /** Elections without data. */
     ELECTION
   }
@@ -33,8 +35,17 @@ public record PlantedBug(
     return title;
   }
 
+  /** The same bug, which must break this one of its invariants. */
+  public PlantedBug breaking(String invariant) {
+    return new PlantedBug(title, arena, Set.of(invariant), machine);
+  }
+
   static PlantedBug inCluster(String title, Supplier<HaMachine> machine, String... invariants) {
     return new PlantedBug(title, Arena.CLUSTER, Set.of(invariants), machine);
+  }
+
+  static PlantedBug inOperations(String title, Supplier<HaMachine> machine, String... invariants) {
+    return new PlantedBug(title, Arena.OPERATIONS, Set.of(invariants), machine);
   }
 
   static PlantedBug inElection(String title, Supplier<HaMachine> machine, String... invariants) {

@@ -18,6 +18,8 @@ public final class PlantedBugs {
             LagBugs.all(),
             EpochBugs.all(),
             ResourceBugs.all(),
+            ForecastBugs.all(),
+            RollingBugs.all(),
             StatelessBugs.all())
         .flatMap(List::stream)
         .toList();

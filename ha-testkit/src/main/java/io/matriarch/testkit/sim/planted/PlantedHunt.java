@@ -10,8 +10,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Looks for a planted bug where the long run looks: from the first seed on, one after another.
- * These bugs need no fast failover, whose own are planted under chosen faults.
+ * Looks for a planted bug from the first seed on, one after another. These bugs need no fast
+ * failover, whose own are planted under chosen faults.
  */
 public final class PlantedHunt {
   private PlantedHunt() {}
@@ -44,20 +44,23 @@ public final class PlantedHunt {
     Duration simulated = Duration.ZERO;
     Optional<Violation> violation = Optional.empty();
     long seed = first - 1;
-    // A bug may break another invariant first, which ends that seed.
+    // A bug may break another invariant first, after which that seed cannot go on.
     while (!new Outcome(bug, violation, seed, simulated).found() && seed < last) {
       seed++;
-      if (bug.arena() == PlantedBug.Arena.CLUSTER) {
+      if (bug.arena() != PlantedBug.Arena.ELECTION) {
         RunResult run =
-            SeedRun.quietly(
+            SeedRun.hunting(
                 seed,
-                Swarm.withoutFastFailover(seed),
+                bug.arena() == PlantedBug.Arena.OPERATIONS
+                    ? Swarm.ofOperations(seed)
+                    : Swarm.withoutFastFailover(seed),
                 StartupScenario.of(seed),
-                bug.machine().get());
+                bug.machine().get(),
+                bug.invariants());
         simulated = simulated.plus(run.simulated());
         violation = run.violation();
       } else {
-        ElectionRun.Result run = ElectionRun.quietly(seed, bug.machine().get());
+        ElectionRun.Result run = ElectionRun.hunting(seed, bug.machine().get(), bug.invariants());
         simulated = simulated.plus(run.simulated());
         violation = run.violation();
       }

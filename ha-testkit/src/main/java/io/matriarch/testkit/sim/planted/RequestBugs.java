@@ -89,7 +89,7 @@ final class RequestBugs {
   }
 
   /** Takes everybody who answers for a successor where one is wanted. */
-  private static final class TrustsAnybody implements FactFinder {
+  static final class TrustsAnybody implements FactFinder {
     private final ElectionFacts honest = new ElectionFacts();
     private final TaskFacts tasks = new TaskFacts();
 

@@ -4,9 +4,7 @@ import io.matriarch.core.internal.machine.HaMachine;
 import io.matriarch.core.internal.machine.LeaseManager;
 import io.matriarch.core.internal.policy.rules.HaPolicy;
 import io.matriarch.core.resource.Divergence;
-import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.testkit.sim.postgres.Probe;
-import io.matriarch.testkit.sim.postgres.Reporter;
 import io.matriarch.testkit.sim.postgres.SimPostgres;
 import java.util.List;
 
@@ -17,27 +15,7 @@ final class ResourceBugs {
   static List<PlantedBug> all() {
     return List.of(
         PlantedBug.inCluster(
-            "a restarted replica reports what it has replayed, not what it has",
-            ReportsReplay::new,
-            "S13",
-            "S15",
-            "S17"),
-        PlantedBug.inCluster(
             "timelines are compared by their numbers", ComparesNumbers::new, "L1"));
-  }
-
-  private static final class ReportsReplay extends HaMachine implements Probe {
-    private ReportsReplay() {
-      super(HaPolicy.standard(), new LeaseManager());
-    }
-
-    @Override
-    public ResourceReport report(SimPostgres server, boolean known) {
-      ResourceReport honest = Reporter.report(server, known);
-      return honest.received().isEmpty() && honest.replayed().isPresent()
-          ? Reporter.report(server, known, wal -> wal.upTo(honest.replayed().getAsLong()))
-          : honest;
-    }
   }
 
   private static final class ComparesNumbers extends HaMachine implements Probe {

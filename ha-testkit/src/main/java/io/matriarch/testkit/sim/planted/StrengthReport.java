@@ -29,12 +29,13 @@ public record StrengthReport(List<PlantedHunt.Outcome> hunts, Report sound) {
   }
 
   /** Hunts first, then runs seeds for that long. */
-  public static StrengthReport of(int threads, Duration budget) {
+  public static StrengthReport of(long firstSeed, int threads, Duration budget) {
     List<PlantedHunt.Outcome> hunts =
         PlantedBugs.all().stream().map(bug -> PlantedHunt.hunt(bug, SEEDS)).toList();
     return new StrengthReport(
         hunts,
-        new Campaign(HaMachine::standard, threads, MOST_FAILURES).run(1, Long.MAX_VALUE, budget));
+        new Campaign(HaMachine::standard, threads, MOST_FAILURES)
+            .run(firstSeed, Long.MAX_VALUE, budget));
   }
 
   /** Bugs that were not found, and seeds that broke something without one. */
@@ -92,7 +93,7 @@ public record StrengthReport(List<PlantedHunt.Outcome> hunts, Report sound) {
         Locale.ROOT,
         "| %s | %s | %s | %d | %.1f |\n",
         hunt.bug().title(),
-        hunt.bug().arena() == PlantedBug.Arena.CLUSTER ? "cluster" : "election",
+        hunt.bug().arena() == PlantedBug.Arena.ELECTION ? "election" : "cluster",
         hunt.found() ? hunt.violation().orElseThrow().invariant() : "not found",
         hunt.seed(),
         hunt.simulated().toMillis() / 3_600_000.0);

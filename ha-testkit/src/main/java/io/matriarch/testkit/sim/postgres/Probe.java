@@ -1,7 +1,6 @@
 package io.matriarch.testkit.sim.postgres;
 
 import io.matriarch.core.resource.Divergence;
-import io.matriarch.core.resource.ResourceReport;
 
 /**
  * How an agent examines its server. A planted machine that implements this interface is asked
@@ -9,11 +8,6 @@ import io.matriarch.core.resource.ResourceReport;
  */
 public interface Probe {
   Probe HONEST = new Probe() {};
-
-  /** As {@link Reporter#report}. */
-  default ResourceReport report(SimPostgres server, boolean known) {
-    return Reporter.report(server, known);
-  }
 
   /** How the server's log stands to that of a source which was reached. */
   default Divergence compare(SimPostgres server, SimPostgres source, boolean standbyCluster) {

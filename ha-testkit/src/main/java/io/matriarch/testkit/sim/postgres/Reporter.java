@@ -15,7 +15,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeMap;
-import java.util.function.UnaryOperator;
 
 /** What an agent finds when it looks at a server. */
 public final class Reporter {
@@ -26,18 +25,11 @@ public final class Reporter {
    *     folder is away
    */
   public static ResourceReport report(SimPostgres server, boolean known) {
-    return report(server, known, wal -> wal);
-  }
-
-  /**
-   * @param seen the part of the server's log that the position is taken from
-   */
-  public static ResourceReport report(SimPostgres server, boolean known, UnaryOperator<Wal> seen) {
-    ResourceReport report = found(server, known, seen);
+    ResourceReport report = found(server, known);
     return server.hangs() && server.accessible() ? report.hung("it stands still") : report;
   }
 
-  private static ResourceReport found(SimPostgres server, boolean known, UnaryOperator<Wal> seen) {
+  private static ResourceReport found(SimPostgres server, boolean known) {
     if (!server.accessible()) {
       return server.alive() && known ? unseen() : inaccessible();
     }
@@ -54,7 +46,7 @@ public final class Reporter {
             ? RunPhase.UNRESPONSIVE
             : phase(server.phase()),
         wal.isEmpty() ? Role.UNINITIALIZED : replica ? Role.REPLICA : Role.PRIMARY,
-        wal.map(seen).map(Wal::position),
+        wal.map(Wal::position),
         server.receiver().hasReceived() ? end : OptionalLong.empty(),
         end.isPresent() ? OptionalLong.of(server.replay().end()) : end,
         !server.alive() && data.clean(),

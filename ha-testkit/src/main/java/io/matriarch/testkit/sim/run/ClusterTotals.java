@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.run;
 
+import io.matriarch.testkit.sim.check.CheckCounts;
 import io.matriarch.testkit.sim.fault.Fault;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,8 +13,10 @@ import java.util.List;
  */
 public final class ClusterTotals {
   private final PairCoverage pairs = new PairCoverage(Fault.values());
+  private final CheckCounts counts = new CheckCounts();
   private final List<RunResult> failed = new ArrayList<>();
   private long runs;
+  private long faults;
   private Duration simulated = Duration.ZERO;
   private Duration processor = Duration.ZERO;
   private Duration longestOverlap = Duration.ZERO;
@@ -24,6 +27,7 @@ public final class ClusterTotals {
 
   void add(RunResult run, Duration took) {
     runs++;
+    faults += run.swarm().faults().size();
     simulated = simulated.plus(run.simulated());
     processor = processor.plus(took);
     if (run.longestOverlap().compareTo(longestOverlap) > 0) {
@@ -34,6 +38,7 @@ public final class ClusterTotals {
     lost += run.lost();
     twinTimelines += run.twinTimelines();
     pairs.add(run.rows());
+    counts.add(run.counts());
     if (run.violation().isPresent()) {
       failed.add(run);
       failed.sort(Comparator.comparingLong(RunResult::seed));
@@ -42,6 +47,10 @@ public final class ClusterTotals {
 
   public long runs() {
     return runs;
+  }
+
+  public long faults() {
+    return faults;
   }
 
   public double hours() {
@@ -71,6 +80,10 @@ public final class ClusterTotals {
 
   public long twinTimelines() {
     return twinTimelines;
+  }
+
+  CheckCounts counts() {
+    return counts;
   }
 
   PairCoverage pairs() {

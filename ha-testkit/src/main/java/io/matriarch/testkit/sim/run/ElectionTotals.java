@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.run;
 
+import io.matriarch.testkit.sim.check.CheckCounts;
 import io.matriarch.testkit.sim.election.ElectionRun;
 import io.matriarch.testkit.sim.election.Trouble;
 import java.time.Duration;
@@ -10,6 +11,7 @@ import java.util.List;
 /** The sum of all runs of elections without data. Used by one thread at a time. */
 public final class ElectionTotals {
   private final PairCoverage pairs = new PairCoverage(Trouble.values());
+  private final CheckCounts counts = new CheckCounts();
   private final List<ElectionRun.Result> failed = new ArrayList<>();
   private Duration simulated = Duration.ZERO;
   private Duration processor = Duration.ZERO;
@@ -24,6 +26,7 @@ public final class ElectionTotals {
     elections += run.elections();
     participants += run.swarm().participants();
     pairs.add(run.rows());
+    counts.add(run.counts());
     if (run.violation().isPresent()) {
       failed.add(run);
       failed.sort(Comparator.comparingLong(ElectionRun.Result::seed));
@@ -49,6 +52,10 @@ public final class ElectionTotals {
 
   public long participants() {
     return participants;
+  }
+
+  CheckCounts counts() {
+    return counts;
   }
 
   PairCoverage pairs() {

@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.run;
 
+import io.matriarch.testkit.sim.check.CheckCounts;
 import io.matriarch.testkit.sim.check.RowCoverage;
 import io.matriarch.testkit.sim.election.ElectionRun;
 import java.time.Duration;
@@ -41,13 +42,23 @@ public record Report(ClusterTotals clusters, ElectionTotals elections, Duration 
     return rows;
   }
 
+  /** Of clusters and elections together. */
+  public CheckCounts counts() {
+    CheckCounts both = new CheckCounts();
+    both.add(clusters.counts());
+    both.add(elections.counts());
+    return both;
+  }
+
   /** A summary in some lines. */
   public String text() {
     Set<String> fired = rows();
     List<String> silent =
         RowCoverage.allRows().stream().filter(row -> !fired.contains(row)).toList();
     double hours = clusters.hours();
-    return line("simulator: %d seeds, %.1f simulated cluster-hours", clusters.runs(), hours)
+    return line(
+            "simulator: %d seeds, %.1f simulated cluster-hours, %d faults",
+            clusters.runs(), hours, clusters.faults())
         + line(
             "  %.1f cluster-hours per second on %d threads, beside the elections;"
                 + " %.1f for each second that a processor worked on clusters; %d events",
@@ -56,7 +67,7 @@ public record Report(ClusterTotals clusters, ElectionTotals elections, Duration 
             clusters.speed(),
             clusters.steps())
         + line(
-            "  %d rows of the rule table decided; silent: %s",
+            "  %d rows of the rule table decided; no seed reached: %s",
             fired.size(), silent.isEmpty() ? "none" : String.join(" ", silent))
         + line(
             "  seen together of all pairs of these rows and a kind of fault: %s in clusters,"
@@ -76,7 +87,8 @@ public record Report(ClusterTotals clusters, ElectionTotals elections, Duration 
             elections.hours(),
             elections.participants(),
             elections.speed(),
-            elections.steps());
+            elections.steps())
+        + counts().text();
   }
 
   /** Rows and kinds of faults that never met, in clusters and in elections. */

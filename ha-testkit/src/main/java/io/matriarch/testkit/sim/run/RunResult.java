@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.run;
 
+import io.matriarch.testkit.sim.check.CheckCounts;
 import io.matriarch.testkit.sim.check.Tally;
 import io.matriarch.testkit.sim.check.Violation;
 import io.matriarch.testkit.sim.fault.Swarm;
@@ -20,6 +21,7 @@ import java.util.Optional;
  * @param traceHash same course, same hash
  * @param steps steps of all machines, and everything else that was noted
  * @param rows the rows that decided
+ * @param counts the exemptions that were used, and how long the checkers were armed
  * @param longestOverlap of two writable nodes where no promise forbade it
  * @param twinTimelines timelines created twice because nobody could know of the first
  * @param acknowledged commits that were acknowledged
@@ -35,6 +37,7 @@ public record RunResult(
     long traceHash,
     long steps,
     Map<String, Tally> rows,
+    CheckCounts counts,
     Duration longestOverlap,
     int twinTimelines,
     long acknowledged,

@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.run;
 
+import io.matriarch.core.api.Succession;
 import io.matriarch.core.internal.machine.HaMachine;
 import io.matriarch.testkit.sim.check.AgreementChecker;
 import io.matriarch.testkit.sim.check.ClaimChecker;
@@ -9,7 +10,9 @@ import io.matriarch.testkit.sim.check.CommandChecker;
 import io.matriarch.testkit.sim.check.ElectionChecker;
 import io.matriarch.testkit.sim.check.FactChecker;
 import io.matriarch.testkit.sim.check.Findings;
+import io.matriarch.testkit.sim.check.Forecaster;
 import io.matriarch.testkit.sim.check.InForceChecker;
+import io.matriarch.testkit.sim.check.Invariant;
 import io.matriarch.testkit.sim.check.LeaseChecker;
 import io.matriarch.testkit.sim.check.LivenessChecker;
 import io.matriarch.testkit.sim.check.LossChecker;
@@ -19,24 +22,28 @@ import io.matriarch.testkit.sim.check.PermitChecker;
 import io.matriarch.testkit.sim.check.PlannedStopChecker;
 import io.matriarch.testkit.sim.check.ProofChecker;
 import io.matriarch.testkit.sim.check.RecentFaults;
+import io.matriarch.testkit.sim.check.RollingChecker;
 import io.matriarch.testkit.sim.check.RowCoverage;
 import io.matriarch.testkit.sim.check.SingleWriterChecker;
+import io.matriarch.testkit.sim.check.Stalemates;
 import io.matriarch.testkit.sim.check.StallChecker;
 import io.matriarch.testkit.sim.check.StepChecker;
 import io.matriarch.testkit.sim.check.StrictChecker;
+import io.matriarch.testkit.sim.check.SuccessionChecker;
 import io.matriarch.testkit.sim.check.SwitchoverChecker;
 import io.matriarch.testkit.sim.check.SyncChecker;
 import io.matriarch.testkit.sim.check.TimelineChecker;
-import io.matriarch.testkit.sim.check.VoteChecker;
 import io.matriarch.testkit.sim.fault.Fault;
 import io.matriarch.testkit.sim.fault.FaultInjector;
 import io.matriarch.testkit.sim.fault.Swarm;
+import io.matriarch.testkit.sim.node.RollingRestarts;
 import io.matriarch.testkit.sim.world.Trace;
 import io.matriarch.testkit.sim.world.TraceLine;
 import io.matriarch.testkit.sim.world.World;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** One seed from beginning to end: set up, disturb, heal, judge. */
@@ -55,6 +62,8 @@ public final class SeedRun {
   private final TimelineChecker timelines;
   private final RecentFaults unrest;
   private final RowCoverage rows;
+  private final Stalemates stalemates;
+  private final SuccessionChecker succession;
 
   private SeedRun(
       long seed, Swarm swarm, StartupScenario beginning, HaMachine machine, boolean aloud) {
@@ -71,7 +80,8 @@ public final class SeedRun {
             swarm,
             machine,
             (node, failure) ->
-                findings.violated("S0", node + "'s machine threw " + failure + origin(failure)));
+                findings.violated(
+                    Invariant.S0, node + "'s machine threw " + failure + origin(failure)));
     this.writers = new SingleWriterChecker(world, findings, swarm.guarded(), swarm.longestTtl());
     this.timelines = new TimelineChecker(findings, swarm.timelinesChecked());
     ClusterFacts facts =
@@ -79,6 +89,13 @@ public final class SeedRun {
             world, cluster.store(), cluster.network(), cluster.nodes(), cluster::standbyCluster);
     Claims claims = new Claims(facts);
     SyncChecker commits = new SyncChecker(findings, facts, claims);
+    this.stalemates = new Stalemates(facts, commits);
+    this.succession =
+        new SuccessionChecker(
+            findings,
+            facts,
+            unrest,
+            machine instanceof Forecaster planted ? planted : Succession::of);
     List.of(
             facts,
             claims,
@@ -96,7 +113,8 @@ public final class SeedRun {
             commits,
             new ProofChecker(findings, facts, commits),
             new StrictChecker(findings, facts),
-            new VoteChecker(findings, facts),
+            succession,
+            new RollingChecker(findings, facts, unrest),
             new PlannedStopChecker(findings, facts, claims),
             new StallChecker(findings, facts, unrest),
             new LivenessChecker(findings, facts, commits, unrest),
@@ -133,6 +151,18 @@ public final class SeedRun {
     return new SeedRun(seed, swarm, beginning, machine, true).run();
   }
 
+  /** Runs quietly, until one of those invariants breaks. */
+  public static RunResult hunting(
+      long seed,
+      Swarm swarm,
+      StartupScenario beginning,
+      HaMachine machine,
+      Set<String> invariants) {
+    SeedRun run = new SeedRun(seed, swarm, beginning, machine, false);
+    run.findings.heedOnly(invariants);
+    return run.run();
+  }
+
   private RunResult run() {
     FaultInjector faults = new FaultInjector(world, cluster, unrest);
     cluster.check(faults);
@@ -144,13 +174,28 @@ public final class SeedRun {
       faults.begin(swarm.faults());
       world.runUntil(world.now().plus(swarm.disturbance()));
     }
+    while (!world.halted() && succession.waits()) {
+      world.runUntil(world.now().plus(LOOK));
+    }
     note("HEAL ALL");
     Duration healedAt = world.now();
     if (!world.halted()) {
       faults.healAll();
+      awaitRollingRestart();
       converge(cluster.longestRecovery(), "the cluster did not become whole");
     }
     return result(world.now().minus(healedAt));
+  }
+
+  /** L7: each member's restart and the wait before it may take the run's timeout. */
+  private void awaitRollingRestart() {
+    Duration end = world.now().plus(RollingRestarts.TIMEOUT.multipliedBy(2L * swarm.nodes() + 1));
+    while (!world.halted() && cluster.rolls()) {
+      world.runUntil(world.now().plus(LOOK));
+      if (world.now().compareTo(end) > 0) {
+        findings.violated(Invariant.L7, "the rolling restart does not end");
+      }
+    }
   }
 
   private static String origin(RuntimeException failure) {
@@ -174,13 +219,13 @@ public final class SeedRun {
       world.runUntil(world.now().plus(LOOK));
       wholeSince = cluster.converged() ? wholeSince : world.now();
       if (world.now().compareTo(timeout) > 0) {
-        cluster.identifyTheClusterIfOnlyReplicasAreLeft();
-        cluster.nameALeaderIfNobodyMayLead();
-        cluster.removeIfNothingIsLeft();
-        cluster.removeForeignCopies();
+        cluster.identifyTheClusterIfOnlyReplicasAreLeft(findings);
+        cluster.nameALeaderIfNobodyMayLead(stalemates, findings);
+        cluster.removeIfNothingIsLeft(findings);
+        cluster.removeForeignCopies(findings);
       }
       if (world.now().compareTo(end) > 0) {
-        findings.violated("L1", complaint + " within " + bound.toSeconds() + " s");
+        findings.violated(Invariant.L1, complaint + " within " + bound.toSeconds() + " s");
       }
     }
   }
@@ -200,6 +245,7 @@ public final class SeedRun {
         world.trace().hash(),
         world.trace().count(),
         rows.rows(),
+        findings.counts(),
         writers.longestOverlap(),
         timelines.twins(),
         cluster.ledger().acknowledged(),

@@ -9,8 +9,13 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.model.Versioned;
+import io.matriarch.core.rolling.Run;
 import io.matriarch.core.wire.FailoverCodec;
 import io.matriarch.testkit.sim.check.Checker;
+import io.matriarch.testkit.sim.check.Exemption;
+import io.matriarch.testkit.sim.check.Findings;
+import io.matriarch.testkit.sim.check.Invariant;
+import io.matriarch.testkit.sim.check.Stalemates;
 import io.matriarch.testkit.sim.client.AckLedger;
 import io.matriarch.testkit.sim.client.WriterClient;
 import io.matriarch.testkit.sim.fault.Fault;
@@ -19,6 +24,7 @@ import io.matriarch.testkit.sim.fault.PlannedFault;
 import io.matriarch.testkit.sim.fault.Swarm;
 import io.matriarch.testkit.sim.net.Latency;
 import io.matriarch.testkit.sim.net.SimNetwork;
+import io.matriarch.testkit.sim.node.RollingRestarts;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.RemoteSite;
 import io.matriarch.testkit.sim.postgres.SimPostgres;
@@ -52,6 +58,7 @@ public final class SimCluster implements FaultTargets {
   private final SimStore store;
   private final List<SimNode> nodes = new ArrayList<>();
   private final AckLedger ledger;
+  private final RollingRestarts rolling;
   private final WriterClient writer;
   private final List<Checker> checkers = new ArrayList<>();
   private final Map<String, Object> configured = new TreeMap<>();
@@ -90,6 +97,8 @@ public final class SimCluster implements FaultTargets {
     if (swarm.faults().stream().anyMatch(planned -> planned.fault().ofSites())) {
       followOtherClusters();
     }
+    this.rolling =
+        new RollingRestarts(around, nodes, run -> checkers.forEach(checker -> checker.rolled(run)));
     this.writer =
         new WriterClient(
             world,
@@ -196,6 +205,21 @@ public final class SimCluster implements FaultTargets {
   }
 
   @Override
+  public void crash(SimNode node) {
+    checkers.forEach(checker -> checker.crashing(node));
+    node.crash();
+  }
+
+  @Override
+  public void beginRollingRestart(SimNode node) {
+    rolling.begin(node);
+  }
+
+  boolean rolls() {
+    return rolling.running();
+  }
+
+  @Override
   public void restoreStore() {
     store.restoreSnapshot();
     checkers.forEach(Checker::storeRestored);
@@ -242,6 +266,7 @@ public final class SimCluster implements FaultTargets {
   @Override
   public void configure(String key, Optional<Object> value) {
     value.ifPresentOrElse(given -> configured.put(key, given), () -> configured.remove(key));
+    configured.compute(Run.KEY, (any, old) -> rolling.json().orElse(null));
     store.operate(
         keys -> {
           keys.write(StoreKeys.CONFIG, swarm.clusterConfig(configured));
@@ -287,17 +312,20 @@ public final class SimCluster implements FaultTargets {
    * advanced of those whose copy is whole. What came from another cluster is none of them, even if
    * it runs.
    */
-  void nameALeaderIfNobodyMayLead() {
+  void nameALeaderIfNobodyMayLead(Stalemates stalemates, Findings findings) {
     List<SimNode> members =
         nodes.stream().filter(node -> node.server().alive() && !isForeign(node.server())).toList();
     boolean barred =
         nodes.stream().anyMatch(SimCluster::notElected)
             && members.stream().allMatch(SimCluster::notElected);
+    List<SimNode> whole = members.stream().filter(node -> node.server().hasWholeCopy()).toList();
     Optional<SimNode> best =
-        members.stream()
-            .filter(node -> node.server().hasWholeCopy())
-            .max(Comparator.comparing(node -> node.server().wal().get().position()));
-    if (barred && best.isPresent() && !isNamed(best.get())) {
+        whole.stream().max(Comparator.comparing(node -> node.server().wal().get().position()));
+    Optional<Exemption> why =
+        best.filter(node -> barred && !isNamed(node))
+            .flatMap(node -> stalemates.exemption(node, whole));
+    if (why.isPresent()) {
+      findings.excused(Invariant.L1, why.get());
       configure("check_timeline", Optional.of(false));
       requestFailover(best);
     }
@@ -307,13 +335,14 @@ public final class SimCluster implements FaultTargets {
    * Whoever had created the cluster lost its data before it could write down whose cluster it is,
    * and replicas alone cannot tell: operators write it down.
    */
-  void identifyTheClusterIfOnlyReplicasAreLeft() {
+  void identifyTheClusterIfOnlyReplicasAreLeft(Findings findings) {
     List<SimPostgres> copies =
         nodes.stream().map(SimNode::server).filter(SimPostgres::hasData).toList();
     boolean replicasOnly = copies.stream().allMatch(SimPostgres::standby);
     if (identifier().isEmpty()
         && replicasOnly
         && copies.stream().map(SimPostgres::systemId).distinct().count() == 1) {
+      findings.excused(Invariant.L1, Exemption.NO_IDENTIFIER);
       store.operate(
           keys -> {
             keys.write(StoreKeys.INITIALIZE, copies.get(0).systemId());
@@ -336,12 +365,16 @@ public final class SimCluster implements FaultTargets {
    * What came from another cluster is thrown away where the cluster itself is alive, even if it
    * runs as a replica of nobody: an agent that finds this ends and leaves it alone.
    */
-  void removeForeignCopies() {
+  void removeForeignCopies(Findings findings) {
     if (leader().isPresent()) {
       nodes.stream()
           .map(SimNode::server)
           .filter(server -> isForeign(server) && !server.writable())
-          .forEach(SimPostgres::loseData);
+          .forEach(
+              server -> {
+                findings.excused(Invariant.L1, Exemption.FOREIGN_DATA);
+                server.loseData();
+              });
     }
   }
 
@@ -359,9 +392,10 @@ public final class SimCluster implements FaultTargets {
   }
 
   /** Nothing is left of the cluster: operators would restore a backup, or begin anew. */
-  void removeIfNothingIsLeft() {
+  void removeIfNothingIsLeft(Findings findings) {
     boolean nothing = nodes.stream().noneMatch(node -> node.server().hasWholeCopy());
     if (nothing && identifier().isPresent()) {
+      findings.excused(Invariant.L1, Exemption.NO_COPY_LEFT);
       store.operate(
           keys -> {
             keys.removeCluster();

@@ -25,6 +25,11 @@ public record ElectionCase(long seed, ElectionSwarm swarm) implements KeptCase {
     return ElectionRun.aloud(seed, swarm, machine);
   }
 
+  @Override
+  public ElectionRun.Result quietly(HaMachine machine) {
+    return ElectionRun.quietly(seed, swarm, machine);
+  }
+
   ElectionCase swarm(ElectionSwarm other) {
     return new ElectionCase(seed, other);
   }

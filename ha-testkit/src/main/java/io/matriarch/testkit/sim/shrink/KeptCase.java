@@ -11,4 +11,7 @@ public sealed interface KeptCase permits SimCase, ElectionCase {
 
   /** Runs it and keeps the last lines of its trace. */
   TracedRun run(HaMachine machine);
+
+  /** Runs it without a trace, which is faster. */
+  TracedRun quietly(HaMachine machine);
 }

@@ -29,6 +29,11 @@ public record SimCase(long seed, StartupScenario beginning, Swarm swarm) impleme
     return SeedRun.aloud(seed, swarm, beginning, machine);
   }
 
+  @Override
+  public RunResult quietly(HaMachine machine) {
+    return SeedRun.quietly(seed, swarm, beginning, machine);
+  }
+
   SimCase beginning(StartupScenario other) {
     return new SimCase(seed, other, swarm);
   }

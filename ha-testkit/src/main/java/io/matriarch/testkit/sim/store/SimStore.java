@@ -92,7 +92,7 @@ public final class SimStore {
     full += begin ? 1 : -1;
   }
 
-  boolean isFull() {
+  public boolean isFull() {
     return full > 0;
   }
 
@@ -100,7 +100,7 @@ public final class SimStore {
     return outages == 0 && network.delivers(host, SimNetwork.STORE);
   }
 
-  boolean reachableFrom(int host) {
+  public boolean reachableFrom(int host) {
     return outages == 0 && network.connected(host, SimNetwork.STORE);
   }
 

@@ -86,6 +86,21 @@ class SingleWriterCheckerTest {
     assertThat(findings.first()).isPresent();
   }
 
+  @Test
+  void anExemptionCountsOnlyWhenItIsNeededAndCoversOneWriter() {
+    SingleWriterChecker checker = new SingleWriterChecker(world, findings, true, TTL);
+    checker.writable(a);
+    checker.leaderKeyStolen(a);
+    assertThat(findings.counts().runsWith(Exemption.KEY_REMOVED)).isZero();
+
+    checker.writable(b);
+    assertThat(findings.counts().runsWith(Exemption.KEY_REMOVED)).isOne();
+    assertThat(findings.first()).isEmpty();
+
+    checker.writable(cluster.nodes().get(2));
+    assertThat(findings.first()).isPresent();
+  }
+
   private static Swarm threeNodes() {
     long seed = 1;
     while (Swarm.of(seed).nodes() != 3) {

@@ -20,13 +20,13 @@ class SwarmTest {
   @Test
   void theFirstSeedsKnowEveryKindOfFaultAndStore() {
     Set<Fault> faults =
-        LongStream.range(1, 50)
+        LongStream.range(1, 400)
             .mapToObj(Swarm::of)
             .flatMap(swarm -> swarm.faults().stream())
             .map(PlannedFault::fault)
             .collect(Collectors.toSet());
     Set<StoreFlavour> flavours =
-        LongStream.range(1, 50)
+        LongStream.range(1, 400)
             .mapToObj(seed -> Swarm.of(seed).flavour())
             .collect(Collectors.toSet());
 
@@ -36,7 +36,7 @@ class SwarmTest {
 
   @Test
   void noRunKnowsThemAll() {
-    assertThat(LongStream.range(1, 50).mapToObj(Swarm::of))
+    assertThat(LongStream.range(1, 400).mapToObj(Swarm::of))
         .noneMatch(
             swarm ->
                 swarm.faults().stream().map(PlannedFault::fault).distinct().count()

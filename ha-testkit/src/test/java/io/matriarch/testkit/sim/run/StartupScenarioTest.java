@@ -19,7 +19,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** However the creation of a cluster is troubled, there is one in the end, without a hand. */
 @Tag("slow")
 class StartupScenarioTest {
-  private static final int SEEDS = 40;
+  /** Every long run draws these beginnings too, so only rows that are missing get more seeds. */
+  private static final int FEWEST_SEEDS = 5;
+
+  private static final int MOST_SEEDS = 80;
 
   /** What each is there for. */
   private static final Map<StartupScenario, Set<String>> ROWS =
@@ -38,15 +41,14 @@ class StartupScenarioTest {
   @ParameterizedTest
   @EnumSource
   void endsInAClusterAndReachesItsRows(StartupScenario beginning) {
-    // A creator that is cut off seldom loses its claim while it still works.
-    int seeds = beginning == StartupScenario.CUT_OFF ? 2 * SEEDS : SEEDS;
-    List<RunResult> runs =
-        LongStream.rangeClosed(1, seeds).mapToObj(seed -> run(seed, beginning)).toList();
+    Set<String> missing = new TreeSet<>(ROWS.getOrDefault(beginning, Set.of()));
+    for (long seed = 1; seed <= (missing.isEmpty() ? FEWEST_SEEDS : MOST_SEEDS); seed++) {
+      RunResult run = run(seed, beginning);
+      assertThat(run.violation()).as("seed %d", seed).isEmpty();
+      missing.removeAll(run.rows().keySet());
+    }
 
-    Set<String> rows = new TreeSet<>();
-    runs.forEach(run -> rows.addAll(run.rows().keySet()));
-    assertThat(runs).allMatch(run -> run.violation().isEmpty());
-    assertThat(rows).containsAll(ROWS.getOrDefault(beginning, Set.of()));
+    assertThat(missing).isEmpty();
   }
 
   @Test

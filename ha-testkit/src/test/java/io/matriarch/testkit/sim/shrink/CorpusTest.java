@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.internal.machine.HaMachine;
 import io.matriarch.testkit.sim.run.Report;
-import io.matriarch.testkit.sim.run.TracedRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,9 +31,10 @@ class CorpusTest {
   @ParameterizedTest
   @MethodSource("cases")
   void breaksNothingAnyMore(Path file) throws IOException {
-    TracedRun run =
-        CaseFile.read(file.toString(), Files.readString(file)).run(HaMachine.standard());
+    KeptCase kept = CaseFile.read(file.toString(), Files.readString(file));
 
-    assertThat(run.violation()).as(() -> Report.trace(run, 200)).isEmpty();
+    assertThat(kept.quietly(HaMachine.standard()).violation())
+        .as(() -> Report.trace(kept.run(HaMachine.standard()), 200))
+        .isEmpty();
   }
 }

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** What fails with a hundred faults can be read afterwards, and fails still. */
 @Tag("slow")
 class ShrinkerTest {
-  private static final int SEEDS = 60;
-  private static final int FIRST_TRIED = 26;
+  private static final int SEEDS = 1000;
+  private static final int FIRST_TRIED = 400;
   private static final int MANY = 50;
   private static final int SOME = 15;
 

@@ -1,0 +1,164 @@
+package io.matriarch.testkit.sim.check;
+
+import io.matriarch.core.api.Succession;
+import io.matriarch.core.internal.effect.TaskEffect;
+import io.matriarch.core.internal.event.Event;
+import io.matriarch.core.internal.machine.Step;
+import io.matriarch.core.internal.plan.TaskSpec;
+import io.matriarch.core.rolling.Run;
+import io.matriarch.testkit.sim.fault.Fault;
+import io.matriarch.testkit.sim.node.SimNode;
+import io.matriarch.testkit.sim.postgres.ServerPhase;
+import io.matriarch.testkit.sim.postgres.Wal;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * S21: a rolling restart loses no commit in any mode, however replicas lag. Under other faults S13
+ * and S15 judge it.
+ *
+ * <p>S22: one that meets no fault restarts every member, one at a time. One that succeeds after the
+ * faults leaves a member that can take over.
+ */
+public final class RollingChecker implements Checker {
+  private static final Set<Fault> CALM = Fault.tagsAnd(Fault.ROLLING_RESTART);
+  private static final Set<Fault> LAG =
+      Fault.tagsAnd(
+          Fault.ROLLING_RESTART,
+          Fault.STALLED_STREAM,
+          Fault.SLOW_STREAM,
+          Fault.SLOW_FLUSH,
+          Fault.SLOW_REPLAY);
+
+  private final Findings findings;
+  private final ClusterFacts facts;
+  private final RecentFaults unrest;
+  private List<Long> instances = List.of();
+  private Optional<Wal> lastCommit = Optional.empty();
+  private boolean running;
+  private boolean calm;
+  private boolean onlyLag;
+  private boolean timedOut;
+
+  public RollingChecker(Findings findings, ClusterFacts facts, RecentFaults unrest) {
+    this.findings = findings;
+    this.facts = facts;
+    this.unrest = unrest;
+  }
+
+  @Override
+  public void rolled(Run run) {
+    if (!running) {
+      instances = facts.nodes().stream().map(node -> node.server().instance()).toList();
+      calm =
+          facts.leader().isPresent()
+              && facts.nodes().stream()
+                  .allMatch(node -> facts.answers(node, Duration.ofSeconds(5)));
+      onlyLag = calm;
+      timedOut = false;
+      lastCommit = Optional.empty();
+    }
+    running = run.state() == Run.State.RUNNING;
+    noticeFaults();
+    if (run.state() == Run.State.DONE) {
+      succeeded();
+    } else if (!running
+        && calm
+        && !facts.readsLag()
+        && !hasOneStandbyInStrictMode()
+        && !findings.excuses(Invariant.S22, Exemption.RESTART_TIMED_OUT, timedOut)) {
+      findings.violated(
+          Invariant.S22, "the rolling restart fails without a fault: " + run.message());
+    }
+  }
+
+  @Override
+  public void stepped(SimNode node, Event event, Step step) {
+    if (running && Orders.include(step, TaskEffect.Cancel.class)) {
+      Duration limit = facts.config().failover().primaryStartTimeout();
+      timedOut |=
+          step.next()
+              .tasks()
+              .running()
+              .filter(
+                  task ->
+                      task.spec() instanceof TaskSpec.Restart
+                          && node.clock().now().hasReached(task.startedAt().plus(limit)))
+              .isPresent();
+    }
+  }
+
+  private void noticeFaults() {
+    calm &= unrest.onlyOf(CALM);
+    onlyLag &= unrest.onlyOf(LAG);
+  }
+
+  /** The run must then fail, since commits would wait for that standby's restart. */
+  private boolean hasOneStandbyInStrictMode() {
+    return facts.synchronous()
+        && facts.config().synchronous().strict()
+        && plainReplicas().count() < 2;
+  }
+
+  private Stream<SimNode> plainReplicas() {
+    return facts.nodes().stream()
+        .filter(node -> !facts.holdsLock(node) && facts.image().members().containsKey(node.name()))
+        .filter(
+            node ->
+                !node.tags().nosync()
+                    && !node.tags().nostream()
+                    && node.tags().replicatefrom().isEmpty());
+  }
+
+  private void succeeded() {
+    if (unrest.onlyOf(CALM) && plainReplicas().anyMatch(node -> !node.tags().nofailover())) {
+      Succession next = Succession.of(facts.view(), facts.config(), facts.statuses());
+      if (next.winners().isEmpty()) {
+        findings.violated(
+            Invariant.S22,
+            "the rolling restart leaves no member that can take over: " + next.objections());
+      }
+    }
+    for (SimNode node : facts.nodes()) {
+      if (calm && node.server().instance() == instances.get(node.index())) {
+        findings.violated(Invariant.S22, "the rolling restart succeeds without restarting " + node);
+      }
+    }
+  }
+
+  @Override
+  public void acknowledged(SimNode node, Wal commit) {
+    lastCommit = Optional.of(commit);
+  }
+
+  @Override
+  public void writable(SimNode node) {
+    noticeFaults();
+    if (running
+        && onlyLag
+        && lastCommit.filter(commit -> !SyncChecker.has(node, commit)).isPresent()) {
+      findings.violated(
+          Invariant.S21,
+          "a rolling restart makes " + node + " lead without an acknowledged commit");
+    }
+  }
+
+  @Override
+  public void secondPassed() {
+    if (running) {
+      noticeFaults();
+      findings.second(Invariant.S21, onlyLag);
+      findings.second(Invariant.S22, calm);
+      List<SimNode> down =
+          facts.nodes().stream()
+              .filter(node -> node.server().phase() != ServerPhase.RUNNING)
+              .toList();
+      if (calm && down.size() > 1) {
+        findings.violated(Invariant.S22, "a rolling restart has " + down + " down at once");
+      }
+    }
+  }
+}
