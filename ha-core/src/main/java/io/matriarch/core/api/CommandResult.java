@@ -1,6 +1,7 @@
 package io.matriarch.core.api;
 
 import java.util.List;
+import java.util.Objects;
 
 /**
  * How a command ended.
@@ -108,6 +109,22 @@ public record CommandResult(
   public String summary() {
     String ending = ending(reasons);
     return text.endsWith(ending) ? text.substring(0, text.length() - ending.length()) : text;
+  }
+
+  /**
+   * Compares outcome, text and notes, so that a result equals one that was made without a cause.
+   */
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof CommandResult that
+        && outcome == that.outcome
+        && text.equals(that.text)
+        && notes.equals(that.notes);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(outcome, text, notes);
   }
 
   private static String ending(List<String> reasons) {

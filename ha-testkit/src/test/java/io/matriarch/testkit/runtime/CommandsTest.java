@@ -166,7 +166,8 @@ class CommandsTest {
   @Test
   void aReplicaIsReplacedAndALeaderIsNot() throws Exception {
     assertThat(ask(leader, new Command.Reinitialize(false, false)))
-        .isEqualTo(CommandResult.notBegun("I am the leader, can not reinitialize"));
+        .isEqualTo(CommandResult.failed("I am the leader, can not reinitialize"))
+        .returns(CommandResult.Cause.NOT_BEGUN, CommandResult::cause);
     assertThat(ask(replica, new Command.Reinitialize(false, false)))
         .isEqualTo(CommandResult.done("reinitialize started"));
     await()
@@ -281,7 +282,9 @@ class CommandsTest {
                 Optional.of(replica),
                 Optional.empty()));
 
-    assertThat(result).isEqualTo(CommandResult.notBegun("DCS is not accessible"));
+    assertThat(result)
+        .isEqualTo(CommandResult.failed("DCS is not accessible"))
+        .returns(CommandResult.Cause.NOT_BEGUN, CommandResult::cause);
     assertThat(ask(replica, new Command.PatchConfig("{\"ttl\":40}")).outcome())
         .isEqualTo(Outcome.FAILED);
     herd.store.down(false);
