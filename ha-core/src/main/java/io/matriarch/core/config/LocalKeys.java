@@ -19,7 +19,8 @@ final class LocalKeys {
   private static final Pattern SECRET_KEY =
       Pattern.compile("(?i)(password|secret|token|auth_data|^auth)$");
   private static final Pattern SECRET_TEXT =
-      Pattern.compile("(?i)(passw(or)?d|secrets?)\\s?=|://[^/@\\s:]*+:[^/@\\s]++@");
+      Pattern.compile(
+          "(?i)(passw(or)?d|secrets?|token|(secret|access|libsodium)[_-]key|cipher[_-]pass)\\s?=|://[^/@\\s:]*+:[^/@\\s]++@");
 
   private LocalKeys() {}
 

@@ -110,6 +110,8 @@ class ChangeJudgeTest {
           {'standby_cluster':{'host':'a'}} | {'standby_cluster':{'host':null}}      | is promoted
           {'synchronous_mode_strict':true} | {'synchronous_mode':'quorum'}          | ends all writes
           {}                               | {'postgresql':{'pg_hba':['ldapbindpasswd=x']}} | GET /config
+          {} | {'postgresql':{'parameters':{'archive_command':'AWS_SECRET_ACCESS_KEY=x push'}}} | GET /config
+          {} | {'postgresql':{'recovery_conf':{'restore_command':'get --repo1-cipher-pass=x'}}} | GET /config
           {}                               | {'consul':{'token':'of-another-resource'}} | GET /config
           """)
   void aValidChangeThatHurtsIsWarnedOfOnce(String stored, String patch, String warning) {
