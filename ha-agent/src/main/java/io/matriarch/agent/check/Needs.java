@@ -116,6 +116,13 @@ final class Needs {
         seen.synchronous() ? Effect.PREVENTS : Effect.HARMS,
         "cannot reload PostgreSQL's configuration, as it must to vote or follow",
         "Correct that line; pg_file_settings shows the error.");
+    judge(
+        "reload-fails",
+        member,
+        member.trial(Need.ACCESS_RULES),
+        Effect.HARMS,
+        "keeps older rules than its pg_hba.conf has, and would not start again",
+        "Correct that line; pg_hba_file_rules shows the error.");
   }
 
   private void store(MemberFacts member) {
@@ -137,7 +144,10 @@ final class Needs {
   private boolean losesStore(MemberFacts member) {
     List<List<String>> servers = member.storeServers();
     long lost = servers.stream().filter(primarysMachine()::containsAll).count();
-    boolean majority = servers.size() == storeSize() && 2 * lost >= servers.size();
+    // Members tell only the servers that answer.
+    int silent = seen.store().map(store -> store.silent().size()).orElse(0);
+    boolean allKnown = servers.size() == storeSize() || servers.size() + silent == storeSize();
+    boolean majority = allKnown && 2 * (servers.size() - lost) <= storeSize();
     return lost > 0 && (lost == servers.size() || majority) && !sharesPrimarysMachine(member);
   }
 
@@ -246,7 +256,12 @@ final class Needs {
             : new Trial(Need.LOGIN, "", Outcome.UNKNOWN, "it was not tried yet");
     return follower
         .trial(Need.ADDRESS, candidate)
-        .or(() -> candidate.trial(Need.ADMISSION, follower))
+        .or(() -> follower.trial(Need.PASSWORD, candidate))
+        .or(
+            () ->
+                candidate
+                    .trial(Need.ADMISSION, follower)
+                    .filter(read -> read.outcome() != Outcome.PASSED))
         .or(() -> login)
         .or(() -> Optional.of(untried).filter(any -> follower.madeTrials()));
   }
@@ -259,7 +274,7 @@ final class Needs {
           member.trial(Need.CLIENTS),
           Effect.PREVENTS,
           "would refuse clients",
-          "Give it the primary's pg_hba; its agent's log names a client.");
+          "Give it the primary's pg_hba, in the configuration if that has one; its agent's log names a client.");
     }
     if (seen.standbyCluster() || !(stands(member) || seen.leads(member))) {
       return;

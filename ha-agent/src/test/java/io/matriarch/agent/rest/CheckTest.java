@@ -204,6 +204,18 @@ class CheckTest {
         row("CRITICAL store-on-primary [b]", c -> c.b.knowsStoreOn("a")),
         row("CRITICAL store-on-primary [b]", c -> c.b.knowsStoreOn("a", "a", "c")),
         row("", c -> c.b.knowsStoreOn("a", "c")),
+        row(
+            "CRITICAL store-on-primary [b], WARNING store-server-silent []",
+            c -> {
+              c.store = Optional.of(new StoreServers(3, List.of("c:2379"), List.of(), false));
+              c.b.knowsStoreOn("a", "b");
+            }),
+        row(
+            "WARNING store-server-silent []",
+            c -> {
+              c.store = Optional.of(new StoreServers(3, List.of("a:2379"), List.of(), false));
+              c.b.knowsStoreOn("b", "c");
+            }),
         row("CRITICAL same-address [b, c]", c -> c.c.host = "B"),
         row("WARNING api-unreachable [b]", c -> c.b.tried(Need.API, "c", Outcome.FAILED)),
         row(
@@ -242,6 +254,19 @@ class CheckTest {
               c.c.tried(Need.LOGIN, "b", Outcome.FAILED);
               c.b.tried(Need.ADMISSION, "c", Outcome.SKIPPED);
             }),
+        row(
+            "WARNING cannot-follow [b]",
+            c -> {
+              c.c.tried(Need.PASSWORD, "b", Outcome.FAILED);
+              c.b.tried(Need.ADMISSION, "c", Outcome.SKIPPED);
+            }),
+        row(
+            "WARNING cannot-follow [b]",
+            c -> {
+              c.c.tried(Need.LOGIN, "b", Outcome.FAILED);
+              c.b.tried(Need.ADMISSION, "c", Outcome.PASSED);
+            }),
+        row("WARNING reload-fails [b]", c -> c.b.fails(Need.ACCESS_RULES)),
         row("UNKNOWN not-tried [b]", c -> c.c.server.put("trials", List.of())),
         row(
             "UNKNOWN not-tried [b], UNKNOWN no-standby-left [b]",

@@ -27,6 +27,8 @@ public record Trial(Need need, String peer, Outcome outcome, String detail) {
     API,
     /** The server would obey a reload. */
     RELOAD,
+    /** The server can parse its rules of who may connect. */
+    ACCESS_RULES,
     /** The server's directories take writes. */
     FILES,
     /** The script that must allow a promotion can be started. */
@@ -35,9 +37,13 @@ public record Trial(Need need, String peer, Outcome outcome, String detail) {
     PROGRAMS,
     /** The peer's published address leads this member to the peer's server. */
     ADDRESS,
+    /** That server accepts this member's password, which no promotion changes. */
+    PASSWORD,
     /** That server lets this member replicate. */
     LOGIN,
-    /** As primary this member has other rules than {@link #LOGIN} has met; they admit the peer. */
+    /**
+     * As primary this member may have other rules than {@link #LOGIN} has met; they admit the peer.
+     */
     ADMISSION,
     /** This member can hand its password to its WAL receiver. */
     PASSWORD_FILE,

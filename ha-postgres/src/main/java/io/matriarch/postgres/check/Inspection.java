@@ -135,6 +135,7 @@ public final class Inspection {
               new LocalTrials(instance, server, deadline)
                   .run(followers.stream().map(MemberRecord::name).toList()));
       trials.add(primary.writes());
+      trials.add(Trial.of(Need.ACCESS_RULES, primary.hbaError()));
       begun.forEach(trial -> trials.add(trial.join()));
       facts.put("trials", Trial.encode(trials));
       return facts;
@@ -186,7 +187,7 @@ public final class Inspection {
                       attempt(
                           Need.CLIENTS, within, () -> remote.clients(at, primary.hba(), within))));
     }
-    if (candidate.test(self.get()) && primary.otherHba()) {
+    if (candidate.test(self.get()) && (primary.otherHba() || primary.editedHba())) {
       Credentials role = instance.config().replication();
       followers(view).stream()
           .flatMap(member -> member.asSource().stream())

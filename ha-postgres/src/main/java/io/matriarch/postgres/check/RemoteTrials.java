@@ -91,7 +91,7 @@ final class RemoteTrials {
     Throwable cause = e.getCause();
     String state = String.valueOf(e.getSQLState());
     if (state.equals("28P01")) {
-      return Trial.of(Need.LOGIN, Optional.of("the replication password is refused"));
+      return Trial.of(Need.PASSWORD, Optional.of("the replication password is refused"));
     }
     if (SqlFailure.of(e) == SqlFailure.NOT_ALLOWED || OTHER_REFUSALS.contains(state)) {
       return Trial.of(Need.LOGIN, Optional.of("the replication login is refused"));
@@ -128,7 +128,7 @@ final class RemoteTrials {
         ResultSet sessions = statement.executeQuery(CLIENTS)) {
       return admitted(sessions, hba);
     } catch (SQLException e) {
-      if (failure(e, primary).need() == Need.LOGIN) {
+      if (failure(e, primary).need() != Need.ADDRESS) {
         askPrimaryAt = instance.in(AFTER_REFUSAL);
         return keptOut;
       }
