@@ -63,7 +63,7 @@ public final class ConnInfo {
     if (role.password().isPresent()) {
       pairs.put("passfile", config.passFile().toString());
     }
-    putServers(pairs, source, major);
+    putServers(pairs, source);
     putFiles(pairs, role, major);
     if (services && role.connection().containsKey("sslpassword")) {
       pairs.remove("sslpassword");
@@ -74,7 +74,7 @@ public final class ConnInfo {
     return format(pairs);
   }
 
-  private static void putServers(Map<String, String> pairs, ReplicationSource source, int major) {
+  private static void putServers(Map<String, String> pairs, ReplicationSource source) {
     List<ReplicationSource> servers = source.servers();
     pairs.put(
         "host", servers.stream().map(ReplicationSource::host).collect(Collectors.joining(",")));
@@ -84,8 +84,7 @@ public final class ConnInfo {
             .map(server -> Integer.toString(server.port()))
             .collect(Collectors.joining(",")));
     if (servers.size() > 1) {
-      // "read-write" passes over a primary with default_transaction_read_only.
-      pairs.put("target_session_attrs", major >= 14 ? "primary" : "read-write");
+      pairs.put("target_session_attrs", "read-write");
     }
   }
 
@@ -164,7 +163,7 @@ public final class ConnInfo {
     Map<String, String> pairs = new LinkedHashMap<>();
     pairs.put("dbname", config.database());
     pairs.put("user", role.user());
-    putServers(pairs, source, major);
+    putServers(pairs, source);
     if (security.remove("sslpassword") != null) {
       pairs.put("service", service);
     }
