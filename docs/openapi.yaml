@@ -734,6 +734,7 @@ components:
               seen_at: {type: string, format: date-time}
               config: {type: object}
               changed_secrets: {type: array, items: {type: string}}
+              taken_back: {type: object, additionalProperties: {type: string}}
     FailoverReport:
       type: object
       properties:
