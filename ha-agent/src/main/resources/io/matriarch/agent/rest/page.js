@@ -297,7 +297,8 @@ function renderFindings() {
   show('findings', el('p', 'verdict', check.verdict),
     el('ul', '', check.findings.map(finding => el('li', `finding ${finding.status.toLowerCase()}`,
       el('p', '', el('span', 'toned', `${capital(finding.status.toLowerCase())}: `), finding.text),
-      el('p', 'quiet', finding.remedy)))));
+      el('p', 'quiet', finding.remedy)))),
+    check.not_checked.map(what => el('p', 'quiet unchecked', `Not checked: ${what}.`)));
 }
 
 function renderRolling() {
@@ -563,7 +564,7 @@ async function updateCheck() {
   checking = false;
   checkFailed = !result;
   checkedShape = now;
-  checkDue = Date.now() + (changed ? CALM_MS : CHECK_MS);
+  checkDue = Date.now() + (changed || result?.status === 'UNKNOWN' ? CALM_MS : CHECK_MS);
   check = now === shape() ? result : null;
   render();
 }
