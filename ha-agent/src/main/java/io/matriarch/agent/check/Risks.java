@@ -167,7 +167,9 @@ final class Risks {
               "member-missing",
               WARNING,
               missing,
-              "The store no longer lists " + Words.list(missing, "and") + ".",
+              Words.list(missing, "and")
+                  + (missing.size() == 1 ? " is" : " are")
+                  + " down, or cut off from the store.",
               "Start its agent, or replace it. If it has left for good, run matriarchctl reload "
                   + seen.cluster()
                   + "."));

@@ -517,16 +517,16 @@ class CheckTest {
     RestSection section = Loopback.section();
     try (RestServer server = RestServer.start(section, node, ticker)) {
       Http http = Http.to(server);
-      String missed = "The store no longer lists ";
+      String missed = " down, or cut off";
 
       assertThat(check(http, node, ticker, "b", "c", "d")).doesNotContain(missed);
-      assertThat(check(http, node, ticker, "b", "c")).contains(missed + "d.");
+      assertThat(check(http, node, ticker, "b", "c")).contains("d is" + missed);
       ticker.advance(Duration.ofDays(30));
-      assertThat(check(http, node, ticker, "b")).contains(missed + "c and d.");
-      assertThat(check(http, node, ticker, "b", "c")).contains(missed + "d.");
+      assertThat(check(http, node, ticker, "b")).contains("c and d are" + missed);
+      assertThat(check(http, node, ticker, "b", "c")).contains("d is" + missed);
       assertThat(check(http, node, ticker, "b", "c", "new")).doesNotContain(missed);
       assertThat(check(http, node, ticker, "b", "c"))
-          .contains(missed + "new.", "matriarchctl reload batman.");
+          .contains("new is" + missed, "matriarchctl reload batman.");
       server.reconfigure(section);
       assertThat(check(http, node, ticker, "b", "c")).doesNotContain(missed);
     }
