@@ -89,7 +89,7 @@ record ChaosStep(
     ROLLING_RESTART,
     /** No node has been struck, so the round fails unless the rolling restart ends well. */
     REQUIRE_RESTARTS,
-    /** All agents run, so the round fails if the primary leads on and acknowledges nothing. */
+    /** All agents run in failsafe mode, so the round fails unless commits go on. */
     REQUIRE_COMMITS;
 
     String word() {

@@ -251,15 +251,12 @@ final class Nemesis {
     rollingSwitchovers = 1;
   }
 
-  /** Without the store a primary steps down if a member answers late, as on a busy machine. */
   private void requireCommits() throws InterruptedException {
     int before = acknowledged.getAsInt();
-    if (!Wait.within(REPLACEMENT, () -> acknowledged.getAsInt() > before || !isPromoted())) {
+    if (!Wait.within(REPLACEMENT, () -> acknowledged.getAsInt() > before)) {
       breach(
-          "%s has neither acknowledged a commit nor stepped down within %d s"
-              .formatted(primary.name(), REPLACEMENT.toSeconds()));
-    } else {
-      log.accept(acknowledged.getAsInt() > before ? "  commits go on" : "  it has stepped down");
+          "no commit was acknowledged within %d s in failsafe mode"
+              .formatted(REPLACEMENT.toSeconds()));
     }
   }
 

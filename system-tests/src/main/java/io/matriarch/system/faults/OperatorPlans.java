@@ -163,8 +163,11 @@ final class OperatorPlans {
   }
 
   private void storeOutage() {
-    steps.add(step(Kind.EDIT_CONFIG, PRIMARY, FAILSAFE));
-    add(Kind.FREEZE_STORE, PRIMARY, random.nextInt(4000, 14_000));
+    // Failsafe mode begins once the leader has listed the members in the store.
+    steps.add(
+        new ChaosStep(
+            Kind.EDIT_CONFIG, PRIMARY, Optional.empty(), FAILSAFE, Duration.ofSeconds(10)));
+    add(Kind.FREEZE_STORE, PRIMARY, random.nextInt(9000, 14_000));
     add(Kind.KILL_POSTMASTER, 0, 2000);
     add(Kind.REQUIRE_COMMITS, PRIMARY);
   }
