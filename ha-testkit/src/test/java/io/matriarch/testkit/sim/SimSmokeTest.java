@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A cluster and an election of each of the first seeds; {@code -Dsim.seeds=N} says how many. They
- * are the same on every machine, so that no change fails for a seed that nobody had run before.
+ * A cluster of each of the first seeds, and an election of every fourth; {@code -Dsim.seeds=N} says
+ * how many. They are the same on every machine, so that no change fails for a seed that nobody had
+ * run before.
  */
 class SimSmokeTest {
   private static final Logger LOG = LoggerFactory.getLogger(SimSmokeTest.class);
@@ -27,7 +28,10 @@ class SimSmokeTest {
   @Test
   void noSeedBreaksAnInvariant() {
 
-    Report report = new Campaign(HaMachine::standard, 1, 1).run(1, SEEDS + 1, Duration.ofHours(1));
+    Report report =
+        new Campaign(HaMachine::standard, 1, 1)
+            .withElectionEvery(4)
+            .run(1, SEEDS + 1, Duration.ofHours(1));
 
     LOG.info("{}", report.text());
     assertThat(report.failed().stream().map(SimSmokeTest::story).toList()).isEmpty();

@@ -19,26 +19,27 @@ public final class Campaign {
   private final Supplier<HaMachine> machine;
   private final int threads;
   private final int mostFailures;
-  private final boolean elections;
+  private final int seedsPerElection;
 
   /**
    * @param threads worlds at a time
    * @param mostFailures after how many to stop
    */
   public Campaign(Supplier<HaMachine> machine, int threads, int mostFailures) {
-    this(machine, threads, mostFailures, true);
+    this(machine, threads, mostFailures, 1);
   }
 
-  private Campaign(Supplier<HaMachine> machine, int threads, int mostFailures, boolean elections) {
+  private Campaign(
+      Supplier<HaMachine> machine, int threads, int mostFailures, int seedsPerElection) {
     this.machine = machine;
     this.threads = threads;
     this.mostFailures = mostFailures;
-    this.elections = elections;
+    this.seedsPerElection = seedsPerElection;
   }
 
-  /** The same without the elections. */
-  public Campaign ofClusters() {
-    return new Campaign(machine, threads, mostFailures, false);
+  /** The same with an election for only one in so many seeds. */
+  public Campaign withElectionEvery(int seeds) {
+    return new Campaign(machine, threads, mostFailures, seeds);
   }
 
   public Report run(long firstSeed, long endSeed, Duration budget) {
@@ -59,7 +60,7 @@ public final class Campaign {
             long between = ownProcessorTime();
             Optional<ElectionRun.Result> election =
                 Optional.of(seed)
-                    .filter(any -> elections)
+                    .filter(any -> (seed - firstSeed) % seedsPerElection == 0)
                     .map(any -> ElectionRun.quietly(any, machine.get()));
             long after = ownProcessorTime();
             failures.addAndGet(result.violation().isPresent() ? 1 : 0);

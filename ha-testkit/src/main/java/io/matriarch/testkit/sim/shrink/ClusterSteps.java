@@ -31,6 +31,7 @@ final class ClusterSteps {
 
   private static List<Step<SimCase>> steps() {
     List<Step<SimCase>> steps = new ArrayList<>();
+    steps.add(ClusterSteps::shortestStart);
     steps.add(ClusterSteps::leastFaults);
     steps.add(ClusterSteps::fewestNodes);
     steps.add(attempt(it -> it.disturbance(end(it))));
@@ -40,6 +41,24 @@ final class ClusterSteps {
     }
     steps.add(ClusterSteps::roundTimes);
     return steps;
+  }
+
+  /** An attempt that does not fail runs to its end, so the time after the failure goes first. */
+  private static SimCase shortestStart(SimCase present, Predicate<SimCase> fails) {
+    for (long seconds = 30; seconds < present.swarm().disturbance().toSeconds(); seconds *= 2) {
+      Duration end = Duration.ofSeconds(seconds);
+      SimCase start =
+          present
+              .disturbance(end)
+              .faults(
+                  present.swarm().faults().stream()
+                      .filter(fault -> fault.at().compareTo(end) < 0)
+                      .toList());
+      if (fails.test(start)) {
+        return start;
+      }
+    }
+    return present;
   }
 
   private static SimCase leastFaults(SimCase present, Predicate<SimCase> fails) {
