@@ -2,6 +2,7 @@ package io.matriarch.core.internal.election;
 
 import io.matriarch.core.api.NodeSettings;
 import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.Json;
 import io.matriarch.core.internal.state.Capabilities;
 import io.matriarch.core.internal.state.Continuity;
 import io.matriarch.core.internal.state.Fetched;
@@ -25,10 +26,10 @@ import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReportBuilder;
 import io.matriarch.core.store.StoreTraits;
 import io.matriarch.core.wire.EpochsCodec;
+import io.matriarch.core.wire.HistoryCodec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -193,18 +194,36 @@ public final class Rehearsal {
   }
 
   /**
-   * A candidate fetches from members that are ahead and do not take over. Only its own timeline is
-   * sure to continue its WAL.
+   * A candidate fetches from members that are ahead and do not take over. A later timeline
+   * continues its WAL if the store's history shows no fork before its end.
    */
   private Position afterFetching(Position own) {
     if (leaderless.isZero() || config.standbyCluster().isPresent()) {
       return own;
     }
-    return members.stream()
-        .filter(peer -> !peer.primary() && Candidacy.tellsItsCopy(peer))
-        .flatMap(peer -> peer.position().stream())
-        .filter(end -> end.epoch() == own.epoch() && end.offset() > own.offset())
-        .max(Comparator.naturalOrder())
-        .orElse(own);
+    boolean beforeFork = false;
+    String history = view.history().isPresent() ? view.history().get().value() : "[]";
+    for (Object line : Json.array(history).orElse(List.of())) {
+      beforeFork |=
+          line instanceof List<?> fork
+              && fork.size() > 1
+              && fork.get(0) instanceof Number timeline
+              && timeline.longValue() == own.epoch()
+              && fork.get(1) instanceof Number lsn
+              && lsn.longValue() >= own.offset();
+    }
+    long latest = beforeFork ? HistoryCodec.clusterTimeline(Optional.of(history)) : own.epoch();
+    List<Position> ahead =
+        members.stream()
+            .filter(peer -> !peer.primary() && Candidacy.tellsItsCopy(peer))
+            .flatMap(peer -> peer.position().stream())
+            .filter(end -> end.compareTo(own) > 0)
+            .sorted()
+            .toList();
+    Position fetched = own;
+    for (Position end : ahead) {
+      fetched = end.epoch() == own.epoch() || end.epoch() == latest ? end : fetched;
+    }
+    return fetched;
   }
 }
