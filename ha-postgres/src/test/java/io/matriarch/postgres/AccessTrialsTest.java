@@ -64,6 +64,9 @@ class AccessTrialsTest {
 
     Files.writeString(file, "host all app 127.0.0.1 trust\n", APPEND);
     expect(node, Need.ACCESS_RULES, Outcome.FAILED);
+
+    Files.delete(file);
+    expect(node, Need.ACCESS_RULES, Outcome.FAILED);
   }
 
   /** Asks again, since a trial on a busy machine may have no result. */

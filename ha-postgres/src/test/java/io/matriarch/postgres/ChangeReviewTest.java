@@ -306,6 +306,10 @@ class ChangeReviewTest {
           .contains(each.getValue());
       assertThat(review(a, proposed, proposed).notes()).isEmpty();
     }
+    String alone =
+        "{'synchronous_mode': true, 'postgresql': {'parameters': {'synchronous_commit': 'off'}}}";
+    assertThat(review(a, "{}", alone.replace('\'', '"')).notes())
+        .anyMatch(note -> note.contains("can lose commits"));
     for (String harmless : List.of("'c, B'", "'*'", "'nobody', 'synchronous_commit': 'local'")) {
       assertThat(review(a, "{}", parameters(names + harmless)).notes()).isEmpty();
     }

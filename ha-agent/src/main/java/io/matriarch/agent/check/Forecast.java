@@ -214,8 +214,13 @@ final class Forecast {
             .map(name -> opening.replace("%s", name.value()))
             .orElse("Nobody leads, and ");
     if (candidates.isEmpty()) {
-      String outcome =
-          survives().isPresent() ? "no member takes over" : "it is not known who takes over";
+      // The election knows nothing of the needs, so a member that lacks one may still be promoted.
+      boolean inVain =
+          seen.replicas().stream()
+              .anyMatch(
+                  one -> mayBeElected(one) && needs.reason(one, Needs.Effect.PREVENTS).isPresent());
+      String none = inVain ? "clients get no working primary" : "no member takes over";
+      String outcome = survives().isPresent() ? none : "it is not known who takes over";
       return premise + outcome + ": " + obstacles() + ".";
     }
     return premise + Words.names(candidates, "or") + " takes over" + loss() + ".";

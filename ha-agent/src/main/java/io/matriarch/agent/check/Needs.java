@@ -29,6 +29,8 @@ final class Needs {
   enum Effect {
     /** Clients would get no commit acknowledged. */
     PREVENTS,
+    /** The member leads, and its clients get none now. */
+    PREVENTS_NOW,
     /** It is not known whether it would. */
     MAY_PREVENT,
     /** It would, but something else would not work. */
@@ -122,7 +124,7 @@ final class Needs {
         member.trial(Need.ACCESS_RULES),
         Effect.HARMS,
         "keeps older rules than its pg_hba.conf has, and would not start again",
-        "Correct that line; pg_hba_file_rules shows the error.");
+        "Correct the file; pg_hba_file_rules shows the error.");
   }
 
   private void store(MemberFacts member) {
@@ -132,7 +134,9 @@ final class Needs {
           member,
           Effect.PREVENTS,
           "would lose the store with the primary's machine",
-          "Run the store's majority on other machines, and name all its servers in that member's file.");
+          seen.store().filter(store -> !store.silent().isEmpty()).isPresent()
+              ? "Bring the store's silent servers back."
+              : "Run the store's majority on other machines, and name all its servers in that member's file.");
     } else if (sharesPrimarysMachine(member)) {
       skip("the loss of the primary's whole machine, which also runs %s", member);
     } else if (member.madeTrials()
@@ -229,7 +233,9 @@ final class Needs {
                 "cannot be followed by " + Words.names(followers, "and"),
                 trial.need() == Need.ADDRESS
                     ? "Correct its postgresql.connect_address, postgresql.listen or certificate, or the firewall."
-                    : "Correct its pg_hba, or the others' replication password; its server's log tells which."));
+                    : trial.need() == Need.PASSWORD
+                        ? "Give the others the replication role's present password, and reload them."
+                        : "Correct its pg_hba, or the others' replication password; its server's log tells which."));
     judge(
         "too-few-senders-or-slots",
         member,
@@ -279,15 +285,13 @@ final class Needs {
     if (seen.standbyCluster() || !(stands(member) || seen.leads(member))) {
       return;
     }
-    // Clients that write to such a primary now have overridden the default.
-    boolean usual = seen.leader().filter(leader -> leader.failed(Need.WRITES)).isPresent();
     judge(
         "read-only-default",
         member,
         member.trial(Need.WRITES),
-        usual ? Effect.HARMS : Effect.PREVENTS,
+        seen.leads(member) ? Effect.PREVENTS_NOW : Effect.PREVENTS,
         "refuses writes as primary",
-        "Remove the setting, from postgresql.auto.conf too.");
+        "Remove the setting, from postgresql.auto.conf too. Set it for roles that only read.");
     if (stands(member) && !Forecast.commitsAlone(member).orElse(false)) {
       standbys(member);
     }

@@ -111,7 +111,7 @@ final class Risks {
         CRITICAL,
         known && forecast.survives().equals(Optional.of(false)) && !paused && !seen.storeFull(),
         "No member can take over: " + forecast.obstacles() + ".",
-        "Add a replica, or mend one; matriarchctl why shows what it waits for.");
+        "Mend the other findings first, or add a replica; matriarchctl why shows what each one waits for.");
     members(
         "commits-do-not-wait",
         WARNING,
@@ -133,6 +133,7 @@ final class Risks {
     Status status =
         switch (lack.effect()) {
           case PREVENTS -> forecast.mayBeElected(member) ? CRITICAL : WARNING;
+          case PREVENTS_NOW -> CRITICAL;
           case HARMS -> WARNING;
           case MAY_PREVENT, UNKNOWN -> UNKNOWN;
         };

@@ -283,6 +283,11 @@ class CheckTest {
         row("WARNING too-few-senders-or-slots [b]", c -> c.b.fails(Need.CAPACITY)),
         row("CRITICAL clients-refused [b]", c -> c.b.fails(Need.CLIENTS)),
         row("CRITICAL read-only-default [b]", c -> c.b.fails(Need.WRITES)),
+        row("CRITICAL read-only-default [a]", c -> c.a.fails(Need.WRITES)),
+        verdict(
+            false,
+            "clients get no working primary: b refuses writes",
+            c -> List.of(c.a, c.b, c.c).forEach(node -> node.fails(Need.WRITES))),
         row("UNKNOWN member-unchecked [b]", c -> c.b.facts.remove("trials")),
         verdict(null, "c may lose the election to b", c -> c.b.fails(Need.WRITES)),
         verdict(true, "now, c takes over", c -> c.b.behind(10).fails(Need.WRITES)));

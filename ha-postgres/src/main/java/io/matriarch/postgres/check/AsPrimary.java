@@ -84,6 +84,9 @@ record AsPrimary(
     Path file = Path.of(server.query(deadline, "SHOW hba_file", row -> row.getString(1)).get(0));
     Map<ServerRole, List<String>> byRole = settings.variants().pgHba();
     List<String> next = byRole.getOrDefault(role, settings.pgHba());
+    if (!Files.isReadable(file)) {
+      return new AsPrimary(parameters, next, false, false, Optional.of("the file cannot be read"));
+    }
     List<String> found = DataDirectory.lines(file);
     if (next.isEmpty() || !file.equals(instance.files().hba())) {
       Instant loadedAt =

@@ -70,7 +70,9 @@ public record ChangeHazards(ChangeEffects change, ServerRole role, Usage usage) 
         : Optional.empty();
   }
 
-  /** The new values that would stop applications. An operator may want that. */
+  /**
+   * The new values that would stop applications or risk their commits. An operator may want that.
+   */
   public List<Problem> warnings() {
     List<Problem> found = new ArrayList<>(stops(change.after()));
     found.removeAll(stops(change.before()));
@@ -84,6 +86,7 @@ public record ChangeHazards(ChangeEffects change, ServerRole role, Usage usage) 
             readOnly(primary),
             absentStandbys(primary),
             delayedCommits(settings, primary, replica),
+            unconfirmedCommits(settings, primary),
             serializable(replica))
         .flatMap(Optional::stream)
         .toList();
@@ -107,8 +110,7 @@ public record ChangeHazards(ChangeEffects change, ServerRole role, Usage usage) 
   private Optional<Problem> absentStandbys(Map<String, String> primary) {
     String names = primary.getOrDefault(STANDBY_NAMES, "");
     String commit = primary.getOrDefault(COMMIT, "on");
-    boolean waits = Values.bool(commit).orElse(!commit.equalsIgnoreCase("local"));
-    if (role != ServerRole.PRIMARY || !waits || usage.streams().isEmpty()) {
+    if (role != ServerRole.PRIMARY || !waits(commit) || usage.streams().isEmpty()) {
       return Optional.empty();
     }
     SyncStandbys wanted = StandbyNames.parse(names).orElse(SyncStandbys.NONE);
@@ -146,6 +148,23 @@ public record ChangeHazards(ChangeEffects change, ServerRole role, Usage usage) 
                     "holds each commit for the %s of %s if this member is a synchronous standby"
                         .formatted(DELAY, delay),
                     "delay only members with the tag nosync"));
+  }
+
+  private static Optional<Problem> unconfirmedCommits(
+      EffectiveSettings settings, Map<String, String> primary) {
+    return Optional.ofNullable(primary.get(COMMIT))
+        .filter(commit -> settings.synchronous().mode() != Mode.OFF && !waits(commit))
+        .map(
+            commit ->
+                problem(
+                    COMMIT,
+                    commit,
+                    "undoes synchronous_mode, so a failover can lose commits",
+                    "set it only in sessions that can bear that"));
+  }
+
+  private static boolean waits(String commit) {
+    return Values.bool(commit).orElse(!commit.equalsIgnoreCase("local"));
   }
 
   private static Optional<Problem> serializable(Map<String, String> replica) {
