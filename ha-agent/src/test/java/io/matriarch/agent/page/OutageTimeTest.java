@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** With a ttl of 30 s, b sees the lock of a free at second 100, and takes writes at second 102. */
-class OutageTest {
+class OutageTimeTest {
   private static final Instant ZERO = Instant.parse("2030-01-01T00:00:00Z");
   private static final NodeName A = NodeName.of("a");
   private static final NodeName B = NodeName.of("b");
