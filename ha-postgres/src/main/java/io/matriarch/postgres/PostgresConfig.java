@@ -46,6 +46,8 @@ import java.util.function.Supplier;
  * @param hooks what of the operator's runs beside the server's life
  * @param copying how a replica gets its data
  * @param newCluster what is particular about creating a cluster here
+ * @param binDirTemplate where the programs of each major version are, with {@code {major_version}}
+ *     in the number's place; empty: derived from a {@code binDir} that holds the number
  */
 public record PostgresConfig(
     NodeName name,
@@ -74,10 +76,14 @@ public record PostgresConfig(
     LocalAccess access,
     Hooks hooks,
     CopySettings copying,
-    NewCluster newCluster) {
+    NewCluster newCluster,
+    Optional<String> binDirTemplate) {
 
   /** Without a word from anybody. */
   public static final Duration PG_CTL_TIMEOUT = Duration.ofMinutes(1);
+
+  private static final String VERSION = "{major_version}";
+  private static final String TEMPLATE_REMEDY = "write it in the place of the version's number";
 
   public PostgresConfig {
     if (StandbyNames.isReserved(name.value())) {
@@ -100,6 +106,75 @@ public record PostgresConfig(
     initdbOptions = List.copyOf(initdbOptions);
     bootstrapPgHba = List.copyOf(bootstrapPgHba);
     binNames = Map.copyOf(binNames);
+    if (binDirTemplate.filter(text -> !text.contains(VERSION)).isPresent()) {
+      throw new IllegalArgumentException(
+          "bin_dir_template: '"
+              + binDirTemplate.get()
+              + "' lacks "
+              + VERSION
+              + "; "
+              + TEMPLATE_REMEDY);
+    }
+  }
+
+  /** A configuration without {@code binDirTemplate}. */
+  public PostgresConfig(
+      NodeName name,
+      String scope,
+      Path dataDir,
+      Optional<Path> binDir,
+      String osUser,
+      List<String> listenAddresses,
+      int port,
+      String database,
+      Credentials superuser,
+      Credentials replication,
+      Credentials rewind,
+      Path passFile,
+      Path serverLog,
+      Map<String, String> parameters,
+      List<String> pgHba,
+      Map<String, String> recoveryConf,
+      Optional<Boolean> useRewind,
+      Optional<Duration> ownPgCtlTimeout,
+      List<String> initdbOptions,
+      List<String> bootstrapPgHba,
+      ServerFiles files,
+      Map<String, String> binNames,
+      Optional<String> krbsrvname,
+      LocalAccess access,
+      Hooks hooks,
+      CopySettings copying,
+      NewCluster newCluster) {
+    this(
+        name,
+        scope,
+        dataDir,
+        binDir,
+        osUser,
+        listenAddresses,
+        port,
+        database,
+        superuser,
+        replication,
+        rewind,
+        passFile,
+        serverLog,
+        parameters,
+        pgHba,
+        recoveryConf,
+        useRewind,
+        ownPgCtlTimeout,
+        initdbOptions,
+        bootstrapPgHba,
+        files,
+        binNames,
+        krbsrvname,
+        access,
+        hooks,
+        copying,
+        newCluster,
+        Optional.empty());
   }
 
   /** {@return how long a stop may take; what the cluster says counts for starts only} */
@@ -163,6 +238,10 @@ public record PostgresConfig(
     Section section = file.section("postgresql", "add it with listen, data_dir and authentication");
     Path dataDir = Path.of(section.required("data_dir", "name the data directory").orElse(""));
     Optional<Path> binDir = section.given("bin_dir").map(Path::of);
+    Optional<String> binDirTemplate = section.given("bin_dir_template");
+    if (binDirTemplate.filter(text -> !text.contains(VERSION)).isPresent()) {
+      section.refuse("bin_dir_template", "lacks " + VERSION, TEMPLATE_REMEDY);
+    }
     Map<String, String> binNames = section.texts("bin_name");
     String database = section.text("database").orElse("postgres");
     Section users = Credentials.users(section);
@@ -219,7 +298,8 @@ public record PostgresConfig(
           access,
           hooks,
           copying,
-          newCluster);
+          newCluster,
+          binDirTemplate);
     };
   }
 }

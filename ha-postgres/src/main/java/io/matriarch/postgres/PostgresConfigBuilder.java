@@ -16,6 +16,7 @@ public final class PostgresConfigBuilder {
   private final String scope;
   private final Path dataDir;
   private Optional<Path> binDir = Optional.empty();
+  private Optional<String> binDirTemplate = Optional.empty();
   private String osUser = "postgres";
   private List<String> listenAddresses = List.of("127.0.0.1");
   private int port = 5432;
@@ -66,6 +67,15 @@ public final class PostgresConfigBuilder {
   /** Default: programs are found through {@code PATH}. */
   public PostgresConfigBuilder binDir(Path value) {
     binDir = Optional.of(value);
+    return this;
+  }
+
+  /**
+   * Where the programs of each major version are, such as {@code /opt/pg{major_version}/bin}.
+   * Default: derived from a {@link #binDir} that holds the version.
+   */
+  public PostgresConfigBuilder binDirTemplate(String value) {
+    binDirTemplate = Optional.of(value);
     return this;
   }
 
@@ -375,7 +385,8 @@ public final class PostgresConfigBuilder {
             removeOnDivergedTimelines,
             copyPatience,
             knownReplicaMethods),
-        new NewCluster(bootstrapMethod, postBootstrap));
+        new NewCluster(bootstrapMethod, postBootstrap),
+        binDirTemplate);
   }
 
   private Path beside(String suffix) {

@@ -64,9 +64,9 @@ public record Instance(
   public static Instance of(PostgresConfig config, Ticker ticker, Runnable hint) {
     OsUser user = OsUser.forThisProcess(config.osUser());
     CommandRunner runner = new CommandRunner(user, ticker);
-    ServerPrograms programs = new ServerPrograms(config.binDir(), config.binNames(), runner);
     DataDirectory data = new DataDirectory(config.dataDir(), user);
     LocalConfig local = new LocalConfig(config);
+    ServerPrograms programs = ServerPrograms.forData(local, runner);
     Postmaster postmaster =
         new Postmaster(config, () -> PassFile.environment(local.get()), runner, user, ticker, hint);
     Connections connections = new Connections(local, postmaster::address);

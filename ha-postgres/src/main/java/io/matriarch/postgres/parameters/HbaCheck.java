@@ -67,7 +67,7 @@ public final class HbaCheck {
 
   private final ScratchServer server;
   private final Ticker ticker;
-  private final Map<List<String>, List<String>> checked = new ConcurrentHashMap<>();
+  private final Map<List<Object>, List<String>> checked = new ConcurrentHashMap<>();
 
   public HbaCheck(
       DataDirectory data, ServerPrograms programs, CommandRunner runner, Ticker ticker) {
@@ -82,13 +82,14 @@ public final class HbaCheck {
    * @throws ResourceException the server cannot be asked, as before there is a data directory
    */
   public List<String> faults(List<String> lines) throws ResourceException, InterruptedException {
-    List<String> faults = lines.isEmpty() ? List.of() : checked.get(lines);
+    List<Object> question = List.of(server.programs().place(), List.copyOf(lines));
+    List<String> faults = lines.isEmpty() ? List.of() : checked.get(question);
     if (faults == null) {
       faults = find(lines, ticker.now().plus(WITHIN));
       if (checked.size() >= MOST_KEPT) {
         checked.clear();
       }
-      checked.put(List.copyOf(lines), faults);
+      checked.put(question, faults);
     }
     return faults;
   }

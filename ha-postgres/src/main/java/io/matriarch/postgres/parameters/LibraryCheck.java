@@ -16,6 +16,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -39,7 +40,7 @@ public final class LibraryCheck {
   private final ServerPrograms programs;
   private final CommandRunner runner;
   private final Ticker ticker;
-  private volatile Optional<String> libdir = Optional.empty();
+  private final Map<String, Optional<String>> libdirByPlace = new ConcurrentHashMap<>();
 
   public LibraryCheck(
       DataDirectory data, ServerPrograms programs, CommandRunner runner, Ticker ticker) {
@@ -129,14 +130,17 @@ public final class LibraryCheck {
 
   /** Every installation has PL/pgSQL in {@code $libdir}. Some have no {@code pg_config}. */
   private String libdir() throws ResourceException, InterruptedException {
+    String place = programs.place();
+    Optional<String> libdir = libdirByPlace.getOrDefault(place, Optional.empty());
     if (libdir.isEmpty()) {
-      Path lib = Path.of(programs.place()).resolveSibling("lib");
+      Path lib = Path.of(place).resolveSibling("lib");
       libdir =
           Stream.concat(
                   fromPgConfig().stream(),
                   Stream.of(lib.toString(), lib.resolve("postgresql").toString()))
               .filter(dir -> SUFFIXES.stream().anyMatch(s -> new File(dir, "plpgsql" + s).isFile()))
               .findFirst();
+      libdirByPlace.put(place, libdir);
     }
     return libdir.orElseThrow(
         () -> new ResourceException("no pg_config in " + programs.place() + " tells $libdir"));

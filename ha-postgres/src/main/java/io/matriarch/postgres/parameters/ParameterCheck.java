@@ -42,8 +42,8 @@ public final class ParameterCheck {
 
   private final ScratchServer server;
   private final Ticker ticker;
-  private final Map<Map<String, String>, List<ParameterFault>> checked = new ConcurrentHashMap<>();
-  private volatile List<String> names = List.of();
+  private final Map<List<Object>, List<ParameterFault>> checked = new ConcurrentHashMap<>();
+  private final Map<String, List<String>> namesByPlace = new ConcurrentHashMap<>();
 
   public ParameterCheck(
       DataDirectory data, ServerPrograms programs, CommandRunner runner, Ticker ticker) {
@@ -58,25 +58,29 @@ public final class ParameterCheck {
    */
   public List<ParameterFault> faults(Map<String, String> parameters)
       throws ResourceException, InterruptedException {
-    List<ParameterFault> faults = checked.get(parameters);
+    List<Object> question = List.of(server.programs().place(), Map.copyOf(parameters));
+    List<ParameterFault> faults = checked.get(question);
     if (faults == null) {
       faults = find(new TreeMap<>(parameters), ticker.now().plus(WITHIN));
       if (checked.size() >= MOST_KEPT) {
         checked.clear();
       }
-      checked.put(Map.copyOf(parameters), faults);
+      checked.put(question, faults);
     }
     return faults;
   }
 
   /** The names of the server's parameters, except those for developers. */
   List<String> names() throws ResourceException, InterruptedException {
+    String place = server.programs().place();
+    List<String> names = namesByPlace.getOrDefault(place, List.of());
     if (names.isEmpty()) {
       // The descriptions are longer than the output that is kept of a program.
       String list = "\"$0\" --describe-config 2>/dev/null | cut -f 1";
       List<String> command = List.of("sh", "-c", list, server.programs().path("postgres"));
       String output = server.runner().run(command, Map.of(), ticker.now().plus(WITHIN)).output();
       names = output.lines().filter(NAME.asMatchPredicate()).toList();
+      namesByPlace.put(place, names);
     }
     return names;
   }

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Properties;
 import java.util.function.Supplier;
 import org.postgresql.Driver;
@@ -139,6 +140,15 @@ public final class Connections {
   /** For the replication protocol, to another member. */
   public Connection replication(ReplicationSource source, Duration within) throws SQLException {
     return connect(source, replication(within));
+  }
+
+  /** The major version of another server; empty if it does not answer. */
+  public OptionalInt majorOf(ReplicationSource source) {
+    try (Connection connection = replication(source, LONGEST_CONNECT)) {
+      return OptionalInt.of(connection.getMetaData().getDatabaseMajorVersion());
+    } catch (SQLException e) {
+      return OptionalInt.empty();
+    }
   }
 
   /** Of several servers, the one that accepts writes. */

@@ -87,11 +87,13 @@ final class BaseBackup {
 
   private void copy(ReplicationSource source, Path target, List<String> options, TaskContext task)
       throws ResourceException, InterruptedException {
-    int major = instance.programs().major(task.deadline());
+    // After a major upgrade, neither the former data nor bin_dir have the source's version.
+    int major =
+        instance.connections().majorOf(source).orElse(instance.programs().major(task.deadline()));
     List<String> command =
         new ArrayList<>(
             List.of(
-                instance.programs().path("pg_basebackup"),
+                instance.programs().of(major, task.deadline()).path("pg_basebackup"),
                 "--pgdata=" + target,
                 "--wal-method=stream",
                 "--checkpoint=fast",

@@ -10,6 +10,7 @@ import io.matriarch.postgres.control.WorkMark;
 import io.matriarch.postgres.control.WorkMark.Work;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.os.CommandResult;
+import io.matriarch.postgres.os.ProgramFolders;
 import io.matriarch.postgres.os.ProgressMonitor;
 import io.matriarch.postgres.parameters.ConnInfo;
 import io.matriarch.postgres.tasks.data.Replacement;
@@ -22,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /**
  * Lets a program of the operator's make the data. It works in the data directory's own place, since
@@ -51,6 +53,9 @@ final class CustomCopy {
       instance.data().prepareForScript(place.directory());
       task.stage(TaskStage.progress("creating the replica by " + method.name()));
       run(method, source, task);
+      if (source.isPresent()) {
+        refuseOtherVersion(method, source.get());
+      }
       instance.files().keepRestoreCommand();
       instance.data().becomeReplica();
       done = true;
@@ -112,6 +117,18 @@ final class CustomCopy {
       throw new ResourceException(
           "replica method %s (%s) succeeded and left no data in %s"
               .formatted(method.name(), method.command(), instance.data().path()));
+    }
+  }
+
+  /** The newest backup may be older than a major upgrade. */
+  private void refuseOtherVersion(ReplicaMethod method, ReplicationSource source)
+      throws ResourceException {
+    OptionalInt restored = ProgramFolders.versionOf(instance.data().path());
+    OptionalInt wanted = instance.connections().majorOf(source);
+    if (restored.isPresent() && wanted.isPresent() && !restored.equals(wanted)) {
+      throw new ResourceException(
+          "replica method %s restored PostgreSQL %d, but %s runs %d; take a new backup"
+              .formatted(method.name(), restored.getAsInt(), source.name(), wanted.getAsInt()));
     }
   }
 
