@@ -202,7 +202,13 @@ final class ChaosRound {
       Wait.until("the end of stopped agents and open requests", PATIENCE, nemesis::mend);
       operator.finish();
       Wait.until("an answer of each server", PATIENCE, nemesis::releaseReplay);
-      if (!Wait.within(PATIENCE, this::isWhole)) {
+      boolean whole = Wait.within(PATIENCE, () -> isWhole() || needsTheArchive());
+      if (whole && needsTheArchive()) {
+        log.accept("the archive returns early: a replica needs WAL from before a clone");
+        archive.set(ChaosArchive.Gate.OPEN);
+        whole = Wait.within(PATIENCE, this::isWhole);
+      }
+      if (!whole) {
         throw new TrialException(
             wholeness.defect(needsStandby).orElse("its configuration cannot be read"));
       }
@@ -222,6 +228,16 @@ final class ChaosRound {
     }
     nemesis.lookForPrimary();
     return defect;
+  }
+
+  /** A primary that was cloned while a replica was away never had the WAL that this one needs. */
+  private boolean needsTheArchive() throws InterruptedException {
+    return cluster.primary().filter(primary -> logged(primary, "reinitializing from")).isPresent()
+        && cluster.members().stream().anyMatch(m -> logged(m, "has already been removed"));
+  }
+
+  private static boolean logged(Member member, String text) {
+    return member.node().log().stream().anyMatch(line -> line.text().contains(text));
   }
 
   /** Lets the primary archive all that it has, and returns the round's rows in a restore. */
