@@ -87,7 +87,7 @@ breaks() {
     today=$module/target/$module-$(project_version).jar
     if [ -e "$today" ]; then new+="$today;"; else say "$module: there is no $today"; fi
   done
-  "$java" -cp "$cache/japicmp-$japicmp/*" japicmp.JApiCmp -o "${old%;}" -n "${new%;}" \
+  "$java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp "$cache/japicmp-$japicmp/*" japicmp.JApiCmp -o "${old%;}" -n "${new%;}" \
     --include "$(promised_packages "$1" | paste -s -d ';')" --include-exclusively --ignore-missing-classes \
     --only-modified --error-on-binary-incompatibility --error-on-source-incompatibility >"$2" 2>&1 || status=$?
   [ "$status" -ne 0 ] || return 0

@@ -2,11 +2,30 @@
 # shellcheck disable=SC2046,SC2086 # names of modules have no spaces
 
 most_unsteady=5
+# Set by --long.
+long=
 of_simulator='^ha-testkit/.*/sim/'
 
 modules() { sed -n 's|.*<module>\(.*\)</module>.*|\1|p' pom.xml | grep -v '^ha-bom'; }
 
 test_classes() { find $(modules) -path '*/src/test/java/*' \( -name '*Test.java' -o -name '*EndToEnd.java' \); }
+
+# Prints "CLASS[#METHOD] REASON" for each test that this run leaves to --long.
+long_tests() { [ -n "$long" ] || grep -v '^#' scripts/long-tests.txt; }
+
+# left_to_long WHAT WHY
+left_to_long() { note skipped "$1: left to ./verify --long, since $2"; }
+
+note_long_tests() {
+  local test why
+  while read -r test why; do
+    if test_classes | grep "/${test%#*}.java$" | xargs grep -qw "${test#*#}"; then
+      left_to_long "$test" "$why"
+    else
+      fail "scripts/long-tests.txt: there is no test $test; remove its line"
+    fi
+  done < <(long_tests)
+}
 
 # Has Maven write each module's class path to target/class-path.
 class_path_goal=(dependency:build-classpath -Dmdep.outputFile=target/class-path)
@@ -45,8 +64,9 @@ run_tests() {
   classes=$(cat)
   tested=$(sed 's|/src/.*||' <<<"$classes" | sort -u)
   { say '**/*$*' && test_classes; } | grep -vxF "$classes" | sed 's|.*/src/test/java/||' >"$left_out"
+  long_tests | sed 's| .*||; s|^|**/|' >>"$left_out"
   mvn -B -Denforcer.skip -Dmaven.test.failure.ignore=true -Dsurefire.rerunFailingTestsCount=1 \
-    -Dsurefire.excludesFile="$PWD/$left_out" -DtempDir="surefire-$name" "$@" 2>&1 </dev/null |
+    -Dsurefire.excludesFile="$PWD/$left_out" -DtempDir="surefire-$name" ${long:+-Dlong=true} "$@" 2>&1 </dev/null |
     tee "$log" | maven_progress || status=$?
   each "note time" < <(times_of_modules "$name" "$log" $tested)
   # Maven ignores a test process that died as it does a failed test, but no report tells of it.

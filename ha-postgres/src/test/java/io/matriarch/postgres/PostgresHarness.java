@@ -38,7 +38,9 @@ final class PostgresHarness implements BeforeEachCallback, AfterEachCallback {
       }
       abort("no PostgreSQL server found: install one to run this test");
     }
-    Path folder = Files.createTempDirectory(Path.of("/tmp"), "ha-pg");
+    Path folder =
+        Files.createTempDirectory(
+            Path.of(System.getenv().getOrDefault("MATRIARCH_WORK_DIR", "/tmp")), "ha-pg");
     // Another user runs the servers if this process is root.
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
     return folder;

@@ -15,7 +15,8 @@ class EpochElectionTest {
    * another size. The winners of one further election are checked, and do not lead.
    */
   static Stream<Arguments> sizes() {
-    return Stream.of(System.getProperty("epoch.search", "2,1,1,1 3,1,1,1 3,1,2,0").split(" ", -1))
+    String usual = Boolean.getBoolean("long") ? "2,1,1,1 3,1,1,1 3,1,2,0" : "2,1,1,1 3,1,1,0";
+    return Stream.of(System.getProperty("epoch.search", usual).split(" ", -1))
         .map(size -> Arguments.of((Object[]) size.split(",", -1)));
   }
 
