@@ -4,6 +4,8 @@ import io.matriarch.agent.input.BoundedBody;
 import io.matriarch.core.net.HostNames;
 import io.matriarch.core.peer.PeerUrl;
 import io.matriarch.core.tls.TlsContexts;
+import java.io.IOException;
+import java.io.InputStream;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.net.http.HttpClient;
@@ -109,6 +111,37 @@ public final class PeerClient implements AutoCloseable {
     json.ifPresent(any -> request.header("Content-Type", "application/json"));
     headers.forEach(request::header);
     return send(address, request::uri);
+  }
+
+  /**
+   * Posts a document, and blocks until an answer of any length begins.
+   *
+   * @param longestSilence before the answer and within it
+   * @throws IOException also for another status than 200
+   */
+  public InputStream download(
+      URI published, Map<String, String> headers, String json, Duration longestSilence)
+      throws IOException {
+    URI address = PeerUrl.forHttpClient(names.toDial(published));
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(address)
+            .timeout(longestSilence)
+            .header("Content-Type", "application/json")
+            .POST(HttpRequest.BodyPublishers.ofString(json));
+    caller().authorization().ifPresent(header -> request.header("Authorization", header));
+    headers.forEach(request::header);
+    try {
+      HttpResponse<InputStream> response =
+          client(address.toString()).send(request.build(), any -> new StreamedBody(longestSilence));
+      if (response.statusCode() != 200) {
+        response.body().close();
+        throw new IOException("it answers with HTTP " + response.statusCode());
+      }
+      return response.body();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted", e);
+    }
   }
 
   /** A host name that the client refuses is looked up before. */

@@ -4,6 +4,7 @@ import io.matriarch.agent.peers.Addressee;
 import io.matriarch.agent.peers.FailsafeRequest;
 import io.matriarch.agent.peers.PeerClient;
 import io.matriarch.agent.peers.PeerLeaseClient;
+import io.matriarch.agent.upgrade.Upgrades;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.MemberRecord;
@@ -14,8 +15,11 @@ import io.matriarch.core.peer.FailsafeVote;
 import io.matriarch.core.peer.PeerLeaseGateway;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.peer.ReviewGateway;
+import io.matriarch.core.peer.UpgradeGateway;
 import io.matriarch.core.wire.MemberStatusCodec;
 import io.matriarch.core.wire.ReviewCodec;
+import java.io.IOException;
+import java.io.InputStream;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.http.HttpResponse;
@@ -31,8 +35,9 @@ import java.util.concurrent.TimeUnit;
  * Asks peers over HTTP at the address they publish. Any status code counts, as long as the body
  * tells what is needed; a refused connection is an answer at once. Thread safe.
  */
-public final class HttpPeerGateway implements PeerLeaseGateway, ReviewGateway {
+public final class HttpPeerGateway implements PeerLeaseGateway, ReviewGateway, UpgradeGateway {
   private static final Duration WARM_UP = Duration.ofSeconds(5);
+  private static final Duration SILENT_UPGRADE = Duration.ofMinutes(5);
 
   private final PeerClient client;
   private final PeerLeaseClient peerLeases;
@@ -205,6 +210,15 @@ public final class HttpPeerGateway implements PeerLeaseGateway, ReviewGateway {
   public CompletionStage<Optional<String>> exchange(
       MemberRecord member, String message, Duration timeout) {
     return peerLeases.exchange(member.apiUrl(), message, timeout);
+  }
+
+  @Override
+  public InputStream upgradeFiles(String apiUrl, NodeName leader, long run) throws IOException {
+    return client.download(
+        URI.create(apiUrl).resolve("/" + Upgrades.ROUTE + "/files"),
+        to(leader),
+        Json.compact(Map.of("run", run)),
+        SILENT_UPGRADE);
   }
 
   @Override

@@ -30,12 +30,14 @@ import java.util.regex.Pattern;
  * it has seen in the store, so the history needs no key there and outlives every leader.
  *
  * <p>It has the last 20 changes, and fewer where they would exceed 1 MiB. Secrets are masked.
- * {@code pause} and {@code rolling_restart} are the state of an operation, and are left out.
+ * {@code pause}, {@code rolling_restart} and {@code major_upgrade} are the state of an operation,
+ * and are left out.
  *
  * <p>Immutable; nothing blocks.
  */
 public final class ConfigHistory {
-  private static final Set<String> STATE = Set.of("pause", ConfigChange.RUN_KEY);
+  private static final Set<String> STATE =
+      Set.of("pause", ConfigChange.RUN_KEY, ConfigChange.UPGRADE_KEY);
   private static final String TAKEN_BACK = "taken_back";
   private static final int MOST_CHANGES = 20;
   private static final int MOST_CHARACTERS = 1 << 20;

@@ -2,6 +2,7 @@ package io.matriarch.core.api;
 
 import io.matriarch.core.internal.runtime.NodeRuntime;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.resource.UpgradableResource;
 import io.matriarch.core.store.StoreServers;
 import java.time.Duration;
 import java.util.List;
@@ -105,6 +106,13 @@ public interface HaNode extends AutoCloseable {
    */
   default Optional<StoreServers> storeServers(Duration within) {
     return Optional.of(StoreServers.UNTOLD);
+  }
+
+  /**
+   * {@return the resource's part in a major upgrade; cheap} By default it has none. Experimental.
+   */
+  default Optional<UpgradableResource.Steps> upgradeSteps() {
+    return Optional.empty();
   }
 
   /** {@return what this node has counted so far; never null, cheap} */

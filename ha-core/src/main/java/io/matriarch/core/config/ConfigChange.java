@@ -24,6 +24,9 @@ public final class ConfigChange {
    */
   public static final String RUN_KEY = "rolling_restart";
 
+  /** The key of a major upgrade's state, which a change keeps likewise. */
+  public static final String UPGRADE_KEY = "major_upgrade";
+
   private final ClusterConfig before;
   private final ClusterConfig after;
   private final boolean forced;
@@ -62,6 +65,7 @@ public final class ConfigChange {
     Map<String, Object> next = new LinkedHashMap<>(document);
     Object run = before().get(RUN_KEY);
     next.compute(RUN_KEY, (key, edited) -> run);
+    next.compute(UPGRADE_KEY, (key, edited) -> before().get(key));
     return new ConfigChange(
         before, ClusterConfig.parse(Json.compact(next), before.mixed()), forced);
   }
@@ -79,13 +83,14 @@ public final class ConfigChange {
   }
 
   /**
-   * {@return a copy of a document without {@link #RUN_KEY}}
+   * {@return a copy of a document without {@link #RUN_KEY} and {@link #UPGRADE_KEY}}
    *
    * @param document a dynamic configuration, or a patch of one
    */
   public static Map<String, Object> settings(Map<String, ?> document) {
     Map<String, Object> settings = new LinkedHashMap<>(document);
     settings.remove(RUN_KEY);
+    settings.remove(UPGRADE_KEY);
     return settings;
   }
 

@@ -59,7 +59,7 @@ public final class DynamicKeys {
       postgresql.callbacks.on_reload postgresql.callbacks.on_role_change | single
       postgresql.recovery_conf.restore_command postgresql.recovery_conf.archive_cleanup_command | single
       postgresql.recovery_conf.recovery_end_command postgresql.recovery_conf.recovery_min_apply_delay | single
-      citus rolling_restart | any
+      citus rolling_restart major_upgrade | any
       """;
 
   private static final Map<String, String> CHECKS = checks();

@@ -18,7 +18,8 @@ public final class Identity {
   public static boolean serverIsForeign(Situation s) {
     return s.state().leadership().ordersFound().isPresent()
         && s.view().isPresent()
-        && !s.dataOfThisCluster();
+        && !s.dataOfThisCluster()
+        && !UpgradeStanding.hasOtherVersion(s);
   }
 
   /** Another member that has data. A pod that has published nothing yet is listed too. */

@@ -1,6 +1,7 @@
 package io.matriarch.core.internal.machine;
 
 import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.internal.maintenance.UpgradeWriter;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.Returning;
 import io.matriarch.core.internal.state.TaskSlot;
@@ -41,6 +42,7 @@ final class BeaconPlan {
                                         memberSlots(draft, report)),
                                     position,
                                     before)))
+            .or(() -> UpgradeWriter.beacon(draft.situation()))
             .orElse(before);
     return beacon.withFailsafe(topology(draft));
   }

@@ -5,6 +5,8 @@ import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.FailsafeAnswer;
 import io.matriarch.core.internal.effect.NodeEffect;
 import io.matriarch.core.internal.election.Closing;
+import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.UpgradeStanding;
 import io.matriarch.core.internal.event.CommandEvent;
 import io.matriarch.core.internal.policy.ResourceFacts;
 import io.matriarch.core.internal.state.LeaseState;
@@ -13,7 +15,9 @@ import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.store.StoreDocument;
+import io.matriarch.core.upgrade.UpgradeRun;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Takes in what people and other programs ask for. */
@@ -44,8 +48,11 @@ final class CommandFold {
   }
 
   private static void asked(Draft draft, long replyId, Command command) {
+    Optional<String> upgrade = upgradeAgainst(draft.situation(), command);
     if (draft.requests.pending().size() >= MOST_PENDING) {
       draft.reply(replyId, CommandResult.notBegun("too much is being worked on: try again later"));
+    } else if (upgrade.isPresent()) {
+      draft.reply(replyId, CommandResult.notBegun(upgrade.get()));
     } else if (command instanceof Command.Move move) {
       SwitchoverCommandHandler.asked(draft, replyId, move);
     } else if (command instanceof Command.CancelMove) {
@@ -65,6 +72,19 @@ final class CommandFold {
     } else {
       throw new IllegalStateException("nobody takes up " + command);
     }
+  }
+
+  /** No command touches a server that a major upgrade has stopped. */
+  private static Optional<String> upgradeAgainst(Situation s, Command command) {
+    boolean local = command instanceof Command.Restart || command instanceof Command.Reinitialize;
+    return UpgradeStanding.run(s)
+        .filter(
+            run ->
+                command instanceof Command.Move move
+                    ? UpgradeStanding.standsStill(s)
+                        || move.candidate().filter(run::keepsSpare).isPresent()
+                    : local && (UpgradeStanding.standsStill(s) || UpgradeStanding.isSetAside(s)))
+        .map(UpgradeRun::summary);
   }
 
   private static void storeConfig(Draft draft, CommandEvent.StoreConfig config) {

@@ -68,6 +68,7 @@ public class HaMachine {
     draft.forgetDeadlines();
     Deadlines.expire(draft, leases);
     ConditionTimers.update(draft);
+    UpgradeFold.update(draft);
     Isolation.update(draft);
     CommandHandlers.progress(draft);
     ObservationScheduler.schedule(draft);

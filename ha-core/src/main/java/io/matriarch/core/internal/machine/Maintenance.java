@@ -5,14 +5,17 @@ import io.matriarch.core.internal.effect.StoreEffect;
 import io.matriarch.core.internal.election.Identity;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
+import io.matriarch.core.internal.election.UpgradeStanding;
 import io.matriarch.core.internal.maintenance.ConfigPublisher;
 import io.matriarch.core.internal.maintenance.FailoverKeyCleaner;
 import io.matriarch.core.internal.maintenance.FollowerPlanner;
 import io.matriarch.core.internal.maintenance.HistoryWriter;
 import io.matriarch.core.internal.maintenance.InitializeWriter;
 import io.matriarch.core.internal.maintenance.MemberAnnouncer;
+import io.matriarch.core.internal.maintenance.UpgradeWriter;
 import io.matriarch.core.internal.maintenance.Write;
 import io.matriarch.core.internal.maintenance.WritePlanner;
+import io.matriarch.core.internal.policy.UpgradeTasks;
 import io.matriarch.core.internal.state.InFlight;
 import io.matriarch.core.internal.state.ResourceState;
 import io.matriarch.core.internal.state.Returning;
@@ -37,6 +40,7 @@ import java.util.function.Function;
 final class Maintenance {
   private static final List<WritePlanner> PLANNERS =
       List.of(
+          new UpgradeWriter(),
           new InitializeWriter(),
           new ConfigPublisher(),
           new MemberAnnouncer(),
@@ -74,6 +78,7 @@ final class Maintenance {
     if (!draft.capabilities.synchronous()
         // A write after a take-over would void the votes of the next leader.
         || draft.suspension.suspended()
+        || UpgradeStanding.standsStill(draft.situation())
         || !draft.store.showsOwnWrites()
         || draft.resource.barrier().isPresent()
         || draft.tasks.running().isPresent()) {
@@ -194,6 +199,7 @@ final class Maintenance {
 
     boolean changed = !resource.configured().equals(Optional.of(draft.config.text()));
     if (!changed
+        || UpgradeTasks.next(draft.situation()).isPresent()
         || !draft.situation().dataOfThisCluster()
         || !resource.report().filter(report -> takesConfiguration(report, draft)).isPresent()
         || draft.tasks.running().isPresent()

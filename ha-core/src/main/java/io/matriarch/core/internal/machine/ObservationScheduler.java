@@ -6,6 +6,8 @@ import io.matriarch.core.internal.effect.StoreEffect;
 import io.matriarch.core.internal.election.OtherCandidates;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.UnledPrimary;
+import io.matriarch.core.internal.election.UpgradeStanding;
+import io.matriarch.core.internal.maintenance.UpgradeWriter;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.internal.state.ResourceState;
@@ -65,6 +67,7 @@ final class ObservationScheduler {
   /** The cluster has a leader, and nothing waits for a view that is dated later than the last. */
   private static boolean isRoutine(Draft draft) {
     return draft.store.dirtySince().isEmpty()
+        && !UpgradeStanding.standsStill(draft.situation())
         && draft.store.readAt().isFinite()
         && draft.store.showsOwnWrites()
         && !draft.bootstrap.initializing()
@@ -83,6 +86,10 @@ final class ObservationScheduler {
     }
     if (!store.reachable() || !store.showsOwnWrites()) {
       return store.readAt().plus(AFTER_FAILURE);
+    }
+    if (UpgradeWriter.awaitsBeacon(draft.situation())) {
+      // The status key gives no hint.
+      return store.readAt().plus(UNTIL_CONFIRMED);
     }
     Duration usual =
         draft.bootstrap.initializing()

@@ -22,6 +22,7 @@ final class ResourceFold {
       if (awaited(draft.resource.observing(), reported.id())) {
         Optional<String> before = streamsFrom(draft);
         Set<String> known = followers(draft);
+        UpgradeFold.reported(draft, reported.report());
         draft.resource = draft.resource.reported(reported.report(), reported.askedAt(), draft.now);
         if (draft.capabilities.epochs()
             && draft.config.synchronous().mode() != SynchronousReplication.Mode.OFF

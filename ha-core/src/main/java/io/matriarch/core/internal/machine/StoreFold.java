@@ -20,6 +20,7 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.settings.LastGoodConfig;
 import io.matriarch.core.store.WriteResult;
+import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.wire.PeerLeaseCodec.PeerLease;
 import java.time.Duration;
 import java.util.Optional;
@@ -93,10 +94,22 @@ final class StoreFold {
         .map(older -> ClusterConfig.parse(older.value()))
         .filter(
             older ->
-                draft.capabilities.standbyCluster()
+                turnsUpgradeBack(draft, view)
+                    || draft.capabilities.standbyCluster()
                         && !older.standbyCluster().equals(known.standbyCluster())
                     || older.synchronous().mode() == Mode.OFF
                         && known.synchronous().mode() != Mode.OFF)
+        .isPresent();
+  }
+
+  private static boolean turnsUpgradeBack(Draft draft, ClusterView view) {
+    return draft
+        .store
+        .documents()
+        .upgrade()
+        .filter(
+            seen ->
+                UpgradeRun.stored(view).map(read -> read.isEarlierThan(seen.run())).orElse(true))
         .isPresent();
   }
 

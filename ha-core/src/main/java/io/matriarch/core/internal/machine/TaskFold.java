@@ -195,6 +195,13 @@ final class TaskFold {
       // A source that fails must not delay the next one.
       return before;
     }
+    if (task.spec() instanceof TaskSpec.Upgrade
+        && outcome instanceof Outcome.Cancelled
+        && draft.now.hasReached(task.deadline())) {
+      // Otherwise it would begin again, while the whole cluster stands still.
+      return failures(
+          draft, task, new Outcome.Failed(task.spec().label() + " made no progress", false));
+    }
     if (outcome instanceof Outcome.Failed failed) {
       int count =
           before.filter(f -> f.of(task.spec().getClass())).map(f -> f.count() + 1).orElse(1);

@@ -10,6 +10,7 @@ final class TaskLimits {
   private static final Duration COPYING = Duration.ofDays(7);
   private static final Duration RECOVERING = Duration.ofDays(1);
   private static final Duration ORDERLY_STOP = Duration.ofMinutes(5);
+  private static final Duration UPGRADE_STEP = Duration.ofMinutes(10);
   private static final Duration QUICK = Duration.ofMinutes(1);
   private static final Duration FETCHING = Duration.ofSeconds(10);
   private static final Duration SHORTEST_START = TaskFacts.SHORTEST_START;
@@ -38,6 +39,6 @@ final class TaskLimits {
     if (spec instanceof TaskSpec.Follow || spec instanceof TaskSpec.Detach) {
       return QUICK;
     }
-    return COPYING;
+    return spec instanceof TaskSpec.Upgrade ? UPGRADE_STEP : COPYING;
   }
 }

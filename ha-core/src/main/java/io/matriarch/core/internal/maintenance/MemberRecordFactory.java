@@ -9,6 +9,7 @@ import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.election.TakeOverVotes;
 import io.matriarch.core.internal.election.UnledPrimary;
+import io.matriarch.core.internal.election.UpgradeStanding;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.NodeState;
@@ -88,12 +89,13 @@ public final class MemberRecordFactory {
   public static Tags tags(NodeState state) {
     Situation s = new Situation(state, state.now());
     boolean mustNotLead =
-        state
-            .resource()
-            .report()
-            .filter(ResourceReport::spoiled)
-            .filter(report -> report.role() != Role.PRIMARY)
-            .isPresent();
+        UpgradeStanding.hasOtherVersion(s)
+            || state
+                .resource()
+                .report()
+                .filter(ResourceReport::spoiled)
+                .filter(report -> report.role() != Role.PRIMARY)
+                .isPresent();
     boolean refused = state.now().isBefore(state.leadership().refusedUntil());
     boolean voting =
         state.leadership().leaderlessSince().isPresent()
@@ -131,6 +133,11 @@ public final class MemberRecordFactory {
   /** No commit is to wait for a replica that is about to stop. */
   private static Tags ownTags(NodeState state) {
     Tags tags = state.settings().tags();
+    if (UpgradeStanding.isSetAside(new Situation(state, state.now()))) {
+      for (String tag : List.of("nofailover", "nosync", "nostream")) {
+        tags = with(tags, tag, true);
+      }
+    }
     return state.sync().leavingSince().isPresent()
         ? with(with(tags, "nosync", true), "sync_priority", 0)
         : tags;

@@ -289,6 +289,9 @@ public enum Fact {
   /** This replica has a vote after a take-over, and could still confirm to the former primary. */
   DETACH_DUE,
 
+  /** A major upgrade holds this node's data, or has work to do on it. */
+  UPGRADING,
+
   // Commands.
 
   SHUTDOWN_REQUESTED,

@@ -1,13 +1,17 @@
 package io.matriarch.core.internal.plan;
 
 import io.matriarch.core.model.Epochs;
+import io.matriarch.core.model.Lsn;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Permit;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.ReplicationSource;
+import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.StartRequest;
 import io.matriarch.core.resource.StopMode;
+import io.matriarch.core.resource.UpgradableResource;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -164,6 +168,39 @@ public sealed interface TaskSpec {
     @Override
     public String label() {
       return "restore";
+    }
+  }
+
+  /**
+   * One step of a major upgrade.
+   *
+   * @param end where the old primary stopped
+   * @param sender who sends a replica's files
+   * @param standbys whom the first commits of an activated primary wait for
+   */
+  record Upgrade(
+      Work work,
+      UpgradableResource.Order order,
+      Lsn end,
+      Optional<MemberRecord> sender,
+      Optional<SyncStandbys> standbys)
+      implements TaskSpec {
+    public enum Work {
+      STOP_AT_END,
+      CONVERT,
+      RECEIVE,
+      ACTIVATE,
+      UNDO,
+      FINISH;
+
+      public boolean isBeforeCommit() {
+        return compareTo(ACTIVATE) < 0;
+      }
+    }
+
+    @Override
+    public String label() {
+      return "major upgrade: " + work.name().toLowerCase(java.util.Locale.ROOT).replace('_', ' ');
     }
   }
 

@@ -56,6 +56,7 @@ public final class ViewFacts implements FactFinder {
                     .flatMap(report -> report.systemId())
                     .filter(own -> !own.equals(s.initialize().get()))
                     .isPresent())
+        .with(Fact.UPGRADING, UpgradeTasks.next(s).isPresent())
         .with(Fact.SERVER_FOREIGN, Identity.serverIsForeign(s))
         .with(Fact.MEMBER_HAS_DATA, Identity.memberWithData(s).isPresent())
         .with(Fact.NAME_TAKEN, Identity.nameIsTaken(s))

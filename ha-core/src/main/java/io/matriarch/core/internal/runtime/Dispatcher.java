@@ -74,7 +74,7 @@ final class Dispatcher implements AutoCloseable {
         new Lane<>(LaneKind.MAINTENANCE, queue::completion, ticker, threads, counters);
     this.watchdogLane = new Lane<>(LaneKind.WATCHDOG, queue::completion, ticker, threads, counters);
     this.watchdog = plugins.watchdog();
-    this.tasks = new TaskRunner(resource, queue, ticker, permits, threads);
+    this.tasks = new TaskRunner(resource, plugins.peers(), queue, ticker, permits, threads);
   }
 
   void perform(Effect effect) {

@@ -35,6 +35,7 @@ import io.matriarch.core.model.Ticker;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.resource.ManagedResource;
 import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.UpgradableResource;
 import io.matriarch.core.resource.Watchdog;
 import io.matriarch.core.store.ClusterStore;
 import io.matriarch.core.store.Expected;
@@ -357,6 +358,13 @@ public final class NodeRuntime implements HaNode {
       LOG.debug("the store does not tell of its servers: {}", e.getMessage());
       return Optional.empty();
     }
+  }
+
+  @Override
+  public Optional<UpgradableResource.Steps> upgradeSteps() {
+    return plugins.resource() instanceof UpgradableResource resource
+        ? Optional.of(resource.upgradeSteps())
+        : Optional.empty();
   }
 
   private Call call(Duration within) {

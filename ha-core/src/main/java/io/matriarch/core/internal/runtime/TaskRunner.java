@@ -7,10 +7,13 @@ import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.TaskSlot;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.Epochs;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Permit;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.peer.PeerGateway;
+import io.matriarch.core.peer.UpgradeGateway;
 import io.matriarch.core.resource.BootstrappableResource;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.EpochResource;
@@ -22,6 +25,9 @@ import io.matriarch.core.resource.StartFailed;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
 import io.matriarch.core.resource.TaskStage;
+import io.matriarch.core.resource.UpgradableResource;
+import java.io.IOException;
+import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -37,16 +43,19 @@ final class TaskRunner implements AutoCloseable {
   private final Ticker ticker;
   private final PermitBoard permits;
   private final NodeThreads threads;
+  private final PeerGateway peers;
   private volatile Running current;
 
   TaskRunner(
       ManagedResource resource,
+      PeerGateway peers,
       EventQueue queue,
       Ticker ticker,
       PermitBoard permits,
       NodeThreads threads) {
     this.permits = permits;
     this.resource = resource;
+    this.peers = peers;
     this.queue = queue;
     this.ticker = ticker;
     this.threads = threads;
@@ -130,6 +139,8 @@ final class TaskRunner implements AutoCloseable {
       replicated().rebuild(rebuild.request(), task);
     } else if (spec instanceof TaskSpec.Restore restore) {
       replicated().restore(restore.clusterConfig(), task);
+    } else if (spec instanceof TaskSpec.Upgrade upgrade) {
+      upgrade(upgrade, task);
     } else if (spec instanceof TaskSpec.Bootstrap bootstrap) {
       if (!(resource instanceof BootstrappableResource creatable)) {
         throw new ResourceException(
@@ -141,6 +152,37 @@ final class TaskRunner implements AutoCloseable {
       creatable.bootstrap(bootstrap.permit(), bootstrap.clusterConfig(), task);
     }
     return new Outcome.Done();
+  }
+
+  private void upgrade(TaskSpec.Upgrade spec, TaskContext task)
+      throws ResourceException, TaskCancelled {
+    if (!(resource instanceof UpgradableResource upgradable)) {
+      throw new ResourceException("the resource cannot be upgraded", null, false);
+    }
+    UpgradableResource.Steps steps = upgradable.upgradeSteps();
+    switch (spec.work()) {
+      case STOP_AT_END -> steps.stopAt(spec.order(), spec.end(), task);
+      case CONVERT -> steps.convert(spec.order(), spec.end(), task);
+      case RECEIVE -> receive(steps, spec, task);
+      case ACTIVATE -> steps.activate(spec.order(), spec.standbys(), task);
+      case UNDO -> steps.undo(task);
+      case FINISH -> steps.finish(task);
+    }
+  }
+
+  private void receive(UpgradableResource.Steps steps, TaskSpec.Upgrade spec, TaskContext task)
+      throws ResourceException, TaskCancelled {
+    if (spec.sender().isEmpty() || !(peers instanceof UpgradeGateway gateway)) {
+      throw new ResourceException("the leader cannot be asked for its files", null, false);
+    }
+    MemberRecord leader = spec.sender().get();
+    try (InputStream files =
+        gateway.upgradeFiles(leader.apiUrl(), leader.name(), spec.order().run())) {
+      steps.receive(spec.order(), files, task);
+    } catch (IOException e) {
+      throw new ResourceException(
+          "cannot fetch the files of " + leader.name() + ": " + e.getMessage(), e, false);
+    }
   }
 
   private void remember(Optional<Epochs> epochs, TaskContext task) throws ResourceException {

@@ -32,6 +32,7 @@ import java.util.TreeMap;
  * @param sync who may take over in synchronous replication, as the last leader wrote it down
  * @param peerLease the document of fast failover
  * @param sources the members that can be streamed from, and where
+ * @param upgrade the major upgrade in the dynamic configuration
  */
 public record Documents(
     long clusterTimeline,
@@ -42,7 +43,8 @@ public record Documents(
     SortedMap<NodeName, String> failsafe,
     Optional<SyncCodec.Sync> sync,
     Optional<PeerLeaseCodec.PeerLease> peerLease,
-    Map<NodeName, ReplicationSource> sources) {
+    Map<NodeName, ReplicationSource> sources,
+    Optional<SeenUpgrade> upgrade) {
   static final Documents NONE =
       new Documents(
           0,
@@ -53,7 +55,8 @@ public record Documents(
           Collections.emptySortedMap(),
           Optional.empty(),
           Optional.empty(),
-          Collections.emptyMap());
+          Collections.emptyMap(),
+          Optional.empty());
 
   public Documents {
     failsafe = Collections.unmodifiableSortedMap(failsafe);
@@ -71,7 +74,8 @@ public record Documents(
         failsafe(view),
         sync(view),
         peerLease(view),
-        sources(view));
+        sources(view),
+        SeenUpgrade.after(Optional.empty(), view));
   }
 
   /** Of the view that comes after the one that these were read from. */
@@ -88,7 +92,8 @@ public record Documents(
         old.failsafe().equals(view.failsafe()) ? failsafe : failsafe(view),
         old.sync().equals(view.sync()) ? sync : sync(view),
         old.peerLease().equals(view.peerLease()) ? peerLease : peerLease(view),
-        sameAddresses(old, view) ? sources : sources(view));
+        sameAddresses(old, view) ? sources : sources(view),
+        old.config().equals(view.config()) ? upgrade : SeenUpgrade.after(upgrade, view));
   }
 
   private static long timeline(ClusterView view) {

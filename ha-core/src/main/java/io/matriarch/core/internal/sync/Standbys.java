@@ -2,6 +2,7 @@ package io.matriarch.core.internal.sync;
 
 import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.UpgradeStanding;
 import io.matriarch.core.internal.election.Upstream;
 import io.matriarch.core.internal.state.StandbyProgress;
 import io.matriarch.core.internal.state.SurveyState;
@@ -82,6 +83,7 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen) {
       boolean expected =
           isThere(s, member)
               && (opening || inGrace(s) && awaited.contains(name) && mayFollow(s, member));
+      expected |= awaited.contains(name) && UpgradeStanding.awaitsFirstStream(s, member.name());
       boolean mayConfirm =
           !member.name().equals(s.self())
               && !member.tags().nosync()

@@ -54,7 +54,8 @@ class TaskRunnerTest {
   }
 
   private TaskRunner runner(ThreadPools of) {
-    return new TaskRunner(resource, queue, ticker, permits, new NodeThreads(of, Settings.of("a")));
+    return new TaskRunner(
+        resource, new NoPeers(), queue, ticker, permits, new NodeThreads(of, Settings.of("a")));
   }
 
   private void promote(TaskRunner runner) {

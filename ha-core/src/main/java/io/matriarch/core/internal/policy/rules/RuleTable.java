@@ -25,6 +25,7 @@ public final class RuleTable {
               off(),
               FencingRules.FORFEITED),
           section("namesake", on(Fact.NAME_TAKEN), off(), IdentityRules.NAMESAKE),
+          section("major upgrade", on(Fact.UPGRADING), off(), UpgradeRules.ROWS),
           section("restart", on(Fact.RESTART_ORDERED, Fact.STARTED), off(), OrderRules.RESTART),
           section(
               "start",

@@ -1,0 +1,436 @@
+package io.matriarch.agent.upgrade;
+
+import io.matriarch.agent.peers.Peers;
+import io.matriarch.agent.peers.Reply;
+import io.matriarch.agent.peers.Roster;
+import io.matriarch.core.api.Command;
+import io.matriarch.core.api.CommandResult;
+import io.matriarch.core.api.CommandResult.Outcome;
+import io.matriarch.core.api.NodeStatus;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Position;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.model.RunState;
+import io.matriarch.core.model.Ticker;
+import io.matriarch.core.model.Versioned;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.TaskCancelled;
+import io.matriarch.core.resource.UpgradableResource.Order;
+import io.matriarch.core.resource.UpgradableResource.Review;
+import io.matriarch.core.resource.UpgradableResource.Steps;
+import io.matriarch.core.resource.UpgradeMark;
+import io.matriarch.core.upgrade.UpgradeChange;
+import io.matriarch.core.upgrade.UpgradeRequest;
+import io.matriarch.core.upgrade.UpgradeRun;
+import io.matriarch.core.upgrade.UpgradeRun.Phase;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What an agent's routes call for a major upgrade. Thread safe; a method blocks only if it says so.
+ */
+public final class Upgrades implements AutoCloseable {
+
+  public static final String ROUTE = "ha/upgrade";
+
+  private static final Logger LOG = LoggerFactory.getLogger(Upgrades.class);
+
+  private static final String NO_STORE = "DCS is not accessible";
+  private static final Duration REVIEW = Duration.ofMinutes(1);
+  private static final Duration MEMBER_CALL = Duration.ofSeconds(10);
+  private static final Duration WITHOUT_PROGRESS = Duration.ofMinutes(30);
+
+  /** The agent gets no event when its server has become the primary. */
+  private static final Duration BETWEEN_LOOKS = Duration.ofMillis(500);
+
+  private static final int WRITES = 5;
+
+  /** The calls to this agent's own node, as {@code HaNode} has them. */
+  public record Node(
+      Supplier<NodeStatus> status,
+      Supplier<CompletionStage<NodeStatus>> reread,
+      Supplier<CompletionStage<?>> nextConfigChange,
+      Function<Command, CompletionStage<CommandResult>> submit,
+      Supplier<Optional<Steps>> upgradeSteps) {}
+
+  private final Node node;
+  private final Peers peers;
+  private final Roster roster;
+  private final Ticker ticker;
+
+  private volatile Map<String, Object> rehearsal = Map.of();
+
+  // Guarded by this.
+  private Optional<Thread> rehearsing = Optional.empty();
+  private Optional<Thread> analyzing = Optional.empty();
+  private boolean closed;
+
+  public Upgrades(Node node, Peers peers, Roster roster, Ticker ticker) {
+    this.node = node;
+    this.peers = peers;
+    this.roster = roster;
+    this.ticker = ticker;
+  }
+
+  /**
+   * Until {@link #close}, makes the statistics whenever this member leads an upgraded cluster that
+   * lacks them.
+   */
+  public synchronized void watch() {
+    if (!closed) {
+      CompletionStage<?> change = node.nextConfigChange().get();
+      if (analyzing.isEmpty() && mayLackStatistics()) {
+        analyzing = Optional.of(start("upgrade-statistics", this::analyze));
+      }
+      change.whenComplete((any, failure) -> watch());
+    }
+  }
+
+  /**
+   * On the leader: begins the rehearsal, and after it the run. If accepted, the text is their id.
+   */
+  public synchronized CommandResult begin(UpgradeRequest request) {
+    NodeStatus status = node.status().get();
+    OptionalInt version = status.report().map(ResourceReport::version).orElse(OptionalInt.empty());
+    if (closed || status.view().isEmpty()) {
+      return CommandResult.notBegun(closed ? "the agent is stopping" : NO_STORE);
+    }
+    if (!status.leading() || version.isEmpty()) {
+      return CommandResult.notBegun(status.name() + " is not the running leader");
+    }
+    if ("running".equals(rehearsal.get("state"))) {
+      return new CommandResult(Outcome.CONFLICT, "another upgrade is being rehearsed");
+    }
+    Attempt attempt =
+        new Attempt(
+            request,
+            request.plan(
+                status.view().get(),
+                status.name(),
+                version.getAsInt() / 10_000,
+                ticker.wallClock()));
+    attempt.publish("running");
+    rehearsing = Optional.of(start("upgrade-rehearsal", attempt::make));
+    return CommandResult.accepted(Long.toString(attempt.id));
+  }
+
+  /**
+   * This agent's last rehearsal, the stored run, the own mark, and the WAL that a return would
+   * lose.
+   */
+  public Map<String, Object> progress() {
+    Map<String, Object> json = new LinkedHashMap<>();
+    if (!rehearsal.isEmpty()) {
+      json.put("rehearsal", rehearsal);
+    }
+    NodeStatus status = node.status().get();
+    Optional<UpgradeRun> run = status.view().flatMap(UpgradeRun::of);
+    run.ifPresent(it -> json.put("run", it.encode()));
+    status
+        .report()
+        .filter(report -> report.systemId().isPresent())
+        .flatMap(UpgradeMark::of)
+        .ifPresent(mark -> json.put("mark", mark.text()));
+    if (run.isPresent() && run.get().phase() == Phase.OPEN) {
+      long own = status.report().flatMap(ResourceReport::position).map(Position::offset).orElse(0L);
+      long latest = Math.max(own, status.view().orElseThrow().status().position());
+      json.put("bytes_since", Math.max(0, latest - run.get().opening().bytes()));
+    }
+    return json;
+  }
+
+  /** Gives the way back up. Blocks for a few calls to the store. */
+  public CommandResult finish() {
+    return change(UpgradeChange::finish);
+  }
+
+  /** Returns to the old version. Blocks for a few calls to the store and to the spare. */
+  public CommandResult back() {
+    return change(view -> UpgradeChange.back(view, markOfSpare(view)));
+  }
+
+  private Optional<UpgradeMark> markOfSpare(ClusterView view) {
+    return UpgradeRun.of(view)
+        .filter(UpgradeRun::isNewInForce)
+        .flatMap(UpgradeRun::spare)
+        .flatMap(view::member)
+        .map(spare -> peers.call(spare, Peers.Request.get(ROUTE, MEMBER_CALL)).join())
+        .flatMap(reply -> UpgradeMark.parse(String.valueOf(reply.document().get("mark"))));
+  }
+
+  /** What this member lacks for that version. Blocks for about a minute at most. */
+  public Map<String, Object> review(int version) {
+    Review review;
+    try {
+      boolean leftOver =
+          node.status()
+              .get()
+              .report()
+              .flatMap(UpgradeMark::of)
+              .filter(mark -> mark.stage() != UpgradeMark.Stage.PREPARED)
+              .isPresent();
+      review =
+          leftOver
+              ? refusal("it has yet to remove what the last upgrade has left; see its log")
+              : steps().review(order(0, version), new SideTask(ticker, REVIEW));
+    } catch (ResourceException | TaskCancelled e) {
+      review = refusal(e.getMessage());
+    }
+    return Map.of("refusals", review.refusals(), "notes", review.notes());
+  }
+
+  private static Review refusal(String why) {
+    return new Review(List.of(why), List.of());
+  }
+
+  /** Writes what a replica needs of this leader. Blocks until all is written. */
+  public void send(long id, OutputStream to) throws IOException {
+    NodeStatus status = node.status().get();
+    UpgradeRun run =
+        status
+            .view()
+            .flatMap(UpgradeRun::of)
+            .filter(
+                it ->
+                    it.id() == id
+                        && it.phase().isBeforeCommit()
+                        && it.leader().equals(status.name()))
+            .orElseThrow(() -> new IOException(status.name() + " has no files of upgrade " + id));
+    try {
+      steps().send(order(id, run.to()), to, new SideTask(ticker, WITHOUT_PROGRESS));
+    } catch (ResourceException | TaskCancelled e) {
+      throw new IOException(e.getMessage(), e);
+    }
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    rehearsing.ifPresent(Thread::interrupt);
+    analyzing.ifPresent(Thread::interrupt);
+  }
+
+  /** Decides anew after a conflict or a lost answer. The node's stages end in bounded time. */
+  private CommandResult change(Function<ClusterView, UpgradeChange> decide) {
+    CommandResult result = CommandResult.notBegun(NO_STORE);
+    for (int i = 0; i < WRITES; i++) {
+      ClusterView view = reread().orElse(null);
+      if (view == null) {
+        break;
+      }
+      UpgradeChange change = decide.apply(view);
+      if (change instanceof UpgradeChange.Refused refused) {
+        return new CommandResult(Outcome.CONFLICT, String.join("\n", refused.reasons()));
+      }
+      UpgradeRun run = ((UpgradeChange.To) change).run();
+      Versioned config = view.config().orElseThrow();
+      CommandResult written =
+          node.submit()
+              .apply(new Command.SwapConfig(config.version(), run.into(config.value())))
+              .toCompletableFuture()
+              .join();
+      if (written.outcome() == Outcome.DONE) {
+        reread();
+        return CommandResult.done(run.summary());
+      }
+      result = result.outcome() == Outcome.UNKNOWN ? result : written;
+    }
+    return result;
+  }
+
+  private Optional<ClusterView> reread() {
+    return node.reread().get().toCompletableFuture().join().view();
+  }
+
+  private boolean mayLackStatistics() {
+    return node.status()
+        .get()
+        .view()
+        .flatMap(UpgradeRun::stored)
+        .filter(run -> run.isNewInForce() && !run.analyzed())
+        .isPresent();
+  }
+
+  private synchronized boolean keepsAnalyzing() {
+    boolean goesOn = !closed && (node.status().get().view().isEmpty() || mayLackStatistics());
+    analyzing = analyzing.filter(any -> goesOn);
+    return goesOn;
+  }
+
+  private void analyze() {
+    try {
+      while (keepsAnalyzing()) {
+        runAsPrimary().ifPresent(this::makeStatistics);
+        Thread.sleep(BETWEEN_LOOKS.toMillis());
+      }
+    } catch (InterruptedException closing) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private Optional<UpgradeRun> runAsPrimary() {
+    NodeStatus status = node.status().get();
+    return status
+        .view()
+        .filter(
+            any ->
+                status.leading()
+                    && status.role() == Role.PRIMARY
+                    && status.state() == RunState.RUNNING)
+        .flatMap(UpgradeRun::of)
+        .filter(UpgradeRun::isNewInForce);
+  }
+
+  private void makeStatistics(UpgradeRun run) {
+    List<String> notes = new ArrayList<>();
+    try {
+      notes.addAll(
+          steps().afterwards(order(run.id(), run.to()), new SideTask(ticker, WITHOUT_PROGRESS)));
+    } catch (ResourceException | TaskCancelled | RuntimeException e) {
+      notes.add(
+          "the statistics were not made; run vacuumdb --all --analyze-in-stages: "
+              + e.getMessage());
+    }
+    // Otherwise the next primary does the work again.
+    if (!Thread.currentThread().isInterrupted() && runAsPrimary().isPresent()) {
+      notes.forEach(note -> LOG.warn("major upgrade: {}", note));
+      change(view -> UpgradeChange.analyzed(view, run.id(), notes));
+    }
+  }
+
+  private Steps steps() throws ResourceException {
+    return node.upgradeSteps()
+        .get()
+        .orElseThrow(() -> new ResourceException("its resource cannot be upgraded", null, false));
+  }
+
+  private Order order(long id, int version) {
+    return new Order(id, version, node.status().get().config().text());
+  }
+
+  private static Thread start(String name, Runnable work) {
+    Thread thread = new Thread(work, name);
+    thread.setDaemon(true);
+    thread.start();
+    return thread;
+  }
+
+  /** Everything before the run is stored; for one thread. Nothing has stopped if it is cut off. */
+  private final class Attempt {
+    private final UpgradeRequest request;
+    private final long id;
+    private final List<String> refusals = new ArrayList<>();
+    private final List<String> notes = new ArrayList<>();
+    private UpgradeRun run;
+    private Duration rehearsed = Duration.ZERO;
+
+    Attempt(UpgradeRequest request, UpgradeRun run) {
+      this.request = request;
+      this.run = run;
+      this.id = run.id();
+    }
+
+    void make() {
+      String state = "refused";
+      try {
+        reread().ifPresentOrElse(this::reviewAll, () -> refusals.add(NO_STORE));
+        if (refusals.isEmpty()) {
+          rehearsed = steps().rehearse(order(id, run.to()), new SideTask(ticker, WITHOUT_PROGRESS));
+          state = request.checkOnly() ? "passed" : store();
+        }
+      } catch (ResourceException | TaskCancelled e) {
+        refusals.add(e.getMessage());
+      } catch (RuntimeException e) {
+        LOG.error("the rehearsal of a major upgrade failed unexpectedly", e);
+        refusals.add(e.toString());
+      } finally {
+        publish(state);
+      }
+    }
+
+    private void reviewAll(ClusterView view) {
+      run = request.plan(view, run.leader(), run.from(), ticker.wallClock()).withId(id);
+      refusals.addAll(request.refusals(run, view));
+      if (!refusals.isEmpty()) {
+        return;
+      }
+      roster.note(view);
+      roster
+          .missing()
+          .forEach(member -> notes.add(member.name() + " is away, and is cloned when it returns"));
+      Peers.Request question =
+          Peers.Request.post(
+              ROUTE + "/review",
+              Json.compact(Map.of("version", run.to())),
+              REVIEW.plus(MEMBER_CALL));
+      peers.callAll(view.members().values(), question).join().forEach(this::note);
+    }
+
+    private void note(NodeName member, Reply reply) {
+      Json.asArray(reply.document().get("refusals"))
+          .orElseGet(() -> List.of(whyNoReview(reply)))
+          .forEach(line -> refusals.add(member + ": " + line));
+      Json.asArray(reply.document().get("notes"))
+          .orElse(List.of())
+          .forEach(line -> notes.add(member + ": " + line));
+    }
+
+    private String whyNoReview(Reply reply) {
+      return switch (reply.code().orElse(0)) {
+        case 0 -> reply.failure();
+        case 200, 404, 405, 501 -> "its agent is too old for a major upgrade; update it first";
+        default ->
+            "it answers the leader with HTTP "
+                + reply.code().getAsInt()
+                + "; check restapi's authentication and allowlist";
+      };
+    }
+
+    private String store() throws ResourceException, TaskCancelled {
+      publish("running");
+      SideTask task = new SideTask(ticker, WITHOUT_PROGRESS);
+      steps().prepare(order(id, run.to()), task);
+      task.checkCancelled();
+      CommandResult result =
+          change(
+              view ->
+                  UpgradeChange.begin(
+                      view, request, run.withPatience(UpgradeRequest.patience(rehearsed))));
+      if (result.outcome() == Outcome.DONE) {
+        return "passed";
+      }
+      refusals.addAll(result.text().lines().toList());
+      return result.outcome() == Outcome.UNKNOWN ? "unknown" : "refused";
+    }
+
+    void publish(String state) {
+      Map<String, Object> json = new LinkedHashMap<>(run.encode());
+      json.keySet().retainAll(Set.of("id", "from", "to", "spare"));
+      json.put("replicas", run.replicas().stream().map(NodeName::value).toList());
+      json.put("state", state);
+      json.put("refusals", List.copyOf(refusals));
+      json.put("notes", List.copyOf(notes));
+      if (!rehearsed.isZero()) {
+        json.put("estimate_seconds", UpgradeRequest.estimate(rehearsed).toSeconds());
+      }
+      rehearsal = Collections.unmodifiableMap(json);
+    }
+  }
+}

@@ -1,0 +1,138 @@
+package io.matriarch.core.internal.election;
+
+import io.matriarch.core.internal.plan.TaskSpec;
+import io.matriarch.core.internal.state.SeenUpgrade;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.UpgradeMark;
+import io.matriarch.core.upgrade.UpgradeRun;
+import io.matriarch.core.upgrade.UpgradeRun.Phase;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Where a node stands in a major upgrade, by the last view, also if the store is away since. */
+public final class UpgradeStanding {
+
+  /**
+   * Upgraded replicas start together with the primary, so they take longer than after a promotion.
+   */
+  private static final Duration FIRST_STREAM = Duration.ofSeconds(30);
+
+  private UpgradeStanding() {}
+
+  /** The stored run, if it fits the cluster. */
+  public static Optional<UpgradeRun> run(Situation s) {
+    return seen(s)
+        .map(SeenUpgrade::run)
+        .filter(run -> run.fits(s.state().store().view().orElseThrow()));
+  }
+
+  public static Optional<UpgradeMark> mark(Situation s) {
+    return s.report().flatMap(UpgradeMark::of);
+  }
+
+  /** The own disk is at this stage of this run. */
+  public static boolean isAt(Situation s, UpgradeRun run, UpgradeMark.Stage stage) {
+    return mark(s).filter(mark -> mark.run() == run.id() && mark.stage() == stage).isPresent();
+  }
+
+  public static boolean standsStill(Situation s) {
+    return run(s).filter(run -> run.phase().standsStill() && !hasOpened(s, run)).isPresent();
+  }
+
+  /** A server runs on the new version, so the stored phase is from a late read or a restore. */
+  public static boolean hasOpened(Situation s, UpgradeRun run) {
+    return run.phase() == Phase.COMMITTED
+        && s.dataOfThisCluster()
+        && s.report()
+            .filter(report -> report.running().alive())
+            .flatMap(ResourceReport::systemId)
+            .equals(Optional.of(run.newSystemId()));
+  }
+
+  /** The data is not the cluster's, and an upgrade explains that. */
+  public static boolean hasOtherVersion(Situation s) {
+    boolean explained =
+        mark(s).isPresent()
+            || seen(s)
+                .flatMap(
+                    seen -> s.report().flatMap(ResourceReport::systemId).filter(seen.run()::knows))
+                .isPresent();
+    return explained && s.state().store().view().isPresent() && !s.dataOfThisCluster();
+  }
+
+  /** The data waits for an operator: nobody is to keep WAL for it, or to count on it. */
+  public static boolean isSetAside(Situation s) {
+    return hasOtherVersion(s) && run(s).map(run -> run.keepsSpare(s.self())).orElse(true);
+  }
+
+  /** The first commits on the new version wait for this member, though it does not stream yet. */
+  public static boolean awaitsFirstStream(Situation s, NodeName member) {
+    return run(s)
+        .filter(run -> run.phase() == Phase.OPEN && run.leader().equals(s.self()))
+        .filter(run -> run.synchronous().contains(member) && s.state().sync().required() == 0)
+        .filter(run -> !hasLasted(s, FIRST_STREAM))
+        .isPresent();
+  }
+
+  /**
+   * The run has vanished, and this former primary has not activated its new copy. A replica cannot
+   * tell that from a store that was restored long after the commit.
+   */
+  public static boolean mayDismiss(Situation s) {
+    return mark(s)
+            .filter(
+                mark ->
+                    mark.stage() == UpgradeMark.Stage.HELD
+                        || mark.stage() == UpgradeMark.Stage.CONVERTED)
+            .filter(
+                mark ->
+                    s.state()
+                        .store()
+                        .documents()
+                        .upgrade()
+                        .filter(seen -> seen.run().id() >= mark.run())
+                        .isEmpty())
+            .isPresent()
+        && s.initialized()
+        && s.report()
+            .filter(report -> report.role() == Role.PRIMARY)
+            .flatMap(ResourceReport::systemId)
+            .equals(s.initialize());
+  }
+
+  /** This node has the data that the cluster goes on with. */
+  public static boolean maySettle(Situation s, UpgradeRun run) {
+    boolean chosen =
+        run.phase() == Phase.RETURNING
+            ? run.keepsSpare(s.self()) && isAt(s, run, UpgradeMark.Stage.HELD)
+            : run.phase() == Phase.COMMITTED
+                && isAt(s, run, UpgradeMark.Stage.ACTIVE)
+                && (run.leader().equals(s.self()) || !s.state().settings().tags().nofailover());
+    return chosen
+        && s.report()
+            .filter(report -> !report.running().alive())
+            .flatMap(ResourceReport::systemId)
+            .equals(Optional.of(run.systemIdInForce()));
+  }
+
+  /** The stored phase has been known here for this long. */
+  public static boolean hasLasted(Situation s, Duration time) {
+    return seen(s).filter(seen -> s.reached(seen.since().plus(time))).isPresent();
+  }
+
+  /** Why the last task has failed, if it did in the stored phase. */
+  public static Optional<String> failure(Situation s) {
+    return s.state()
+        .tasks()
+        .failures()
+        .filter(last -> last.of(TaskSpec.Upgrade.class) || last.of(TaskSpec.Stop.class))
+        .filter(last -> seen(s).filter(seen -> last.at().hasReached(seen.since())).isPresent())
+        .map(last -> String.valueOf(last.message()));
+  }
+
+  private static Optional<SeenUpgrade> seen(Situation s) {
+    return s.state().store().documents().upgrade();
+  }
+}

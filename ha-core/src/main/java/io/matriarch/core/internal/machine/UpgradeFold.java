@@ -1,0 +1,65 @@
+package io.matriarch.core.internal.machine;
+
+import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.UpgradeStanding;
+import io.matriarch.core.internal.maintenance.UpgradeWriter;
+import io.matriarch.core.internal.plan.TaskSpec;
+import io.matriarch.core.internal.state.LeaseState;
+import io.matriarch.core.internal.state.Returning;
+import io.matriarch.core.model.LeaderBeacon;
+import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.upgrade.UpgradeRun;
+import java.util.Optional;
+
+/** Keeps what a node remembers, and what it has under way, in line with a major upgrade. */
+final class UpgradeFold {
+
+  private UpgradeFold() {}
+
+  static void update(Draft draft) {
+    Situation s = draft.situation();
+    if (draft.tasks.running().filter(task -> isOvertaken(task.spec(), s)).isPresent()) {
+      PlanExecutor.cancel(draft, "the major upgrade has moved on");
+    }
+    if (!UpgradeStanding.standsStill(s)) {
+      return;
+    }
+    // A server that is stopped on purpose does not use up primary_start_timeout.
+    draft.health = draft.health.withStartFailingSince(Optional.empty());
+    if (draft.config.paused() && draft.switchover.returning().isEmpty()) {
+      // A pause that began meanwhile must not leave the servers stopped.
+      draft.switchover =
+          draft.switchover.withReturning(
+              Optional.of(new Returning(draft.now, Optional.empty(), false)));
+    }
+    Optional<LeaderBeacon> wanted = UpgradeWriter.beacon(s);
+    if (wanted.isPresent()
+        && draft.lease instanceof LeaseState.Held held
+        && !held.published().withFailsafe(Optional.empty()).equals(wanted.get())) {
+      draft.lease = held.renewingAt(draft.now);
+    }
+  }
+
+  private static boolean isOvertaken(TaskSpec spec, Situation s) {
+    if (spec instanceof TaskSpec.Upgrade task) {
+      return task.work().isBeforeCommit()
+          && UpgradeStanding.run(s)
+              .filter(run -> run.id() == task.order().run() && run.phase().isBeforeCommit())
+              .isEmpty();
+    }
+    return !(spec instanceof TaskSpec.Stop)
+        && UpgradeStanding.run(s)
+            .filter(run -> run.phase() == UpgradeRun.Phase.RETURNING)
+            .isPresent();
+  }
+
+  /** Timelines of one version mean nothing in the other. */
+  static void reported(Draft draft, ResourceReport report) {
+    if (draft.store.documents().upgrade().isPresent()
+        && !draft.resource.report().flatMap(ResourceReport::systemId).equals(report.systemId())) {
+      draft.resource = draft.resource.judged(Optional.empty());
+      draft.sync = draft.sync.withForcedTimeline(0);
+      draft.leadership = draft.leadership.withPromotion(Optional.empty());
+    }
+  }
+}

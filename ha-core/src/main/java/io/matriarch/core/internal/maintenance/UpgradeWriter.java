@@ -1,0 +1,237 @@
+package io.matriarch.core.internal.maintenance;
+
+import static io.matriarch.core.internal.election.UpgradeStanding.isAt;
+
+import io.matriarch.core.config.SynchronousReplication;
+import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.internal.election.Identity;
+import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.UpgradeStanding;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.LeaderBeacon;
+import io.matriarch.core.model.Lsn;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Position;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.model.Versioned;
+import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.UpgradeMark;
+import io.matriarch.core.resource.UpgradeMark.Stage;
+import io.matriarch.core.store.Expected;
+import io.matriarch.core.store.StoreDocument;
+import io.matriarch.core.upgrade.UpgradeRequest;
+import io.matriarch.core.upgrade.UpgradeRun;
+import io.matriarch.core.upgrade.UpgradeRun.Phase;
+import io.matriarch.core.wire.SyncCodec;
+import io.matriarch.core.wire.SyncCodec.Sync;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * Decides what this node writes into the store for a major upgrade. Each write expects the version
+ * that was read, and only a later read tells what became of it.
+ */
+public final class UpgradeWriter implements WritePlanner {
+
+  private static final String NO_HISTORY = "[]";
+
+  @Override
+  public Optional<Write> plan(Situation s) {
+    if (s.view().isEmpty() || !s.state().store().documents().configUsable()) {
+      return Optional.empty();
+    }
+    if (UpgradeStanding.mayDismiss(s)) {
+      long id = UpgradeStanding.mark(s).orElseThrow().run();
+      return Optional.of(
+          store(
+              s,
+              UpgradeRun.begun(id, 0, 0, s.self(), s.initialize().orElseThrow())
+                  .abandoned("it was removed from the dynamic configuration")));
+    }
+    UpgradeRun run = UpgradeStanding.run(s).filter(it -> it.phase().standsStill()).orElse(null);
+    if (run == null || Identity.nameIsTaken(s)) {
+      return Optional.empty();
+    }
+    if (run.phase().isBeforeCommit()) {
+      return beforeCommit(s, run).map(next -> store(s, next));
+    }
+    if (UpgradeStanding.hasOpened(s, run)) {
+      return Optional.of(store(s, run.withPhase(Phase.OPEN)));
+    }
+    return beacon(s).isPresent() && isIdle(s) ? settle(s, run) : Optional.empty();
+  }
+
+  private static Optional<UpgradeRun> beforeCommit(Situation s, UpgradeRun run) {
+    boolean leads = run.leader().equals(s.self());
+    if (leads
+        ? s.lease().isEmpty()
+        : s.leader().filter(lock -> lock.holder().equals(run.leader())).isEmpty()) {
+      return Optional.of(
+          run.abandoned(run.leader() + " lost the leader lock, or its agent was restarted"));
+    }
+    if (!isIdle(s)) {
+      return Optional.empty();
+    }
+    Optional<String> failure = UpgradeStanding.failure(s);
+    if (leads) {
+      return failure.map(why -> run.abandoned(s.self() + ": " + why)).or(() -> advance(s, run));
+    }
+    if (!run.awaited().contains(s.self())) {
+      return Optional.empty();
+    }
+    if (run.keepsSpare(s.self())) {
+      return isAt(s, run, Stage.HELD)
+          ? Optional.of(run.readyOn(s.self()))
+          : failure.map(why -> run.abandoned("the spare " + s.self() + " failed: " + why));
+    }
+    return UpgradeStanding.mark(s)
+            .equals(Optional.of(new UpgradeMark(run.id(), Stage.CONVERTED, run.newSystemId())))
+        ? Optional.of(run.readyOn(s.self()))
+        : failure.map(why -> run.failedOn(s.self(), why));
+  }
+
+  private static Optional<UpgradeRun> advance(Situation s, UpgradeRun run) {
+    ResourceReport report = s.report().orElseThrow();
+    if (report.running().alive()) {
+      return Optional.of(run.abandoned(s.self() + " was started meanwhile"))
+          .filter(any -> run.phase() != Phase.STOPPING);
+    }
+    if (run.phase() == Phase.STOPPING) {
+      return Optional.of(
+          report
+              .position()
+              .filter(any -> report.cleanShutdown() && report.role() == Role.PRIMARY)
+              .map(end -> run.withEnd(end).withPhase(Phase.CONVERTING))
+              .orElseGet(() -> run.abandoned(s.self() + " did not stop cleanly")));
+    }
+    if (!isAt(s, run, Stage.CONVERTED)) {
+      return Optional.of(run.abandoned(s.self() + " has lost its new copy"))
+          .filter(any -> run.phase() == Phase.LINKING);
+    }
+    if (run.phase() == Phase.CONVERTING) {
+      return Optional.of(
+          run.withNewSystemId(UpgradeStanding.mark(s).orElseThrow().systemId())
+              .withPhase(Phase.LINKING));
+    }
+    return run.awaited().isEmpty() || UpgradeStanding.hasLasted(s, run.patience())
+        ? Optional.of(commit(s, run))
+        : Optional.empty();
+  }
+
+  private static UpgradeRun commit(Situation s, UpgradeRun linked) {
+    String silent = "did not report within " + linked.patience().toSeconds() + " s";
+    UpgradeRun run = linked;
+    for (NodeName late : linked.awaited()) {
+      if (run.keepsSpare(late)) {
+        return run.abandoned("the spare " + late + " " + silent);
+      }
+      run = run.failedOn(late, silent);
+    }
+    SynchronousReplication wanted = s.state().config().synchronous();
+    List<NodeName> standbys =
+        run.replicas().stream()
+            .filter(run::hasConverted)
+            .flatMap(name -> s.member(name).stream())
+            .filter(UpgradeRequest::mayConfirm)
+            .sorted(Comparator.comparing(member -> member.tags().nofailover()))
+            .limit(wanted.mode() == Mode.OFF ? 0 : wanted.standbys())
+            .map(MemberRecord::name)
+            .toList();
+    if (standbys.isEmpty() && run.needsStandby(s.state().config())) {
+      return run.abandoned(
+          "no synchronous standby was upgraded"
+              + run.failed().entrySet().stream()
+                  .map(each -> "; " + each.getKey() + ": " + each.getValue())
+                  .collect(Collectors.joining()));
+    }
+    return run.withSynchronous(standbys).withPhase(Phase.COMMITTED);
+  }
+
+  /**
+   * What this leader publishes in place of the other version's LSNs, while it rewrites the store.
+   */
+  public static Optional<LeaderBeacon> beacon(Situation s) {
+    return UpgradeStanding.run(s)
+        .filter(run -> UpgradeStanding.maySettle(s, run) && s.lease().isPresent())
+        .map(
+            run ->
+                LeaderBeacon.EMPTY
+                    .withPosition(run.end().offset())
+                    .withRequired(
+                        Optional.of(run.isNewInForce() ? new Position(0, 0) : run.end()),
+                        List.of()));
+  }
+
+  /** The store does not show that beacon yet. */
+  public static boolean awaitsBeacon(Situation s) {
+    return beacon(s)
+        .flatMap(
+            wanted ->
+                s.view()
+                    .filter(view -> !view.status().withFailsafe(Optional.empty()).equals(wanted)))
+        .isPresent();
+  }
+
+  /** The next document that still speaks of the other version, and at last the next phase. */
+  private static Optional<Write> settle(Situation s, UpgradeRun run) {
+    ClusterView view = s.view().orElseThrow();
+    if (view.history().filter(history -> !history.value().equals(NO_HISTORY)).isPresent()) {
+      return Optional.of(
+          new Write.Document(new StoreDocument.History(NO_HISTORY), as(view.history())));
+    }
+    Optional<Sync> sync = firstSync(s, run);
+    if (s.state().capabilities().synchronous()
+        && !sync.equals(s.state().store().documents().sync())) {
+      return Optional.of(new Write.Sync(sync.map(SyncCodec::encode), as(view.sync())));
+    }
+    Versioned identity = view.initialize().orElseThrow();
+    if (!identity.value().equals(run.systemIdInForce())
+        || identity.version().equals(run.voided())) {
+      return Optional.of(
+          new Write.Document(
+              new StoreDocument.Initialize(run.systemIdInForce()), as(view.initialize())));
+    }
+    Lsn opening = new Lsn(s.position().orElse(run.end()).offset());
+    return awaitsBeacon(s)
+        ? Optional.empty()
+        : Optional.of(
+            store(
+                s,
+                run.isNewInForce()
+                    ? run.withPhase(Phase.OPEN).withOpening(opening)
+                    : run.withPhase(Phase.RETURNED)));
+  }
+
+  /** It has no epoch, since new copies have no names yet. The leader adds one once it runs. */
+  private static Optional<Sync> firstSync(Situation s, UpgradeRun run) {
+    List<String> standbys =
+        run.synchronous().stream()
+            .filter(name -> run.isNewInForce() && !name.equals(s.self()))
+            .map(NodeName::value)
+            .sorted()
+            .toList();
+    return Optional.of(new Sync(s.self().value(), standbys, 0))
+        .filter(any -> s.state().config().synchronous().mode() != Mode.OFF);
+  }
+
+  /** The report shows what the last task has left. */
+  private static boolean isIdle(Situation s) {
+    return s.report().isPresent()
+        && s.state().tasks().running().isEmpty()
+        && s.state().resource().barrier().isEmpty();
+  }
+
+  private static Write store(Situation s, UpgradeRun run) {
+    Optional<Versioned> config = s.view().orElseThrow().config();
+    return new Write.Document(
+        new StoreDocument.Config(run.into(config.orElseThrow().value())), as(config));
+  }
+
+  private static Expected as(Optional<Versioned> read) {
+    return read.<Expected>map(document -> new Expected.Version(document.version()))
+        .orElse(Expected.ABSENT);
+  }
+}

@@ -1,0 +1,244 @@
+package io.matriarch.core.internal.policy;
+
+import static io.matriarch.core.internal.election.UpgradeStanding.isAt;
+
+import io.matriarch.core.config.SynchronousReplication;
+import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.UpgradeStanding;
+import io.matriarch.core.internal.plan.Intent;
+import io.matriarch.core.internal.plan.LeaseGoal;
+import io.matriarch.core.internal.plan.Plan;
+import io.matriarch.core.internal.plan.TaskSpec;
+import io.matriarch.core.internal.plan.TaskSpec.Upgrade.Work;
+import io.matriarch.core.model.Lsn;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.model.SyncStandbys;
+import io.matriarch.core.resource.StopMode;
+import io.matriarch.core.resource.UpgradableResource;
+import io.matriarch.core.resource.UpgradeMark;
+import io.matriarch.core.resource.UpgradeMark.Stage;
+import io.matriarch.core.upgrade.UpgradeRun;
+import io.matriarch.core.upgrade.UpgradeRun.Phase;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Decides what a major upgrade needs of this node's data and lease. */
+public final class UpgradeTasks {
+
+  private static final String PREFIX = "major upgrade: ";
+  private static final Duration TIDY_AGAIN = Duration.ofMinutes(5);
+
+  private final Situation s;
+  private final Optional<UpgradeRun> stored;
+  private final Optional<UpgradeMark> mark;
+
+  private UpgradeTasks(Situation s) {
+    this.s = s;
+    this.stored = UpgradeStanding.run(s);
+    this.mark = UpgradeStanding.mark(s);
+  }
+
+  /** Empty if the ordinary rules decide. */
+  public static Optional<Plan> next(Situation s) {
+    return s.report().isEmpty() ? Optional.empty() : new UpgradeTasks(s).next();
+  }
+
+  private Optional<Plan> next() {
+    if (has(Stage.ACTIVATING) || stored.filter(this::isToActivate).isPresent()) {
+      return Optional.of(activate());
+    }
+    if (UpgradeStanding.standsStill(s)) {
+      UpgradeRun run = stored.orElseThrow();
+      return Optional.of(run.phase().isBeforeCommit() ? beforeCommit(run) : settle(run));
+    }
+    if (UpgradeStanding.hasOtherVersion(s)) {
+      return Optional.of(replaceData());
+    }
+    if (has(Stage.HELD) || has(Stage.CONVERTED)) {
+      return Optional.of(isReleased() ? removeMark() : standAside());
+    }
+    return isToTidy() ? Optional.of(removeMark()) : Optional.empty();
+  }
+
+  private Plan beforeCommit(UpgradeRun run) {
+    if (UpgradeStanding.failure(s).isPresent()) {
+      return hold("reporting a failure");
+    }
+    if (run.leader().equals(s.self())) {
+      return s.lease().isPresent() ? lead(run) : hold("giving up, since I do not hold the lock");
+    }
+    if (run.phase() == Phase.STOPPING
+        || !run.awaited().contains(s.self())
+        || isAt(s, run, Stage.CONVERTED)) {
+      return hold("waiting for " + run.leader());
+    }
+    if (mark.filter(own -> own.run() < run.id()).isPresent()) {
+      return removeMark();
+    }
+    if (!isAt(s, run, Stage.HELD)) {
+      return work(Work.STOP_AT_END);
+    }
+    return run.phase() == Phase.LINKING && !run.keepsSpare(s.self())
+        ? work(Work.RECEIVE)
+        : hold("waiting for " + run.leader());
+  }
+
+  private Plan lead(UpgradeRun run) {
+    if (run.phase() == Phase.STOPPING && mayRun()) {
+      return task(
+          new TaskSpec.Stop(StopMode.GRACEFUL, false, Optional.empty(), run.awaited()),
+          "stopping the primary");
+    }
+    return run.phase() == Phase.CONVERTING && !isAt(s, run, Stage.CONVERTED)
+        ? work(Work.CONVERT)
+        : hold("waiting for the replicas");
+  }
+
+  private boolean isToActivate(UpgradeRun run) {
+    return run.isNewInForce()
+        && run.hasConverted(s.self())
+        && isAt(s, run, Stage.CONVERTED)
+        && !isRebuildOrdered();
+  }
+
+  private Plan activate() {
+    if (s.state().store().view().isEmpty()) {
+      return hold("waiting for the store");
+    }
+    boolean failed = UpgradeStanding.failure(s).isPresent() && s.lease().isPresent();
+    return failed ? release() : work(Work.ACTIVATE);
+  }
+
+  /** The version has changed, and a member that has it needs the lock to rewrite the store. */
+  private Plan settle(UpgradeRun run) {
+    if (mayRun()) {
+      return stop();
+    }
+    if (!UpgradeStanding.maySettle(s, run)) {
+      return s.lease().isPresent()
+          ? release()
+          : hold("waiting for a leader on version " + run.versionInForce());
+    }
+    return s.lease().isEmpty() && s.view().isPresent() && s.otherLeader().isEmpty()
+        ? Plan.hold(LeaseGoal.CLAIM, PREFIX + "claiming the leader lock")
+        : hold("the leader rewrites the store for version " + run.versionInForce());
+  }
+
+  private Plan replaceData() {
+    if (mayRun() || s.lease().isPresent() || !isReleased()) {
+      return standAside();
+    }
+    if (s.source().isEmpty() || (s.state().leftAlone() && !isRebuildOrdered())) {
+      return hold(
+          "my data has another version; waiting for a leader to clone from, outside a pause");
+    }
+    return mark.isPresent()
+        ? removeMark()
+        : task(
+            new TaskSpec.Reinitialize(s.leaderRequest(), isRebuildOrdered()),
+            "my data has another version; cloning " + s.leaderName());
+  }
+
+  /** The store or an operator says that the upgrade does not need this node's data. */
+  private boolean isReleased() {
+    return stored
+        .filter(run -> mark.filter(own -> own.run() > run.id()).isEmpty())
+        .map(run -> !run.keepsSpare(s.self()))
+        .orElseGet(this::isRebuildOrdered);
+  }
+
+  private Plan standAside() {
+    if (mayRun()) {
+      return stop();
+    }
+    if (s.lease().isPresent() && !UpgradeStanding.mayDismiss(s)) {
+      return release();
+    }
+    if (s.view().isEmpty()) {
+      return hold("waiting for the store");
+    }
+    return hold(
+        stored
+            .filter(run -> run.keepsSpare(s.self()))
+            .map(run -> "I keep version " + run.from() + " as the way back")
+            .orElse(
+                "the store does not know the upgrade that my data is part of; put the store's keys back, or reinitialize me"));
+  }
+
+  /** Leftovers never delay a start or an election. */
+  private boolean isToTidy() {
+    return mark.flatMap(
+                own -> stored.filter(run -> run.phase().hasEnded() && run.id() >= own.run()))
+            .isPresent()
+        && (s.source().isPresent() || (s.lease().isPresent() && s.running(Role.PRIMARY)))
+        && s.state()
+            .tasks()
+            .failures()
+            .filter(last -> !s.reached(last.at().plus(TIDY_AGAIN)))
+            .isEmpty();
+  }
+
+  private boolean has(Stage stage) {
+    return mark.filter(own -> own.stage() == stage).isPresent();
+  }
+
+  private boolean isRebuildOrdered() {
+    return s.state().requests().rebuild().isPresent() && s.source().isPresent();
+  }
+
+  private boolean mayRun() {
+    return s.report().orElseThrow().running().alive() || s.state().resource().mayWrite();
+  }
+
+  /** A leader that cannot restore its old copy leaves the lock to the replicas. */
+  private Plan removeMark() {
+    boolean stuck = !mayRun() && s.lease().isPresent() && UpgradeStanding.failure(s).isPresent();
+    return stuck ? release() : work(has(Stage.ACTIVE) ? Work.FINISH : Work.UNDO);
+  }
+
+  private Plan work(Work work) {
+    long id =
+        work == Work.ACTIVATE || stored.isEmpty() ? mark.orElseThrow().run() : stored.get().id();
+    Optional<SyncStandbys> standbys =
+        stored
+            .filter(run -> run.leader().equals(s.self()) && !run.synchronous().isEmpty())
+            .map(run -> run.synchronous().stream().map(NodeName::value).toList())
+            .map(
+                names ->
+                    new SyncStandbys(
+                        s.state().config().synchronous().mode()
+                            == SynchronousReplication.Mode.QUORUM,
+                        names.size(),
+                        SyncStandbys.names(names)));
+    TaskSpec spec =
+        new TaskSpec.Upgrade(
+            work,
+            new UpgradableResource.Order(
+                id, stored.map(UpgradeRun::to).orElse(0), s.state().config().text()),
+            new Lsn(stored.map(run -> run.end().offset()).orElse(0L)),
+            stored.filter(any -> work == Work.RECEIVE).flatMap(run -> s.member(run.leader())),
+            standbys);
+    return Plan.of(goal(), new Intent.Run(spec), spec.label());
+  }
+
+  private Plan stop() {
+    return task(new TaskSpec.Stop(StopMode.FAST), "stopping a server that must not run");
+  }
+
+  private Plan task(TaskSpec spec, String why) {
+    return Plan.of(goal(), new Intent.Run(spec), PREFIX + why);
+  }
+
+  private Plan hold(String why) {
+    return Plan.hold(goal(), PREFIX + why);
+  }
+
+  private static Plan release() {
+    return Plan.hold(LeaseGoal.RELEASE, PREFIX + "released leader key: my data cannot lead");
+  }
+
+  private LeaseGoal goal() {
+    return s.lease().isPresent() ? LeaseGoal.KEEP : LeaseGoal.NONE;
+  }
+}

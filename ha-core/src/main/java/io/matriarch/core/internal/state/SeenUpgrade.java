@@ -1,0 +1,26 @@
+package io.matriarch.core.internal.state;
+
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.upgrade.UpgradeRun;
+import java.util.Optional;
+
+/**
+ * The major upgrade that the store holds.
+ *
+ * @param since when this process first read of its present phase
+ */
+public record SeenUpgrade(UpgradeRun run, MonoTime since) {
+
+  static Optional<SeenUpgrade> after(Optional<SeenUpgrade> before, ClusterView view) {
+    return UpgradeRun.stored(view)
+        .map(
+            run ->
+                new SeenUpgrade(
+                    run,
+                    before
+                        .filter(old -> old.run.id() == run.id() && old.run.phase() == run.phase())
+                        .map(SeenUpgrade::since)
+                        .orElse(view.sentAt())));
+  }
+}

@@ -1,0 +1,91 @@
+package io.matriarch.core.upgrade;
+
+import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.model.RunState;
+import io.matriarch.core.resource.UpgradeMark;
+import io.matriarch.core.upgrade.UpgradeRun.Phase;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What a request makes of the stored run. A request that has had its effect yields the run as it
+ * is, so it can be repeated after a lost answer.
+ */
+public sealed interface UpgradeChange {
+
+  /** To be written on condition that the configuration is still the view's. */
+  record To(UpgradeRun run) implements UpgradeChange {}
+
+  record Refused(List<String> reasons) implements UpgradeChange {}
+
+  static UpgradeChange begin(ClusterView view, UpgradeRequest request, UpgradeRun planned) {
+    Optional<UpgradeRun> begun = UpgradeRun.stored(view).filter(run -> run.id() == planned.id());
+    List<String> refusals = request.refusals(planned, view);
+    return begun.isPresent() || refusals.isEmpty()
+        ? new To(begun.orElse(planned))
+        : new Refused(refusals);
+  }
+
+  /** Without a spare there is nothing left to decide, so the run is finished too. */
+  static UpgradeChange analyzed(ClusterView view, long id, List<String> notes) {
+    return UpgradeRun.of(view)
+        .filter(run -> run.id() == id)
+        .map(
+            run ->
+                run.phase() == Phase.OPEN && run.spare().isEmpty()
+                    ? run.withPhase(Phase.FINISHED)
+                    : run)
+        .<UpgradeChange>map(run -> new To(run.withAnalyzed(true).withNotes(notes)))
+        .orElse(refused("the upgrade is gone"));
+  }
+
+  static UpgradeChange finish(ClusterView view) {
+    UpgradeRun run = UpgradeRun.of(view).orElse(null);
+    if (run == null) {
+      return refused("there is no upgrade to finish");
+    }
+    if (run.phase() != Phase.OPEN) {
+      return run.phase() == Phase.FINISHED ? new To(run) : refused(run.summary());
+    }
+    boolean serves =
+        view.leader()
+            .flatMap(lock -> view.member(lock.holder()))
+            .filter(leader -> leader.role() == Role.PRIMARY && leader.state() == RunState.RUNNING)
+            .isPresent();
+    return serves
+        ? new To(run.withPhase(Phase.FINISHED))
+        : refused("no primary runs on the new version, so the way back is kept");
+  }
+
+  /**
+   * @param ofSpare the mark that the spare has just shown
+   */
+  static UpgradeChange back(ClusterView view, Optional<UpgradeMark> ofSpare) {
+    UpgradeRun run = UpgradeRun.of(view).orElse(null);
+    if (run == null) {
+      return refused("there is no upgrade to take back");
+    }
+    if (!run.isNewInForce()) {
+      return new To(run.phase().isBeforeCommit() ? run.abandoned("an operator took it back") : run);
+    }
+    if (run.phase().hasEnded() || run.spare().isEmpty()) {
+      return refused("no member has version " + run.from() + " any more; restore a backup");
+    }
+    if (ClusterConfig.parse(view.config().orElseThrow().value()).paused()) {
+      return refused("the cluster is paused; resume it");
+    }
+    if (ofSpare
+        .filter(mark -> mark.run() == run.id() && mark.stage() == UpgradeMark.Stage.HELD)
+        .isEmpty()) {
+      return refused("the spare " + run.spare().get() + " does not answer, or has lost its data");
+    }
+    return new To(
+        run.withPhase(Phase.RETURNING).withVoided(view.initialize().orElseThrow().version()));
+  }
+
+  private static UpgradeChange refused(String why) {
+    return new Refused(List.of(why));
+  }
+}
