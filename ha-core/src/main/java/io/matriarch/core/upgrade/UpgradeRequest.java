@@ -28,7 +28,7 @@ import java.util.Optional;
 public record UpgradeRequest(
     int version, boolean checkOnly, boolean noWayBack, Optional<NodeName> spare) {
 
-  private static final Duration SHORTEST_PATIENCE = Duration.ofSeconds(15);
+  private static final Duration SHORTEST_PATIENCE = Duration.ofSeconds(30);
   private static final int REHEARSALS_OF_PATIENCE = 3;
   private static final Duration STOP_LINK_AND_START = Duration.ofSeconds(5);
 

@@ -32,6 +32,11 @@ public final class Branch {
     return new Branch(wal.branch().timeline, Optional.of(wal.branch()), wal.end());
   }
 
+  /** The first timeline after a major upgrade, which has the commits of that log. */
+  static Branch upgraded(Wal wal) {
+    return new Branch(1, Optional.of(wal.branch()), wal.end());
+  }
+
   public int timeline() {
     return timeline;
   }

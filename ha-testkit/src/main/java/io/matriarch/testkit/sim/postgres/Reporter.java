@@ -61,7 +61,7 @@ public final class Reporter {
         new TreeMap<>(),
         OptionalInt.empty(),
         Optional.empty(),
-        Map.of(),
+        server.upgrade().attributes(),
         false,
         false,
         server.phase() == ServerPhase.RUNNING
@@ -115,7 +115,7 @@ public final class Reporter {
 
   private static List<HistoryEntry> history(Wal wal) {
     List<HistoryEntry> entries = new ArrayList<>();
-    for (Branch b = wal.branch(); b.parent().isPresent(); b = b.parent().get()) {
+    for (Branch b = wal.branch(); b.timeline() > 1; b = b.parent().get()) {
       if (b.parent().get().timeline() == b.timeline()) {
         continue;
       }

@@ -32,6 +32,7 @@ public final class SimPostgres {
   private final PostgresObserver observer;
   private final WalReceiver receiver;
   private final WalReplay replay;
+  private final UpgradeFolder upgrade = new UpgradeFolder(this);
   private final List<WalReceiver> attached = new ArrayList<>();
   private final List<Runnable> waitingForPromotion = new ArrayList<>();
   private final List<Runnable> waitingForExit = new ArrayList<>();
@@ -98,6 +99,10 @@ public final class SimPostgres {
 
   public String name() {
     return name;
+  }
+
+  public UpgradeFolder upgrade() {
+    return upgrade;
   }
 
   public Pace pace() {

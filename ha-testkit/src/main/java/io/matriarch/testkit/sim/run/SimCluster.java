@@ -1,15 +1,18 @@
 package io.matriarch.testkit.sim.run;
 
 import io.matriarch.core.api.NodeSettings;
+import io.matriarch.core.config.Json;
 import io.matriarch.core.internal.machine.HaMachine;
 import io.matriarch.core.internal.state.WatchdogState;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.FailoverRequest;
+import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.rolling.Run;
+import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.wire.FailoverCodec;
 import io.matriarch.testkit.sim.check.Checker;
 import io.matriarch.testkit.sim.check.Exemption;
@@ -267,6 +270,8 @@ public final class SimCluster implements FaultTargets {
   public void configure(String key, Optional<Object> value) {
     value.ifPresentOrElse(given -> configured.put(key, given), () -> configured.remove(key));
     configured.compute(Run.KEY, (any, old) -> rolling.json().orElse(null));
+    UpgradeRun.stored(store.image().view(MonoTime.MIN, "", store.flavour()))
+        .ifPresent(run -> configured.put(UpgradeRun.KEY, Json.compact(run.encode())));
     store.operate(
         keys -> {
           keys.write(StoreKeys.CONFIG, swarm.clusterConfig(configured));

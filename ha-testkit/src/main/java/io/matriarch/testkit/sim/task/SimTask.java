@@ -49,6 +49,8 @@ public abstract class SimTask {
       return new RewindTask(id, environment, realign.request().source());
     } else if (spec instanceof TaskSpec.Reinitialize rebuild) {
       return new ReinitializeTask(id, environment, rebuild.request().source());
+    } else if (spec instanceof TaskSpec.Upgrade upgrade) {
+      return new UpgradeTask(id, environment, upgrade);
     } else if (spec instanceof TaskSpec.Bootstrap bootstrap) {
       return new BootstrapTask(id, environment, bootstrap.permit());
     }

@@ -23,7 +23,10 @@ final class UpgradeRules {
               .when(Fact.FAILSAFE_STANDSTILL)
               .then(UpgradeRules::withoutClaim),
           row("230.90", "Take the upgrade's next step")
-              .then(s -> UpgradeTasks.next(s).orElseThrow()));
+              .then(
+                  s ->
+                      UpgradeTasks.next(s)
+                          .orElse(Plan.hold(LeaseGoal.KEEP, "major upgrade: its next step"))));
 
   private static Plan withoutClaim(Situation s) {
     return UpgradeTasks.next(s)
