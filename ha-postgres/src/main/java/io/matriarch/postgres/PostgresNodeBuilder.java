@@ -75,6 +75,7 @@ public final class PostgresNodeBuilder {
   private PeerGateway peers;
   private String apiUrl = "";
   private Tags tags = Tags.NONE;
+  private String site = "";
   private NodeListener listener = new NodeListener() {};
   private Optional<HaThreads> threads = Optional.empty();
   private Optional<Watchdogs.Part> watchdog = Optional.empty();
@@ -378,6 +379,19 @@ public final class PostgresNodeBuilder {
   }
 
   /**
+   * The zone or data center that this member runs in; default: none. The dynamic key {@code
+   * synchronous_cross_site} chooses standbys by it.
+   *
+   * @param value the same text, in the same case, on all members that may fail together; blank:
+   *     none
+   * @return this builder
+   */
+  public PostgresNodeBuilder site(String value) {
+    site = Objects.requireNonNull(value, "site");
+    return this;
+  }
+
+  /**
    * What is particular about this member; default: nothing.
    *
    * @param value e.g. {@code new Tags(Map.of("nofailover", true))}
@@ -595,6 +609,7 @@ public final class PostgresNodeBuilder {
               view.filter(incarnation::leftLeaderKey).isPresent());
       HaNodeBuilder node =
           new HaNodeBuilder(settings)
+              .site(site)
               .store(keys)
               .resource(resource)
               .peers(peers)

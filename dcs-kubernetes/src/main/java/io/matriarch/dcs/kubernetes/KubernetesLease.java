@@ -306,6 +306,7 @@ final class KubernetesLease {
     Map<String, Object> annotations = new HashMap<>();
     if (beacon.position() > 0) {
       annotations.put("optime", Long.toString(beacon.position()));
+      annotations.put("current_site", beacon.site().orElse(null));
       annotations.put("slots", beacon.slots().isEmpty() ? null : Json.compact(beacon.slots()));
       annotations.put(
           "retain_slots",

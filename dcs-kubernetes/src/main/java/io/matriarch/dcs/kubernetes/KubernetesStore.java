@@ -47,9 +47,9 @@ final class KubernetesStore extends RequestStore implements PeerLeaseStore {
   private static final Map<String, List<String>> FIELDS =
       Map.of(
           "failover",
-          List.of("leader", "member", "scheduled_at"),
+          List.of("leader", "member", "scheduled_at", "site"),
           "sync",
-          List.of("epoch", "leader", "quorum", "sync_standby"));
+          List.of("cross_site_mode", "epoch", "leader", "quorum", "sync_standby"));
 
   /**
    * Before a document's name: an annotation that is new with each write. The server takes a patch

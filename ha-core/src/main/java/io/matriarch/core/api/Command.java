@@ -22,13 +22,36 @@ public sealed interface Command {
    * @param leader who leads now
    * @param candidate who shall lead next; absent: the best one
    * @param scheduledAt when, as the operator wrote it; absent: now
+   * @param site where the next leader shall be; dropped beside a candidate
    */
   record Move(
       Kind kind,
       Optional<NodeName> leader,
       Optional<NodeName> candidate,
-      Optional<String> scheduledAt)
+      Optional<String> scheduledAt,
+      Optional<String> site)
       implements Command {
+
+    /**
+     * A move that names no site.
+     *
+     * @param kind as in the record
+     * @param leader as in the record
+     * @param candidate as in the record
+     * @param scheduledAt as in the record
+     */
+    public Move(
+        Kind kind,
+        Optional<NodeName> leader,
+        Optional<NodeName> candidate,
+        Optional<String> scheduledAt) {
+      this(kind, leader, candidate, scheduledAt, Optional.empty());
+    }
+
+    /** Drops a site beside a candidate, as Patroni does. */
+    public Move {
+      site = candidate.isPresent() ? Optional.empty() : site;
+    }
 
     /** What was asked for. */
     public enum Kind {

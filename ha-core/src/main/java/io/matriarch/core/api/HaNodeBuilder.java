@@ -19,7 +19,7 @@ import java.util.concurrent.ThreadFactory;
  * ends. Not thread safe; to be used once.
  */
 public final class HaNodeBuilder {
-  private final NodeSettings settings;
+  private NodeSettings settings;
   private ClusterStore store;
   private ReplicatedResource resource;
   private PeerGateway peers;
@@ -40,6 +40,19 @@ public final class HaNodeBuilder {
    */
   public HaNodeBuilder(NodeSettings settings) {
     this.settings = Objects.requireNonNull(settings, "settings");
+  }
+
+  /**
+   * The zone or data center that this member runs in; default: none. The dynamic key {@code
+   * synchronous_cross_site} chooses standbys by it.
+   *
+   * @param value the same text, in the same case, on all members that may fail together; blank:
+   *     none
+   * @return this builder
+   */
+  public HaNodeBuilder site(String value) {
+    settings = settings.withSite(Objects.requireNonNull(value, "site"));
+    return this;
   }
 
   /**

@@ -18,6 +18,7 @@ import java.util.Optional;
  *     absent: it never creates one
  * @param adoptOwnRecord a leader record of the own name left by an earlier process may be taken
  *     over at once: evidence shows that the process ran here and is dead
+ * @param site the zone or data center that it runs in; members of one site may fail together
  */
 public record NodeSettings(
     ClusterId cluster,
@@ -27,7 +28,46 @@ public record NodeSettings(
     String apiUrl,
     Tags tags,
     Optional<String> bootstrapConfig,
-    boolean adoptOwnRecord) {
+    boolean adoptOwnRecord,
+    Optional<String> site) {
+
+  /** Strips white space around the site; a blank one is none. */
+  public NodeSettings {
+    site = site.map(String::strip).filter(text -> !text.isEmpty());
+  }
+
+  /**
+   * A node without a site.
+   *
+   * @param cluster as in the record
+   * @param name as in the record
+   * @param connUrl as in the record
+   * @param proxyUrl as in the record
+   * @param apiUrl as in the record
+   * @param tags as in the record
+   * @param bootstrapConfig as in the record
+   * @param adoptOwnRecord as in the record
+   */
+  public NodeSettings(
+      ClusterId cluster,
+      NodeName name,
+      String connUrl,
+      String proxyUrl,
+      String apiUrl,
+      Tags tags,
+      Optional<String> bootstrapConfig,
+      boolean adoptOwnRecord) {
+    this(
+        cluster,
+        name,
+        connUrl,
+        proxyUrl,
+        apiUrl,
+        tags,
+        bootstrapConfig,
+        adoptOwnRecord,
+        Optional.empty());
+  }
 
   /**
    * {@return a member like most: without tags and pool, which may create the cluster and takes
@@ -53,6 +93,24 @@ public record NodeSettings(
    */
   public NodeSettings withTags(Tags other) {
     return new NodeSettings(
-        cluster, name, connUrl, proxyUrl, apiUrl, other, bootstrapConfig, adoptOwnRecord);
+        cluster, name, connUrl, proxyUrl, apiUrl, other, bootstrapConfig, adoptOwnRecord, site);
+  }
+
+  /**
+   * {@return the same node in a site}
+   *
+   * @param other the site's name, in which case matters; blank: none
+   */
+  public NodeSettings withSite(String other) {
+    return new NodeSettings(
+        cluster,
+        name,
+        connUrl,
+        proxyUrl,
+        apiUrl,
+        tags,
+        bootstrapConfig,
+        adoptOwnRecord,
+        Optional.of(other));
   }
 }

@@ -1,5 +1,6 @@
 package io.matriarch.core.config;
 
+import io.matriarch.core.config.SynchronousReplication.CrossSite;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -102,6 +103,7 @@ final class ClusterConfigReader {
         quorum
             ? Mode.QUORUM
             : flag("synchronous_mode", "write true, false or quorum") ? Mode.ON : Mode.OFF;
+    CrossSite crossSite = crossSite();
     if (mode == Mode.OFF) {
       return SynchronousReplication.OFF;
     }
@@ -111,7 +113,26 @@ final class ClusterConfigReader {
         flag("synchronous_mode_strict"),
         (int) Math.max(1, number("synchronous_node_count", "replicas", 1, Integer.MAX_VALUE)),
         // -1 is the usual way to say that there is none.
-        Math.max(0, Values.integer(lag, "").orElse(0)));
+        Math.max(0, Values.integer(lag, "").orElse(0)),
+        crossSite);
+  }
+
+  private CrossSite crossSite() {
+    Object value = document.get("synchronous_cross_site");
+    for (CrossSite known : CrossSite.values()) {
+      if (known.text().equalsIgnoreCase(String.valueOf(value))) {
+        return known;
+      }
+    }
+    if (value != null) {
+      unusable(
+          "synchronous_cross_site",
+          value,
+          "is not a known value",
+          "any",
+          "write any, prefer_remote, remote_only, prefer_local, local_only or balanced");
+    }
+    return CrossSite.ANY;
   }
 
   /** One without a place to follow is none; a port that cannot be read is a place all the same. */

@@ -21,6 +21,7 @@ import java.util.TreeMap;
  *     candidates to {@code maximum_lag_on_failover}
  * @param streaming members that streamed from the leader whose timeline {@code required} names, in
  *     synchronous replication; sorted
+ * @param site the leader's site. A store that drops it leaves ties in an election to priorities
  */
 public record LeaderBeacon(
     long position,
@@ -28,7 +29,8 @@ public record LeaderBeacon(
     List<String> retainSlots,
     Optional<SortedMap<NodeName, String>> failsafe,
     Optional<Position> required,
-    List<String> streaming) {
+    List<String> streaming,
+    Optional<String> site) {
   /** Nothing known and nothing to say. */
   public static final LeaderBeacon EMPTY = new LeaderBeacon(0, Map.of(), List.of());
 
@@ -38,6 +40,26 @@ public record LeaderBeacon(
     retainSlots = retainSlots.stream().sorted().distinct().toList();
     streaming = streaming.stream().sorted().toList();
     failsafe = failsafe.map(TreeMap::new).map(Collections::unmodifiableSortedMap);
+  }
+
+  /**
+   * A beacon of a leader without a site.
+   *
+   * @param position as in the record
+   * @param slots as in the record
+   * @param retainSlots as in the record
+   * @param failsafe as in the record
+   * @param required as in the record
+   * @param streaming as in the record
+   */
+  public LeaderBeacon(
+      long position,
+      SortedMap<String, Long> slots,
+      List<String> retainSlots,
+      Optional<SortedMap<NodeName, String>> failsafe,
+      Optional<Position> required,
+      List<String> streaming) {
+    this(position, slots, retainSlots, failsafe, required, streaming, Optional.empty());
   }
 
   /**
@@ -73,7 +95,7 @@ public record LeaderBeacon(
    * @param newPosition offset; 0 if unknown
    */
   public LeaderBeacon withPosition(long newPosition) {
-    return new LeaderBeacon(newPosition, slots, retainSlots, failsafe, required, streaming);
+    return new LeaderBeacon(newPosition, slots, retainSlots, failsafe, required, streaming, site);
   }
 
   /**
@@ -82,7 +104,7 @@ public record LeaderBeacon(
    * @param members names and addresses; absent: what is published stays
    */
   public LeaderBeacon withFailsafe(Optional<SortedMap<NodeName, String>> members) {
-    return new LeaderBeacon(position, slots, retainSlots, members, required, streaming);
+    return new LeaderBeacon(position, slots, retainSlots, members, required, streaming, site);
   }
 
   /**
@@ -92,6 +114,16 @@ public record LeaderBeacon(
    * @param nowStreaming members that stream from the leader on that timeline
    */
   public LeaderBeacon withRequired(Optional<Position> newRequired, List<String> nowStreaming) {
-    return new LeaderBeacon(position, slots, retainSlots, failsafe, newRequired, nowStreaming);
+    return new LeaderBeacon(
+        position, slots, retainSlots, failsafe, newRequired, nowStreaming, site);
+  }
+
+  /**
+   * {@return the same beacon with another site}
+   *
+   * @param newSite the leader's; absent: it has none
+   */
+  public LeaderBeacon withSite(Optional<String> newSite) {
+    return new LeaderBeacon(position, slots, retainSlots, failsafe, required, streaming, newSite);
   }
 }

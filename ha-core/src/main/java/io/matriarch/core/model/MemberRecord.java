@@ -33,6 +33,7 @@ import java.util.TreeMap;
  * @param paused the member sees the cluster paused
  * @param native_ true if the member is one of ours rather than another implementation
  * @param epochs what its copy remembers; empty if the member knows nothing of epochs
+ * @param site the zone or data center that it runs in; empty if it publishes none
  */
 public record MemberRecord(
     NodeName name,
@@ -54,7 +55,8 @@ public record MemberRecord(
     String proxyUrl,
     boolean paused,
     boolean native_,
-    Optional<Epochs> epochs) {
+    Optional<Epochs> epochs,
+    Optional<String> site) {
 
   /** Keeps copies. */
   public MemberRecord {
@@ -62,6 +64,75 @@ public record MemberRecord(
         pendingRestartReason.isEmpty()
             ? Collections.emptySortedMap()
             : Collections.unmodifiableSortedMap(new TreeMap<>(pendingRestartReason));
+  }
+
+  /**
+   * A member without a site.
+   *
+   * @param name as in the record
+   * @param connUrl as in the record
+   * @param apiUrl as in the record
+   * @param state as in the record
+   * @param role as in the record
+   * @param version as in the record
+   * @param tags as in the record
+   * @param position as in the record
+   * @param received as in the record
+   * @param replayed as in the record
+   * @param replicationState as in the record
+   * @param timeline as in the record
+   * @param checkpointPending as in the record
+   * @param pendingRestart as in the record
+   * @param pendingRestartReason as in the record
+   * @param scheduledRestart as in the record
+   * @param proxyUrl as in the record
+   * @param paused as in the record
+   * @param native_ as in the record
+   * @param epochs as in the record
+   */
+  public MemberRecord(
+      NodeName name,
+      String connUrl,
+      String apiUrl,
+      RunState state,
+      Role role,
+      String version,
+      Tags tags,
+      OptionalLong position,
+      OptionalLong received,
+      OptionalLong replayed,
+      Optional<String> replicationState,
+      OptionalLong timeline,
+      boolean checkpointPending,
+      boolean pendingRestart,
+      SortedMap<String, ParameterChange> pendingRestartReason,
+      Optional<ScheduledRestart> scheduledRestart,
+      String proxyUrl,
+      boolean paused,
+      boolean native_,
+      Optional<Epochs> epochs) {
+    this(
+        name,
+        connUrl,
+        apiUrl,
+        state,
+        role,
+        version,
+        tags,
+        position,
+        received,
+        replayed,
+        replicationState,
+        timeline,
+        checkpointPending,
+        pendingRestart,
+        pendingRestartReason,
+        scheduledRestart,
+        proxyUrl,
+        paused,
+        native_,
+        epochs,
+        Optional.empty());
   }
 
   /**
@@ -174,5 +245,35 @@ public record MemberRecord(
   /** {@return the signals among its tags} Patroni has none, whatever its tags are called. */
   public Signals signals() {
     return runsPatroni() ? Signals.NONE : Signals.of(tags);
+  }
+
+  /**
+   * {@return the same member in a site}
+   *
+   * @param other the site's name
+   */
+  public MemberRecord withSite(String other) {
+    return new MemberRecord(
+        name,
+        connUrl,
+        apiUrl,
+        state,
+        role,
+        version,
+        tags,
+        position,
+        received,
+        replayed,
+        replicationState,
+        timeline,
+        checkpointPending,
+        pendingRestart,
+        pendingRestartReason,
+        scheduledRestart,
+        proxyUrl,
+        paused,
+        native_,
+        epochs,
+        Optional.of(other));
   }
 }

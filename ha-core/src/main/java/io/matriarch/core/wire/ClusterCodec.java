@@ -110,7 +110,8 @@ public final class ClusterCodec {
     return new FailoverRequest(
         name(json.get("from")),
         name(json.get("to")),
-        Optional.ofNullable(json.get("at")).map(String::valueOf));
+        Optional.ofNullable(json.get("at")).map(String::valueOf),
+        Fields.site(json.get("site")));
   }
 
   private static Optional<NodeName> name(Object field) {

@@ -26,10 +26,11 @@ public final class FailoverCodec {
     }
     if (!Json.isJson(text)) {
       String[] parts = text.split(":", -1);
-      return request(parts[0].strip(), parts.length > 1 ? parts[1].strip() : "", "");
+      return request(parts[0].strip(), parts.length > 1 ? parts[1].strip() : "", "", "");
     }
     Map<String, Object> fields = Json.object(text).orElse(Map.of());
-    return request(fields.get("leader"), fields.get("member"), fields.get("scheduled_at"));
+    return request(
+        fields.get("leader"), fields.get("member"), fields.get("scheduled_at"), fields.get("site"));
   }
 
   /**
@@ -45,12 +46,13 @@ public final class FailoverCodec {
           move.leader().ifPresent(name -> fields.put("leader", name.value()));
           move.candidate().ifPresent(name -> fields.put("member", name.value()));
           move.scheduledAt().ifPresent(at -> fields.put("scheduled_at", at));
+          move.site().ifPresent(site -> fields.put("site", site));
         });
     return Json.compact(fields);
   }
 
   private static Optional<FailoverRequest> request(
-      Object leader, Object candidate, Object scheduledAt) {
+      Object leader, Object candidate, Object scheduledAt, Object site) {
     Optional<NodeName> leaderName = name(leader);
     Optional<NodeName> candidateName = name(candidate);
     boolean nothing = leaderName.isEmpty() && candidateName.isEmpty();
@@ -62,7 +64,8 @@ public final class FailoverCodec {
             new FailoverRequest(
                 leaderName,
                 candidateName,
-                Optional.of(Fields.text(scheduledAt)).filter(s -> !s.isEmpty())));
+                Optional.of(Fields.text(scheduledAt)).filter(s -> !s.isEmpty()),
+                Fields.site(site)));
   }
 
   private static boolean isGiven(Object field) {

@@ -43,4 +43,9 @@ final class Fields {
         .flatMap(entry -> Json.asObject(entry).stream())
         .toList();
   }
+
+  /** The name of a site. */
+  static Optional<String> site(Object field) {
+    return Optional.of(text(field)).filter(name -> !name.isEmpty());
+  }
 }

@@ -30,6 +30,7 @@ public final class MemberCodec {
     fields.put("role", RoleNames.text(member.role()));
     putText(fields, "version", member.version());
     putText(fields, "proxy_url", member.proxyUrl());
+    putText(fields, "site", member.site().orElse(""));
     if (member.checkpointPending()) {
       fields.put("checkpoint_after_promote", false);
     }
@@ -93,7 +94,8 @@ public final class MemberCodec {
         MemberAddress.withoutCredentials(Fields.text(fields.get("proxy_url"))),
         Values.bool(fields.get("pause")).orElse(false),
         fields.containsKey(NATIVE),
-        EpochsCodec.decode(fields.get(EPOCHS)));
+        EpochsCodec.decode(fields.get(EPOCHS)),
+        Fields.site(fields.get("site")));
   }
 
   private static void putText(Map<String, Object> fields, String key, String value) {

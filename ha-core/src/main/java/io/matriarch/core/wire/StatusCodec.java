@@ -16,6 +16,7 @@ public final class StatusCodec {
   private static final String RETAIN_SLOTS = "retain_slots";
   private static final String REQUIRED = "required";
   private static final String STREAMING = "streaming";
+  private static final String SITE = "current_site";
 
   private StatusCodec() {}
 
@@ -38,6 +39,7 @@ public final class StatusCodec {
     if (!beacon.streaming().isEmpty()) {
       fields.put(STREAMING, beacon.streaming());
     }
+    beacon.site().ifPresent(site -> fields.put(SITE, site));
     return Json.compact(fields);
   }
 
@@ -61,7 +63,8 @@ public final class StatusCodec {
             position(fields.get(POSITION)),
             slots(fields.get(SLOTS)),
             names(fields.get(RETAIN_SLOTS)))
-        .withRequired(required(fields.get(REQUIRED)), names(fields.get(STREAMING)));
+        .withRequired(required(fields.get(REQUIRED)), names(fields.get(STREAMING)))
+        .withSite(Fields.site(fields.get(SITE)));
   }
 
   private static Optional<Position> required(Object field) {

@@ -1,6 +1,7 @@
 package io.matriarch.core.wire;
 
 import io.matriarch.core.config.Json;
+import io.matriarch.core.config.SynchronousReplication.CrossSite;
 import io.matriarch.core.config.Values;
 import io.matriarch.core.model.Epochs.Opening;
 import io.matriarch.core.model.NodeName;
@@ -106,7 +107,21 @@ public final class SyncCodec {
    * @param sync the state
    */
   public static String encode(Sync sync) {
+    return encode(sync, CrossSite.ANY);
+  }
+
+  /**
+   * {@return the document that says this, and by which rule its standbys were chosen} Only Patroni
+   * reads the rule.
+   *
+   * @param sync the state
+   * @param crossSite left out if it is the default
+   */
+  public static String encode(Sync sync, CrossSite crossSite) {
     Map<String, Object> fields = new TreeMap<>();
+    if (crossSite != CrossSite.ANY) {
+      fields.put("cross_site_mode", crossSite.text());
+    }
     fields.put("leader", sync.leader());
     fields.put("quorum", sync.quorum());
     List<String> sorted = sync.standbys().stream().sorted().toList();

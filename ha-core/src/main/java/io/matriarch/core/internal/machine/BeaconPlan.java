@@ -37,9 +37,10 @@ final class BeaconPlan {
                                 withConfirmed(
                                     draft,
                                     new LeaderBeacon(
-                                        position.offset(),
-                                        report.slots(),
-                                        memberSlots(draft, report)),
+                                            position.offset(),
+                                            report.slots(),
+                                            memberSlots(draft, report))
+                                        .withSite(draft.settings.site()),
                                     position,
                                     before)))
             .or(() -> UpgradeWriter.beacon(draft.situation()))

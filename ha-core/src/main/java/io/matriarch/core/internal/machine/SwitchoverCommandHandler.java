@@ -172,7 +172,10 @@ final class SwitchoverCommandHandler {
 
   private static FailoverRequest request(Moving moving) {
     return new FailoverRequest(
-        moving.move().leader(), moving.move().candidate(), moving.at().map(Timestamps::text));
+        moving.move().leader(),
+        moving.move().candidate(),
+        moving.at().map(Timestamps::text),
+        moving.move().site());
   }
 
   static void written(Draft draft, long replyId, Moving moving, StoreEvent event) {

@@ -81,6 +81,7 @@ public final class MemberAnnouncer implements WritePlanner {
         old.proxyUrl(),
         old.paused(),
         old.native_(),
-        old.epochs());
+        old.epochs(),
+        old.site());
   }
 }

@@ -76,7 +76,8 @@ public final class MemberRecordFactory {
         true,
         state.capabilities().epochs()
             ? Optional.of(new Situation(state, state.now()).toldEpochs())
-            : Optional.empty());
+            : Optional.empty(),
+        state.settings().site());
   }
 
   /**

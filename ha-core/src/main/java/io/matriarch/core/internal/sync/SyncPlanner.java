@@ -265,7 +265,9 @@ public final class SyncPlanner {
             .map(Versioned::version)
             .<Expected>map(Expected.Version::new)
             .orElse(Expected.ABSENT);
-    return new SyncStep.Put(sync.map(SyncCodec::encode), expected);
+    return new SyncStep.Put(
+        sync.map(it -> SyncCodec.encode(it, s.state().config().synchronous().crossSite())),
+        expected);
   }
 
   private static SyncSet set(Situation s, Sync listed, Confirmations seen) {
