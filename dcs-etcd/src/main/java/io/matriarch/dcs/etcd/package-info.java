@@ -19,5 +19,8 @@
  * flight recorder keeps the classes of each deployment.
  *
  * <p>A routine read is answered from the watch while the keep-alive shows an unchanged revision.
+ *
+ * <p>The store asks etcd for its members once a minute, and uses an advertised address once that
+ * member has answered there. A new ttl moves the leader key to a new lease.
  */
 package io.matriarch.dcs.etcd;

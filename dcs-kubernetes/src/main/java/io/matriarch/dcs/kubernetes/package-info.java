@@ -20,5 +20,10 @@
  *
  * <p>On Java 17 one daemon thread of the JDK's HTTP client outlives {@code close()} until the next
  * garbage collection.
+ *
+ * <p>Annotations below {@code matriarch.io/} hold terms and versions. Terms derive from resource
+ * versions, so they go back when Kubernetes' etcd is restored. A new leader removes the leader's
+ * role label from the other members' pods. The service account's token is read again every minute;
+ * a reload reads the kubeconfig again, but refuses another API server.
  */
 package io.matriarch.dcs.kubernetes;
