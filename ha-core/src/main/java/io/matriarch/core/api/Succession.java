@@ -1,15 +1,26 @@
 package io.matriarch.core.api;
 
 import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.internal.election.Copy;
 import io.matriarch.core.internal.election.Rehearsal;
+import io.matriarch.core.internal.peerlease.PeerLeases;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.LeaderRecord;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.peer.PeerStatus;
+import io.matriarch.core.wire.SyncCodec;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * The outcome of the election that would follow if the leader were lost now. Immutable.
@@ -19,6 +30,9 @@ import java.util.TreeMap;
  *     member that is neither here nor a winner is fit, and yields to a winner
  */
 public record Succession(List<NodeName> winners, SortedMap<NodeName, String> objections) {
+
+  /** As many groups of five as ten members have. */
+  private static final int MOST_GROUPS = 252;
 
   /** Keeps copies. */
   public Succession {
@@ -39,5 +53,194 @@ public record Succession(List<NodeName> winners, SortedMap<NodeName, String> obj
       ClusterView view, ClusterConfig config, Collection<PeerStatus> answers) {
     Rehearsal rehearsal = Rehearsal.of(view, config, answers);
     return new Succession(rehearsal.winners(), rehearsal.objections());
+  }
+
+  /**
+   * What would follow if some members were lost together, while the store keeps its majority.
+   * Immutable.
+   *
+   * @param members those that are lost
+   * @param leaderLost the leader is among them, or there is none
+   * @param succession the election among the rest; empty if the leader remains
+   * @param keepsCommits a member that remains is sure to have every acknowledged commit
+   * @param writesGoOn commits are acknowledged again without an operator
+   * @param fastFailover it is in force, and enough voters remain to take over, or to keep the
+   *     leader's peer lease. A leader with too few gives that up through the store, and goes on
+   */
+  public record Loss(
+      SortedSet<NodeName> members,
+      boolean leaderLost,
+      Succession succession,
+      boolean keepsCommits,
+      boolean writesGoOn,
+      boolean fastFailover) {
+    /** Keeps a copy. */
+    public Loss {
+      members = Collections.unmodifiableSortedSet(new TreeSet<>(members));
+    }
+
+    /** {@return whether writes go on, and no acknowledged commit is lost} */
+    public boolean survived() {
+      return keepsCommits && writesGoOn;
+    }
+  }
+
+  /**
+   * {@return what would follow the loss of these members now} Any thread; no IO.
+   *
+   * @param view the store's keys
+   * @param config the dynamic configuration in force
+   * @param answers what the members say of themselves; a replica without an answer counts as lost
+   * @param lost the members that fail together
+   */
+  public static Loss ifLost(
+      ClusterView view, ClusterConfig config, Collection<PeerStatus> answers, Set<NodeName> lost) {
+    List<PeerStatus> rest = answers.stream().filter(peer -> !lost.contains(peer.name())).toList();
+    List<MemberRecord> alive =
+        rest.stream()
+            .filter(peer -> peer.reachable() && peer.position().isPresent())
+            .flatMap(peer -> view.member(peer.name()).stream())
+            .toList();
+    FastFailover fast = FastFailover.of(Optional.of(view), config);
+    List<MemberRecord> voters =
+        alive.stream().filter(member -> fast.voters().contains(member.name())).toList();
+    int grants = PeerLeases.grantsNeeded(fast.voters().size());
+    Optional<NodeName> leader =
+        view.leader().map(LeaderRecord::holder).filter(name -> !lost.contains(name));
+    if (leader.isPresent()) {
+      return new Loss(
+          new TreeSet<>(lost),
+          false,
+          new Succession(List.of(), new TreeMap<>()),
+          true,
+          commits(view, config, leader.get(), alive),
+          fast.inForce() && voters.size() >= grants);
+    }
+    Succession next = of(view, config, rest);
+    boolean elects = !next.winners().isEmpty();
+    boolean synchronous = config.synchronous().mode() != Mode.OFF;
+    boolean votersElect =
+        (!synchronous || haveAllCommits(view, voters))
+            && voters.stream()
+                .anyMatch(
+                    voter ->
+                        !voter.tags().nofailover()
+                            && (!synchronous || sync(view).orElseThrow().lists(voter.name())));
+    return new Loss(
+        new TreeSet<>(lost),
+        true,
+        next,
+        synchronous && haveAllCommits(view, alive),
+        elects && next.winners().stream().allMatch(winner -> commits(view, config, winner, alive)),
+        elects && votersElect && voters.size() > fast.voters().size() - grants);
+  }
+
+  /**
+   * {@return what would follow the loss of each site, by its name} A member without a site is lost
+   * with none. Any thread; no IO.
+   *
+   * @param view the store's keys
+   * @param config the dynamic configuration in force
+   * @param answers what the members say of themselves; a replica without an answer counts as lost
+   */
+  public static SortedMap<String, Loss> ofSites(
+      ClusterView view, ClusterConfig config, Collection<PeerStatus> answers) {
+    SortedMap<String, Set<NodeName>> sites = new TreeMap<>();
+    for (MemberRecord member : view.members().values()) {
+      member
+          .site()
+          .ifPresent(
+              site -> sites.computeIfAbsent(site, any -> new TreeSet<>()).add(member.name()));
+    }
+    SortedMap<String, Loss> losses = new TreeMap<>();
+    sites.forEach((site, members) -> losses.put(site, ifLost(view, config, answers, members)));
+    return Collections.unmodifiableSortedMap(losses);
+  }
+
+  /**
+   * {@return how many members may fail together, whichever they are, so that writes go on} With
+   * more than ten members the true number may be higher, since not all groups are tried. Any
+   * thread; no IO.
+   *
+   * @param view the store's keys
+   * @param config the dynamic configuration in force
+   * @param answers what the members say of themselves; a replica without an answer counts as lost
+   */
+  public static int toleratedLosses(
+      ClusterView view, ClusterConfig config, Collection<PeerStatus> answers) {
+    Set<Set<NodeName>> groups = Set.of(Set.of());
+    for (int tolerated = 0; ; tolerated++) {
+      Set<Set<NodeName>> larger = new LinkedHashSet<>();
+      for (Set<NodeName> group : groups) {
+        for (NodeName name : view.members().keySet()) {
+          Set<NodeName> next = new TreeSet<>(group);
+          if (next.add(name)) {
+            larger.add(next);
+          }
+        }
+      }
+      if (larger.isEmpty()
+          || larger.size() > MOST_GROUPS
+          || !larger.stream().allMatch(lost -> ifLost(view, config, answers, lost).writesGoOn())) {
+        return tolerated;
+      }
+      groups = larger;
+    }
+  }
+
+  /**
+   * {@return whether the store shows that every acknowledged commit is also in another site than
+   * the leader's} False if the leader has no site. Any thread; no IO.
+   *
+   * @param view the store's keys
+   */
+  public static boolean commitsLeaveSite(ClusterView view) {
+    Optional<String> site =
+        view.leader().flatMap(leader -> view.member(leader.holder())).flatMap(MemberRecord::site);
+    return site.isPresent()
+        && haveAllCommits(
+            view,
+            view.members().values().stream()
+                .filter(member -> member.site().isPresent() && !member.site().equals(site))
+                .toList());
+  }
+
+  /**
+   * At most {@code quorum} listed copies lack a commit. A new copy under a listed name is none of
+   * them.
+   */
+  private static boolean haveAllCommits(ClusterView view, List<MemberRecord> members) {
+    return sync(view)
+        .filter(
+            sync ->
+                members.stream()
+                        .filter(member -> sync.lists(member.name()))
+                        .filter(
+                            member ->
+                                member
+                                    .epochs()
+                                    .map(own -> Copy.names(sync, member.name(), own))
+                                    .orElse(true))
+                        .count()
+                    > sync.quorum())
+        .isPresent();
+  }
+
+  private static Optional<SyncCodec.Sync> sync(ClusterView view) {
+    return view.sync().flatMap(document -> SyncCodec.decode(document.value()));
+  }
+
+  /** Only strict mode needs a standby. A replica whose source is lost turns to the primary. */
+  private static boolean commits(
+      ClusterView view, ClusterConfig config, NodeName primary, List<MemberRecord> alive) {
+    Optional<String> site = view.member(primary).flatMap(MemberRecord::site);
+    List<NodeName> replicas =
+        alive.stream().map(MemberRecord::name).filter(name -> !name.equals(primary)).toList();
+    return !config.synchronous().strict()
+        || alive.stream()
+            .filter(member -> replicas.contains(member.name()))
+            .filter(member -> !member.tags().nosync() && !member.tags().nostream())
+            .filter(member -> member.tags().replicatefrom().filter(replicas::contains).isEmpty())
+            .anyMatch(member -> config.synchronous().crossSite().admits(site, member.site()));
   }
 }

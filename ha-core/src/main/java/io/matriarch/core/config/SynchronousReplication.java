@@ -1,6 +1,7 @@
 package io.matriarch.core.config;
 
 import java.util.Locale;
+import java.util.Optional;
 
 /**
  * When a commit waits for replicas.
@@ -56,6 +57,32 @@ public record SynchronousReplication(
     LOCAL_ONLY,
     /** One replica of each site in turn, the primary's site last. */
     BALANCED;
+
+    /**
+     * {@return whether the replica is in a site that standbys are taken from first}
+     *
+     * @param primary the primary's site
+     * @param replica the replica's site
+     */
+    public boolean prefers(Optional<String> primary, Optional<String> replica) {
+      return primary.isEmpty()
+          || switch (this) {
+            case ANY -> true;
+            case PREFER_LOCAL, LOCAL_ONLY -> replica.equals(primary);
+            case PREFER_REMOTE, REMOTE_ONLY, BALANCED ->
+                replica.isPresent() && !replica.equals(primary);
+          };
+    }
+
+    /**
+     * {@return whether the replica's site lets it be a standby at all}
+     *
+     * @param primary the primary's site
+     * @param replica the replica's site
+     */
+    public boolean admits(Optional<String> primary, Optional<String> replica) {
+      return (this != LOCAL_ONLY && this != REMOTE_ONLY) || prefers(primary, replica);
+    }
 
     /** {@return the value as the configuration spells it} */
     public String text() {

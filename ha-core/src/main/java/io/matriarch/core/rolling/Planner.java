@@ -476,7 +476,10 @@ public final class Planner {
         .filter(server -> !server.tags().nofailover() && !server.tags().nostream())
         .filter(server -> sync.mode() == Mode.OFF || mayConfirm(server))
         .sorted(
-            Comparator.comparing((Server server) -> -server.tags().priority())
+            Comparator.comparing(
+                    (Server server) ->
+                        leader.site().isPresent() && !server.site().equals(leader.site()))
+                .thenComparing(server -> -server.tags().priority())
                 .thenComparing(server -> leader.lsn().bytes() - server.lsn().bytes() > NEAR_BYTES)
                 .thenComparing(this::cascades)
                 .thenComparing(server -> !server.ours())
@@ -488,6 +491,7 @@ public final class Planner {
     return !replica.tags().nosync()
         && !replica.tags().nostream()
         && !cascades(replica)
+        && sync.crossSite().admits(cluster.leader().flatMap(Server::site), replica.site())
         && (replica.ready() || !replica.delayed());
   }
 

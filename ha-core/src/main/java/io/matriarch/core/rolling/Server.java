@@ -43,7 +43,8 @@ public record Server(
     Lsn lsn,
     Map<String, ParameterChange> pending,
     Optional<List<String>> logicalSlots,
-    boolean watchdogFailed) {
+    boolean watchdogFailed,
+    Optional<String> site) {
 
   /** A replica cannot run with less of these than its primary has. */
   private static final Set<String> LIMITS =
@@ -104,6 +105,7 @@ public record Server(
         lsn,
         changes,
         logicalSlots,
-        watchdogFailed);
+        watchdogFailed,
+        site);
   }
 }

@@ -155,7 +155,8 @@ public record Snapshot(
               running
                   .map(MemberStatus::logicalSlots)
                   .filter(slots -> member.native_() || !slots.isEmpty()),
-              answer.filter(MemberStatus::watchdogFailed).isPresent()));
+              answer.filter(MemberStatus::watchdogFailed).isPresent(),
+              member.site()));
     }
     return List.copyOf(servers);
   }

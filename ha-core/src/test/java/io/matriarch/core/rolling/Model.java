@@ -41,6 +41,7 @@ final class Model {
     final Map<String, Integer> control = new TreeMap<>(FIRST);
 
     RunState state = RunState.RUNNING;
+    Optional<String> site = Optional.empty();
     boolean streams = true;
     boolean synchronous;
     int starts;
@@ -101,7 +102,8 @@ final class Model {
         new Lsn(node.equals(leader) ? lsn : node.replayed),
         pending,
         Optional.empty(),
-        false);
+        false,
+        node.site);
   }
 
   void stop(Node node) {

@@ -246,14 +246,29 @@ public final class Candidacy {
     if (outranksMe(s, peer) && !hadItsTurn) {
       return Optional.of("Wal position of " + peer.name() + " is ahead of my wal position");
     }
+    boolean tied =
+        theirs(peer, own(s)).equals(own(s)) && s.leader().isEmpty() && !FailoverRequests.namesMe(s);
+    return tied && !isFormerLeader(s, peer) ? winsTie(s, peer) : Optional.empty();
+  }
+
+  /**
+   * The site counts before the priority, as in Patroni. A member never yields to one in a worse
+   * site, so no circle forms with agents that know only priorities. The better site is not waited
+   * for long: it may have lost the store, as its leader did.
+   */
+  private static Optional<String> winsTie(Situation s, PeerStatus peer) {
+    Optional<String> site = s.siteOf(peer.name());
+    int order = Integer.compare(rank(s, site), rank(s, s.site()));
+    if (order > 0 && !s.leaderlessFor(SyncMembers.LISTED_FIRST)) {
+      return Optional.of(
+          "%s has the same WAL position and is in the preferred site %s"
+              .formatted(peer.name(), site.orElseThrow()));
+    }
     long priority = s.state().settings().tags().priority();
-    return theirs(peer, own(s)).equals(own(s))
-            && s.leader().isEmpty()
-            && !FailoverRequests.namesMe(s)
-            && priority(s, peer) > priority
+    return order >= 0 && peer.tags().priority() > priority
         ? Optional.of(
             "%s has equally tolerable WAL position and priority %d, while this node has priority %d"
-                .formatted(peer.name(), priority(s, peer), priority))
+                .formatted(peer.name(), peer.tags().priority(), priority))
         : Optional.empty();
   }
 
@@ -265,16 +280,27 @@ public final class Candidacy {
     return peer.position().map(p -> comparable(p, own)).orElse(new Position(0, 0));
   }
 
-  /** The former leader's does not count: it is the one that is to be replaced. */
-  private static long priority(Situation s, PeerStatus peer) {
-    boolean former =
-        s.state()
-            .leadership()
-            .lastViewWithLeader()
-            .flatMap(ClusterView::leader)
-            .filter(leader -> leader.holder().equals(peer.name()))
-            .isPresent();
-    return former ? 0 : peer.tags().priority();
+  /** The last leader's site is best. After a switchover to another site, it is worst. */
+  private static int rank(Situation s, Optional<String> site) {
+    Optional<String> last = s.view().flatMap(view -> view.status().site());
+    Optional<String> wanted = FailoverRequests.site(s).or(() -> last);
+    if (site.isEmpty()) {
+      return 0;
+    }
+    if (site.equals(wanted)) {
+      return 2;
+    }
+    return wanted.equals(last) || site.equals(last) ? 0 : 1;
+  }
+
+  /** The former leader wins no tie: it is the one that is to be replaced. */
+  private static boolean isFormerLeader(Situation s, PeerStatus peer) {
+    return s.state()
+        .leadership()
+        .lastViewWithLeader()
+        .flatMap(ClusterView::leader)
+        .filter(leader -> leader.holder().equals(peer.name()))
+        .isPresent();
   }
 
   /** A peer that does not tell its timeline is compared by offset alone. */

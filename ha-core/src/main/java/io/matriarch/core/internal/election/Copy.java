@@ -107,7 +107,7 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
     return sync.lists(name) && epochs.map(own -> names(sync, name, own)).orElse(true);
   }
 
-  static boolean names(Sync sync, NodeName member, Epochs epochs) {
+  public static boolean names(Sync sync, NodeName member, Epochs epochs) {
     String listed = sync.copyOf(member.value());
     return listed.isEmpty() || listed.equals(epochs.copy());
   }

@@ -1,12 +1,14 @@
 package io.matriarch.core.internal.election;
 
 import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.SynchronousReplication.CrossSite;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.Schedules;
 import io.matriarch.core.internal.state.TaskSlot;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.FailoverRequest;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.peer.PeerStatus;
@@ -222,9 +224,47 @@ public final class FailoverRequests {
         .toList();
   }
 
-  /** The one that the request names, if it names one; else anybody. */
+  /** The one that the request names, or one in the site that it names; else anybody. */
   static boolean wanted(Situation s, PeerStatus peer) {
-    return candidate(s).map(peer.name()::equals).orElse(true);
+    return wanted(s, peer.name());
+  }
+
+  private static boolean wanted(Situation s, NodeName member) {
+    Optional<String> site = site(s);
+    return candidate(s).map(member::equals).orElse(site.isEmpty() || site.equals(s.siteOf(member)));
+  }
+
+  /** The site that a switchover is to lead to, once its time has come. */
+  static Optional<String> site(Situation s) {
+    return request(s)
+        .filter(move -> move.site().isPresent() && timeHasCome(s, move))
+        .flatMap(FailoverRequest::site);
+  }
+
+  /**
+   * The leader makes its successor a synchronous standby first. It does so where the request names
+   * a site, or where its site may keep the candidate out of the set.
+   */
+  public static boolean widensSet(
+      ClusterConfig config, Optional<String> leaderSite, FailoverRequest move) {
+    return move.leader().isPresent()
+        && (move.site().isPresent()
+            || (move.candidate().isPresent()
+                && leaderSite.isPresent()
+                && config.synchronous().crossSite() != CrossSite.ANY));
+  }
+
+  /**
+   * The request would be met by this member. Commits begin to wait only for one that has answered
+   * and is fit.
+   *
+   * @param awaited they wait for it already
+   */
+  public static boolean mayJoinSet(Situation s, MemberRecord member, boolean awaited) {
+    PeerStatus answer = s.survey().answers().get(member.name());
+    return wanted(s, member.name())
+        && !member.tags().nofailover()
+        && (answer == null ? awaited : SwitchoverPreflight.objection(s, answer, true).isEmpty());
   }
 
   private static Optional<NodeName> candidate(Situation s) {

@@ -153,7 +153,8 @@ public final class Rehearsal {
     MonoTime now = lost.plus(leaderless);
     NodeSettings settings =
         NodeSettings.of(new ClusterId("any", "any"), self.name(), "", "", "{}")
-            .withTags(self.tags());
+            .withTags(self.tags())
+            .withSite(view.member(self.name()).flatMap(MemberRecord::site).orElse(""));
     Optional<Epochs> epochs =
         EpochsCodec.decode(self.signals().values().get(Signal.EPOCHS))
             .or(() -> view.member(self.name()).flatMap(MemberRecord::epochs));

@@ -106,6 +106,16 @@ public final class Situation {
     return state.self();
   }
 
+  /** This node's site. */
+  public Optional<String> site() {
+    return state.settings().site();
+  }
+
+  /** A member's site, also if its record has expired since the last leader was seen. */
+  public Optional<String> siteOf(NodeName name) {
+    return member(name).flatMap(MemberRecord::site);
+  }
+
   public Optional<ResourceReport> report() {
     return state.resource().report();
   }
@@ -438,7 +448,8 @@ public final class Situation {
 
   /**
    * Where to make a copy from: a replica that offers itself, so that the leader is spared; the
-   * leader if there is none, or nothing else will do.
+   * leader if there is none, or nothing else will do. Either is taken from the own site if
+   * possible.
    */
   public FollowRequest copyRequest(boolean fromLeader) {
     List<ReplicationSource> offers =
@@ -448,6 +459,12 @@ public final class Situation {
             .filter(member -> !member.name().equals(self()))
             .flatMap(member -> asSource(member).stream())
             .toList();
+    List<ReplicationSource> near =
+        offers.stream().filter(offer -> siteOf(offer.name()).equals(site())).toList();
+    if (site().isPresent()
+        && (!near.isEmpty() || source().flatMap(it -> siteOf(it.name())).equals(site()))) {
+      offers = near;
+    }
     int turn = offers.isEmpty() ? 0 : Math.floorMod(self().value().hashCode(), offers.size());
     return offers.isEmpty()
         ? leaderRequest()

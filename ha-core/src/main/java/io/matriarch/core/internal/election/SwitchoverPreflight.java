@@ -19,7 +19,7 @@ import java.util.Optional;
 public final class SwitchoverPreflight {
   private SwitchoverPreflight() {}
 
-  /** Whom to ask: the named one, or everybody but the leader. */
+  /** Whom to ask: the named one, or everybody but the leader, in the site if one is named. */
   public static List<MemberRecord> candidates(
       ClusterView view, Optional<NodeName> leader, Move move) {
     return view.members().values().stream()
@@ -28,6 +28,7 @@ public final class SwitchoverPreflight {
                 move.candidate().isPresent()
                     ? move.candidate().get().equals(member.name())
                     : !member.apiUrl().isEmpty() && !Optional.of(member.name()).equals(leader))
+        .filter(member -> move.site().isEmpty() || move.site().equals(member.site()))
         .toList();
   }
 

@@ -196,6 +196,13 @@ public final class SyncMembers {
         && s.state().config().synchronous().strict()
         && s.view().orElseThrow().members().values().stream()
             .filter(member -> member.role() == Role.REPLICA && member.state() == RunState.RUNNING)
+            .filter(
+                member ->
+                    s.state()
+                        .config()
+                        .synchronous()
+                        .crossSite()
+                        .admits(s.leaderMember().flatMap(MemberRecord::site), member.site()))
             .allMatch(member -> member.name().equals(s.self()) || member.tags().nosync());
   }
 

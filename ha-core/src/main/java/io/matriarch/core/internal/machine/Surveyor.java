@@ -62,9 +62,8 @@ final class Surveyor {
                   || draft.situation().awaitsVotesOfSwitchover()
                   || delaysHandOver(draft, member.name())
                   || isOnlyASource(draft.situation(), member)
-                  || wasNoVoter(draft.situation(), member.name())
               ? FORMER_LEADER_TIMEOUT
-              : usual;
+              : afterTakeOver(draft.situation(), member).orElse(usual);
       questions.add(new PeerEffect.Question(member, timeout));
       asked.add(member.name());
       deadline = MonoTime.later(deadline, draft.now.plus(timeout).plus(GRACE));
@@ -214,10 +213,26 @@ final class Surveyor {
         .map(lease -> NodeName.of(lease.leader()));
   }
 
-  /** Right after a take-over, such a member is most likely the victim of an earlier fault. */
-  private static boolean wasNoVoter(Situation s, NodeName member) {
-    return takenOverFrom(s).isPresent()
-        && lastPeerLease(s).filter(lease -> !lease.voters().contains(member)).isPresent();
+  /**
+   * The shorter wait, right after a take-over, for a member that is most likely gone: it was no
+   * voter, or may have been lost with the leader's site. Where no votes protect the commits, a
+   * member with a site gets longer, since it may be well and ahead.
+   */
+  private static Optional<Duration> afterTakeOver(Situation s, MemberRecord member) {
+    Optional<NodeName> leader = takenOverFrom(s);
+    if (leader.isEmpty()) {
+      return Optional.empty();
+    }
+    boolean voted = lastPeerLease(s).orElseThrow().voters().contains(member.name());
+    boolean besideLeader =
+        member.site().isPresent()
+            && member.site().equals(s.siteOf(leader.get()))
+            && !member.site().equals(s.site());
+    if (voted && !besideLeader) {
+      return Optional.empty();
+    }
+    boolean votesDecide = SyncMembers.inForce(s) && !SyncMembers.heedsEverybody(s);
+    return Optional.of(votesDecide || member.site().isEmpty() ? FORMER_LEADER_TIMEOUT : SOON);
   }
 
   private static Optional<PeerLeaseCodec.PeerLease> lastPeerLease(Situation s) {

@@ -105,7 +105,11 @@ final class SwitchoverCommandHandler {
                 .filter(name -> !SyncMembers.passedOver(draft.situation(), name))
                 .isEmpty();
     Moving judged = moving.judged(leader, mayLose);
-    Optional<CommandResult> refusal = SwitchoverRefusals.in(view.get(), judged);
+    Optional<MemberRecord> ours = leader.flatMap(view.get()::member).filter(MemberRecord::native_);
+    boolean widensSet =
+        ours.isPresent()
+            && FailoverRequests.widensSet(draft.config, ours.get().site(), request(moving));
+    Optional<CommandResult> refusal = SwitchoverRefusals.in(view.get(), judged, widensSet);
     if (refusal.isPresent()) {
       draft.reply(replyId, refusal.get());
       return;
@@ -221,7 +225,10 @@ final class SwitchoverCommandHandler {
           moving.mayLose() && leader.equals(moving.move().candidate())
               ? "; acknowledged commits may be lost"
               : "";
-      draft.reply(replyId, CommandResult.done(success(moving, leader.get()) + loss));
+      draft.reply(
+          replyId,
+          CommandResult.done(
+              success(moving, leader.get(), draft.situation().siteOf(leader.get())) + loss));
     } else if (!requested) {
       String reason = moving.obstacle().orElse("the request was withdrawn; see the leader's log");
       draft.reply(
@@ -263,7 +270,11 @@ final class SwitchoverCommandHandler {
         : Optional.empty();
   }
 
-  private static String success(Moving moving, NodeName leader) {
+  private static String success(Moving moving, NodeName leader, Optional<String> site) {
+    if (moving.move().site().isPresent() && !moving.move().site().equals(site)) {
+      return "Switched over to \"%s\" instead of a member in site \"%s\""
+          .formatted(leader, moving.move().site().get());
+    }
     String verb = moving.switchover() ? "switched" : "failed";
     Optional<NodeName> wanted = moving.move().candidate().filter(name -> !name.equals(leader));
     return wanted

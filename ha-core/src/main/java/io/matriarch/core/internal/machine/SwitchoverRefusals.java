@@ -3,6 +3,7 @@ package io.matriarch.core.internal.machine;
 import io.matriarch.core.api.Command.Move;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.CommandResult.Outcome;
+import io.matriarch.core.internal.election.SwitchoverPreflight;
 import io.matriarch.core.internal.state.Pending.Moving;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.NodeName;
@@ -72,7 +73,7 @@ final class SwitchoverRefusals {
   }
 
   /** What only the cluster can tell. */
-  static Optional<CommandResult> in(ClusterView view, Moving moving) {
+  static Optional<CommandResult> in(ClusterView view, Moving moving, boolean widensSet) {
     Move move = moving.move();
     Optional<NodeName> candidate = move.candidate();
     boolean mismatch = move.leader().isPresent() && !move.leader().equals(moving.oldLeader());
@@ -80,7 +81,10 @@ final class SwitchoverRefusals {
       return failed("leader name does not match");
     }
     Optional<SyncCodec.Sync> sync =
-        view.sync().map(Versioned::value).flatMap(SyncCodec::decode).filter(s -> s.quorum() == 0);
+        view.sync()
+            .map(Versioned::value)
+            .flatMap(SyncCodec::decode)
+            .filter(s -> s.quorum() == 0 && !widensSet);
     if (moving.switchover()
         && candidate.isPresent()
         && sync.filter(s -> !s.lists(candidate.get())).isPresent()) {
@@ -91,6 +95,11 @@ final class SwitchoverRefusals {
     }
     if (candidate.isEmpty() && sync.filter(s -> s.standbys().isEmpty()).isPresent()) {
       return failed(action(moving) + " is not possible: can not find sync_standby");
+    }
+    if (move.site().isPresent()
+        && SwitchoverPreflight.candidates(view, moving.oldLeader(), move).isEmpty()) {
+      return failed(
+          action(moving) + " is not possible: there is no replica in site " + move.site().get());
     }
     boolean others =
         view.members().values().stream()

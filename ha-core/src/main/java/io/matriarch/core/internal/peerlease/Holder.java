@@ -17,6 +17,7 @@ import io.matriarch.core.wire.PeerLeaseCodec.PeerLease;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * A leader's side of the peer lease. It collects grants, has the suspender confirm their end, and
@@ -158,7 +159,7 @@ final class Holder {
       return;
     }
     heartbeats.send(s, Kind.HEARTBEAT, List.of(), times);
-    List<NodeName> steady = heartbeats.steady(s.now(), times);
+    List<NodeName> steady = choose(s);
     Optional<String> objection = heartbeats.objection().or(() -> heartbeats.noTakeOver(s, steady));
     reason =
         objection
@@ -181,6 +182,17 @@ final class Holder {
       voters = steady;
       term = s.lease().map(held -> held.token().term());
     }
+  }
+
+  /** The voters that a peer lease would get now. A present voter counts until it is silent. */
+  private List<NodeName> choose(Situation s) {
+    List<NodeName> all =
+        Stream.concat(voters.stream(), heartbeats.steady(s.now(), times).stream())
+            .distinct()
+            .sorted()
+            .toList();
+    List<NodeName> chosen = Voters.among(s, all);
+    return chosen.equals(all) || heartbeats.noTakeOver(s, chosen).isEmpty() ? chosen : all;
   }
 
   private Optional<String> obstacle(Situation s) {
@@ -281,7 +293,7 @@ final class Holder {
             || heartbeats.anyRefused()
             || !s.state().config().failover().peerLease().equals(Optional.of(times.length()))
             || heartbeats.silent(voters, s.now(), times).isPresent()
-            || !voters.containsAll(heartbeats.steady(s.now(), times))
+            || !voters.equals(choose(s))
             || phase == Phase.BOUND
                 && mayWrite(s)
                 && PeerLeases.document(s).filter(it -> it.id().equals(heartbeats.id())).isEmpty();

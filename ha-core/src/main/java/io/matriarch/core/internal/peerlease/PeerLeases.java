@@ -132,7 +132,7 @@ public final class PeerLeases {
   }
 
   /** Half of the voters, rounded up. A take-over needs a promise from one more than the rest. */
-  static int grantsNeeded(int voters) {
+  public static int grantsNeeded(int voters) {
     return (voters + 1) / 2;
   }
 

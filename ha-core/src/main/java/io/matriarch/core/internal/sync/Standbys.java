@@ -1,6 +1,9 @@
 package io.matriarch.core.internal.sync;
 
 import io.matriarch.core.config.SynchronousReplication;
+import io.matriarch.core.config.SynchronousReplication.CrossSite;
+import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.UpgradeStanding;
 import io.matriarch.core.internal.election.Upstream;
@@ -20,7 +23,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -28,8 +34,10 @@ import java.util.stream.Stream;
  *
  * @param active all of them
  * @param chosen those that suit best, as many as are wanted
+ * @param misplaced awaited or listed members that must not confirm commits alone, because of their
+ *     site
  */
-record Standbys(SortedSet<String> active, SortedSet<String> chosen) {
+record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<String> misplaced) {
 
   /**
    * From a promotion on, replicas that run are waited for although they do not stream yet: so no
@@ -84,12 +92,7 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen) {
           isThere(s, member)
               && (opening || inGrace(s) && awaited.contains(name) && mayFollow(s, member));
       expected |= awaited.contains(name) && UpgradeStanding.awaitsFirstStream(s, member.name());
-      boolean mayConfirm =
-          !member.name().equals(s.self())
-              && !member.tags().nosync()
-              && !member.tags().nostream()
-              && !Upstream.cascades(member, view);
-      if (mayConfirm && (streams && !opening || expected)) {
+      if (mayConfirm(s, member) && (streams && !opening || expected)) {
         long confirmed = seen.confirmed().getOrDefault(name, 0L);
         candidates.add(
             new Candidate(
@@ -106,10 +109,136 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen) {
       candidates.removeIf(candidate -> candidate.streams() && candidate.confirmed() < first);
     }
     candidates.sort(bestFirst());
-    List<String> active = active(candidates, wanted.standbys());
+    List<String> active =
+        new ArrayList<>(
+            active(heedsSites(s) ? bySite(s, candidates) : candidates, wanted.standbys()));
+    List<String> chosen =
+        new ArrayList<>(active.subList(0, Math.min(active.size(), wanted.standbys())));
+    // Commits wait for one more, so that a successor in any site weakens no promise.
+    successor(s, candidates, wanted.mode() == Mode.QUORUM ? active : chosen)
+        .filter(any -> !chosen.isEmpty() || !wanted.strict())
+        .ifPresent(
+            name -> {
+              active.add(name);
+              chosen.add(name);
+            });
     return new Standbys(
-        SyncStandbys.names(active),
-        SyncStandbys.names(active.subList(0, Math.min(active.size(), wanted.standbys()))));
+        SyncStandbys.names(active), SyncStandbys.names(chosen), misplaced(s, awaited, active));
+  }
+
+  private static boolean heedsSites(Situation s) {
+    return rule(s) != CrossSite.ANY && s.site().isPresent();
+  }
+
+  private static CrossSite rule(Situation s) {
+    return s.state().config().synchronous().crossSite();
+  }
+
+  private static boolean isPreferred(Situation s, MemberRecord member) {
+    return rule(s).prefers(s.site(), member.site());
+  }
+
+  /**
+   * The replicas of the preferred sites, and no more of the others than are needed: then those
+   * cannot confirm a commit by themselves. The site counts before the stream, so a new leader waits
+   * for a remote replica although a local one connects sooner.
+   */
+  private static List<Candidate> bySite(Situation s, List<Candidate> bestFirst) {
+    long near =
+        s.position().map(Position::offset).orElse(0L) - s.state().config().failover().maximumLag();
+    // After an outage between the sites, commits are not to wait for all that has piled up.
+    Predicate<Candidate> holdsUp = c -> c.silent() || (c.suspect() && c.confirmed() < near);
+    List<Candidate> sound = bestFirst.stream().filter(holdsUp.negate()).toList();
+    List<Candidate> ordered =
+        bestFirst.stream()
+            .filter(c -> rule(s).admits(s.site(), c.member().site()))
+            .sorted(
+                Comparator.comparing(Candidate::silent)
+                    .thenComparing(holdsUp::test)
+                    .thenComparing(c -> rule(s) == CrossSite.BALANCED ? turn(c, sound) : 0)
+                    .thenComparing(c -> !isPreferred(s, c.member()))
+                    .thenComparing(
+                        c -> !c.awaited() && inSiteOf(c, bestFirst).anyMatch(Candidate::silent)))
+            .toList();
+    int wanted = s.state().config().synchronous().standbys();
+    return sound.stream().noneMatch(c -> isPreferred(s, c.member()))
+        ? ordered
+        : Stream.concat(
+                ordered.stream().limit(wanted),
+                ordered.stream().skip(wanted).filter(c -> isPreferred(s, c.member())))
+            .toList();
+  }
+
+  /** How many replicas of its site are better. Those without a site come last. */
+  private static long turn(Candidate candidate, List<Candidate> bestFirst) {
+    return candidate.member().site().isEmpty()
+        ? Long.MAX_VALUE
+        : inSiteOf(candidate, bestFirst).takeWhile(c -> !c.equals(candidate)).count();
+  }
+
+  private static Stream<Candidate> inSiteOf(Candidate candidate, List<Candidate> all) {
+    return all.stream().filter(c -> c.member().site().equals(candidate.member().site()));
+  }
+
+  private static SortedSet<String> misplaced(
+      Situation s, SortedSet<String> awaited, List<String> active) {
+    if (!heedsSites(s)) {
+      return SyncStandbys.NONE.names();
+    }
+    SortedSet<String> names = new TreeSet<>(awaited);
+    s.sync().ifPresent(sync -> names.addAll(sync.standbys()));
+    active.forEach(names::remove);
+    for (MemberRecord member : s.view().orElseThrow().members().values()) {
+      if (isPreferred(s, member)) {
+        names.remove(member.name().value());
+      }
+    }
+    // Without any replica, a mere preference takes whichever returns first.
+    return active.isEmpty() && rule(s).admits(s.site(), Optional.empty())
+        ? SyncStandbys.NONE.names()
+        : names;
+  }
+
+  /** The replica that has to join these, so that the switchover that is due finds a standby. */
+  private static Optional<String> successor(
+      Situation s, List<Candidate> bestFirst, List<String> standbys) {
+    if (!s.running(Role.PRIMARY)
+        || !FailoverRequests.due(s)
+        || !FailoverRequests.widensSet(s.state().config(), s.site(), s.move().orElseThrow())) {
+      return Optional.empty();
+    }
+    List<String> fit =
+        bestFirst.stream()
+            .filter(
+                c ->
+                    c.streams()
+                        && !c.silent()
+                        && FailoverRequests.mayJoinSet(s, c.member(), c.awaited()))
+            .map(Candidate::name)
+            .toList();
+    return fit.stream().findFirst().filter(any -> Collections.disjoint(fit, standbys));
+  }
+
+  /** A standby stands in for a member of a preferred site that may begin to stream at any time. */
+  static boolean standsIn(Situation s, Confirmations seen) {
+    if (!heedsSites(s)) {
+      return false;
+    }
+    SortedSet<String> awaited = seen.standbys().orElse(SyncStandbys.NONE).names();
+    List<MemberRecord> replicas =
+        s.view().orElseThrow().members().values().stream().filter(m -> mayConfirm(s, m)).toList();
+    return replicas.stream().anyMatch(m -> isPreferred(s, m))
+        && replicas.stream()
+                .filter(m -> !isPreferred(s, m) && awaited.contains(m.name().value()))
+                .count()
+            >= seen.standbys().orElse(SyncStandbys.NONE).count();
+  }
+
+  private static boolean mayConfirm(Situation s, MemberRecord member) {
+    return !member.name().equals(s.self())
+        && !member.tags().nosync()
+        && !member.tags().nostream()
+        && !Upstream.cascades(member, s.view().orElseThrow());
   }
 
   /**

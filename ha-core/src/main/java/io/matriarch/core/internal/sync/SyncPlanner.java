@@ -200,6 +200,7 @@ public final class SyncPlanner {
                     those(awaited(seen).names(), name -> s.state().sync().reachedMark(name, seen))
                                 .size()
                             < wanted.standbys()
+                        || Standbys.standsIn(s, seen)
                         || awaited(seen).names().stream()
                             .anyMatch(name -> !EpochPlanner.hasStreamed(s, name)))
             .isPresent();
@@ -289,6 +290,7 @@ public final class SyncPlanner {
                 .filter(SyncPlanner::leaves)
                 .map(member -> member.name().value())
                 .toList()),
+        standbys.misplaced(),
         config.strict(),
         listed.epoch().filter(epoch -> !epoch.copies().containsValue("")).isPresent());
   }

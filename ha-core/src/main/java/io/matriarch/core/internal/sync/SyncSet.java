@@ -25,6 +25,7 @@ import java.util.stream.Stream;
  * @param behind streaming replicas that lack something that was seen acknowledged
  * @param streaming replicas that stream and may be waited for
  * @param leaving members that are about to lose their data
+ * @param misplaced members that must not confirm commits alone, because of their site
  * @param strict commits wait even if nobody could confirm them
  * @param ranked an election orders all listed members by epochs, not by timeline numbers
  */
@@ -37,6 +38,7 @@ record SyncSet(
     SortedSet<String> behind,
     SortedSet<String> streaming,
     SortedSet<String> leaving,
+    SortedSet<String> misplaced,
     boolean strict,
     boolean ranked) {
 
@@ -116,7 +118,16 @@ record SyncSet(
       return Optional.of(
           staying.size() > listed.quorum() ? document(listed.quorum(), staying) : nobody());
     }
-    return inForce.count() > 0 ? Optional.empty() : Optional.of(new Setting(allOf(staying)));
+    if (inForce.count() > 0 && common(inForce.names(), misplaced).isEmpty()) {
+      return Optional.empty();
+    }
+    // A standby in the wrong site stays listed for what it has, and confirms no more.
+    return Optional.of(
+        new Setting(
+            allOf(
+                common(union(staying, inForce.names()), misplaced).isEmpty()
+                    ? staying
+                    : SyncStandbys.NONE.names())));
   }
 
   /**
@@ -128,7 +139,7 @@ record SyncSet(
   }
 
   private SortedSet<String> expected() {
-    return union(without(inForce.names(), leaving), wanted.names());
+    return union(without(inForce.names(), union(leaving, misplaced)), wanted.names());
   }
 
   /** In mode {@code on}, a standby that is replaced stays until the new one has confirmed. */

@@ -391,7 +391,7 @@ final class SyncModel {
     return sets(question, 0, (1 << nodes) - 2, false);
   }
 
-  /** Whatever the configuration and the members' tags can make of a look. */
+  /** Whatever the configuration and the members' tags and sites can make of a look. */
   static List<SyncSet> sets(Question question, int self, int others, boolean ranked) {
     List<SyncSet> all = new ArrayList<>();
     for (int names : subsets(question.fit())) {
@@ -399,9 +399,15 @@ final class SyncModel {
       for (int count = Math.min(1, size); count <= size; count++) {
         for (boolean any : count == size ? List.of(false, true) : List.of(true)) {
           SyncStandbys wanted = new SyncStandbys(any, count, SETS.get(names));
-          all.add(set(question, self, wanted, 0, false, ranked));
-          subsets(names == 0 ? others : 0)
-              .forEach(leaving -> all.add(set(question, self, wanted, leaving, true, ranked)));
+          // Sites matter to the order of writes only without a standby, or before the first stream.
+          boolean sites = names == 0 || question.streaming() == 0;
+          for (int misplaced : subsets(sites ? others & ~names : 0)) {
+            all.add(set(question, self, wanted, 0, misplaced, false, ranked));
+            subsets(names == 0 ? others : 0)
+                .forEach(
+                    leaving ->
+                        all.add(set(question, self, wanted, leaving, misplaced, true, ranked)));
+          }
         }
       }
     }
@@ -413,6 +419,7 @@ final class SyncModel {
       int self,
       SyncStandbys wanted,
       int leaving,
+      int misplaced,
       boolean strict,
       boolean ranked) {
     Written written = question.written();
@@ -426,6 +433,7 @@ final class SyncModel {
         SETS.get(question.behind()),
         SETS.get(question.streaming()),
         SETS.get(leaving),
+        SETS.get(misplaced),
         strict,
         ranked);
   }

@@ -149,9 +149,37 @@ class SyncSetTest {
             names("b"),
             names("b"),
             names("-"),
+            names("-"),
             true,
             false);
     assertThat(set.next().map(SyncSetTest::text)).contains("list 0 -");
+  }
+
+  /** Member b is in the wrong site. The columns: document, setting, what is wanted, the write. */
+  @ParameterizedTest
+  @CsvSource({
+    "0 b,  1 b,       0 -, wait 1 -",
+    "1 bc, any 1 bc,  0 -, wait 1 -",
+    "0 b,  1 -,       0 -, none",
+    "0 -,  3 bcd,     1 c, wait 1 cd", // after a promotion, before anybody streams
+  })
+  void aMisplacedStandbyNeverConfirmsAlone(
+      String document, String setting, String wanted, String expected) {
+    SortedSet<String> none = names("-");
+    SyncSet set =
+        new SyncSet(
+            "a",
+            document(document),
+            setting(setting),
+            setting(wanted),
+            none,
+            none,
+            none,
+            none,
+            names("b"),
+            true,
+            true);
+    assertThat(set.next().map(SyncSetTest::text).orElse("none")).isEqualTo(expected);
   }
 
   private static SyncSet set(
@@ -171,6 +199,7 @@ class SyncSetTest {
         names("-"),
         SyncStandbys.names(streaming),
         names("-"),
+        names("-"),
         false,
         ranked);
   }
@@ -185,7 +214,8 @@ class SyncSetTest {
         set.behind(),
         set.streaming(),
         set.leaving(),
-        false,
+        set.misplaced(),
+        set.strict(),
         set.ranked());
   }
 

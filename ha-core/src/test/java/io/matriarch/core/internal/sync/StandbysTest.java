@@ -1,0 +1,92 @@
+package io.matriarch.core.internal.sync;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.matriarch.core.internal.Layout;
+import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.state.NodeState;
+import io.matriarch.core.internal.state.StandbyProgress;
+import io.matriarch.core.model.Lsn;
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.SyncStandbys;
+import io.matriarch.core.resource.Confirmations;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class StandbysTest {
+  /** The columns: sites, rule, count, silent replicas; the standbys in modes on and quorum. */
+  @ParameterizedTest
+  @CsvSource({
+    "NNSSW, any,           1, -,  b,   bcde",
+    "-NSSW, remote_only,   1, -,  b,   bcde",
+    "NNSSW, prefer_remote, 1, -,  c,   cde",
+    "N-S,   prefer_remote, 1, -,  c,   c",
+    "NNN,   prefer_remote, 1, -,  b,   bc",
+    "NNNS,  prefer_remote, 2, -,  bd,  bd",
+    "NNSSW, prefer_remote, 1, c,  e,   cde",
+    "NNSS,  prefer_remote, 1, cd, b,   bcd",
+    "NNSS,  prefer_remote, 1, b,  c,   cd",
+    "NNNS,  remote_only,   2, -,  d,   d",
+    "NN-,   remote_only,   1, -,  -,   -",
+    "NNS,   remote_only,   1, c,  c,   c",
+    "NSNN,  prefer_local,  1, -,  c,   cd",
+    "NSSN,  prefer_local,  2, -,  bd,  bd",
+    "NS-N,  local_only,    2, -,  d,   d",
+    "NNSSW, balanced,      2, -,  ce,  cde",
+    "NNSSW, balanced,      3, -,  bce, bcde",
+    "NNNSS, balanced,      2, -,  bd,  bde",
+    "N-SS,  balanced,      2, -,  cd,  cd",
+  })
+  void standbysAreChosenBySite(
+      String sites, String rule, int count, String silent, String chosen, String active) {
+    Layout layout = layout(sites, rule, count);
+    Layout.letters(silent).forEach(name -> layout.lsns.put(name, 50L));
+    Confirmations seen = seen(layout, "-", "abcde".substring(1, sites.length()));
+    Situation s = layout.seenBy("a");
+    StandbyProgress progress = StandbyProgress.NONE;
+    for (int second = -3; second <= 0; second++) {
+      MonoTime at = s.now().plus(Duration.ofSeconds(second));
+      progress = progress.seen(seen, new Lsn(100), at, at);
+    }
+    Standbys standbys =
+        Standbys.of(
+            new Situation(s.state().withSync(s.state().sync().withProgress(progress)), s.now()),
+            seen);
+    assertThat(Layout.text(standbys.chosen())).isEqualTo(chosen);
+    assertThat(Layout.text(standbys.active())).isEqualTo(active);
+  }
+
+  @Test
+  void aNewLeaderWaitsForARemoteReplicaAlthoughALocalOneStreamsFirst() {
+    Layout layout = layout("NNS", "prefer_remote", 1);
+    Situation s = layout.seenBy("a");
+    NodeState opened = s.state().withSync(s.state().sync().withOpenedAt(Optional.of(s.now())));
+    Confirmations seen = seen(layout, "bc", "b");
+
+    Standbys first = Standbys.of(new Situation(opened, s.now()), seen);
+    assertThat(first.active()).containsExactly("c");
+    assertThat(first.misplaced()).containsExactly("b");
+    assertThat(Standbys.of(new Situation(opened, s.now().plus(Standbys.GRACE)), seen).active())
+        .containsExactly("b");
+  }
+
+  private static Layout layout(String sites, String rule, int count) {
+    Layout layout = new Layout(sites).listing("0 -");
+    layout.config.putAll(Map.of("synchronous_cross_site", rule, "synchronous_node_count", count));
+    return layout;
+  }
+
+  private static Confirmations seen(Layout layout, String awaited, String streaming) {
+    TreeMap<String, Long> confirmed = new TreeMap<>();
+    Layout.letters(streaming).forEach(name -> confirmed.put(name, layout.position(name).offset()));
+    List<String> names = Layout.letters(awaited);
+    return new Confirmations(
+        Optional.of(new SyncStandbys(false, names.size(), SyncStandbys.names(names))), confirmed);
+  }
+}
