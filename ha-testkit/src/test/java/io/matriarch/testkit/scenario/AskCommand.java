@@ -63,7 +63,8 @@ final class AskCommand implements Command {
         kind,
         words.after("leader").map(NodeName::of),
         words.after("candidate").map(NodeName::of),
-        words.after("at"));
+        words.after("at"),
+        words.after("site"));
   }
 
   private static RestartConditions conditions(Words words) {

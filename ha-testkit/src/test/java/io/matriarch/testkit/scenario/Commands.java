@@ -123,6 +123,7 @@ final class Commands {
 
   private static LeaderBeacon status(Words words) {
     return LeaderBeacon.EMPTY
+        .withSite(words.after("site"))
         .withPosition(Lsn.parse(words.get(1)).bytes())
         .withRequired(
             words.after("required").map(Words::position),

@@ -15,8 +15,8 @@ import java.util.TreeMap;
 
 /**
  * What another member publishes: {@code member a primary 1:0/5000000 [starting|crashed]
- * [checkpoint-pending] [nofailover] [nosync] [sync_priority 2] [foreign] [at HOST]}, {@code member
- * a empty}, {@code member a replica …}, {@code member a gone}. Members give no hint.
+ * [checkpoint-pending] [nofailover] [nosync] [sync_priority 2] [foreign] [at HOST] [site north]},
+ * {@code member a empty}, {@code member a replica …}, {@code member a gone}. Members give no hint.
  */
 final class MemberCommand implements Command {
   @Override
@@ -57,7 +57,8 @@ final class MemberCommand implements Command {
             "",
             words.has("paused"),
             !words.has("foreign"),
-            EpochCommand.epochs(words)));
+            EpochCommand.epochs(words),
+            words.after("site")));
   }
 
   private static Tags tags(Words words) {

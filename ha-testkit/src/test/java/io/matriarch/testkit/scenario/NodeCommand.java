@@ -14,9 +14,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * {@code node b [nofailover] [creates] [adopts] [judges] [paused] [with-epochs]}: which node is
- * looked at; {@code node b stateless ttl 10s [minimum 30s]}: in an election without data; {@code
- * tick 2s}: its store asks for renewals.
+ * {@code node b [nofailover] [creates] [adopts] [judges] [paused] [with-epochs] [site north]}:
+ * which node is looked at; {@code node b stateless ttl 10s [minimum 30s]}: in an election without
+ * data; {@code tick 2s}: its store asks for renewals.
  */
 final class NodeCommand implements Command {
   @Override
@@ -31,7 +31,8 @@ final class NodeCommand implements Command {
                 "http://" + words.get(1) + ":8008/patroni",
                 tags(words),
                 words.has("creates") ? Optional.of("{\"ttl\":30}") : Optional.empty(),
-                words.has("adopts")));
+                words.has("adopts"),
+                words.after("site")));
     if (words.has("stateless")) {
       Duration ttl = Words.duration(words.after("ttl").orElseThrow());
       Duration minimum = words.after("minimum").map(Words::duration).orElse(Duration.ZERO);
