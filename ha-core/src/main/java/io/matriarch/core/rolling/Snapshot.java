@@ -2,6 +2,7 @@ package io.matriarch.core.rolling;
 
 import io.matriarch.core.api.Succession;
 import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.Json;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.FailoverRequest;
@@ -20,6 +21,7 @@ import io.matriarch.core.model.Tags;
 import io.matriarch.core.model.Term;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.peer.PeerStatus;
+import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.wire.FailoverCodec;
 import io.matriarch.core.wire.SyncCodec;
 import java.time.Duration;
@@ -67,7 +69,7 @@ public record Snapshot(
             .flatMap(SyncCodec::decode);
     Set<String> standbys = SyncStandbys.names(sync.map(SyncCodec.Sync::standbys).orElse(List.of()));
     return new Snapshot(
-        servers(view, name -> standbys.contains(name.value()), answers),
+        servers(view, config, name -> standbys.contains(name.value()), answers),
         config,
         view.failover().map(Versioned::value).flatMap(FailoverCodec::decode),
         answers.values().stream().anyMatch(MemberStatus::configuring),
@@ -99,7 +101,7 @@ public record Snapshot(
             Optional.empty(),
             LeaderBeacon.EMPTY);
     return new Snapshot(
-        servers(view, standbys::contains, answers),
+        servers(view, config, standbys::contains, answers),
         config,
         Optional.empty(),
         answers.values().stream().anyMatch(MemberStatus::configuring),
@@ -120,9 +122,16 @@ public record Snapshot(
   }
 
   private static List<Server> servers(
-      ClusterView view, Predicate<NodeName> standby, Map<NodeName, MemberStatus> answers) {
+      ClusterView view,
+      ClusterConfig config,
+      Predicate<NodeName> standby,
+      Map<NodeName, MemberStatus> answers) {
     List<Server> servers = new ArrayList<>();
+    Optional<UpgradeRun> upgrade = Json.object(config.text()).flatMap(UpgradeRun::in);
     for (MemberRecord member : view.members().values()) {
+      if (upgrade.filter(run -> run.keepsSpare(member.name())).isPresent()) {
+        continue;
+      }
       boolean leads = view.leader().filter(lock -> lock.holder().equals(member.name())).isPresent();
       Optional<MemberStatus> answer = Optional.ofNullable(answers.get(member.name()));
       Optional<MemberStatus> running = answer.filter(status -> status.state() == RunState.RUNNING);

@@ -46,6 +46,10 @@ public sealed interface UpgradeChange {
     if (run == null) {
       return refused("there is no upgrade to finish");
     }
+    if (run.phase() == Phase.RETURNING && run.voided().isEmpty() && run.opening().bytes() > 0) {
+      // The spare may be gone for good, and the store's documents are still the new version's.
+      return new To(run.withPhase(Phase.FINISHED));
+    }
     if (run.phase() != Phase.OPEN) {
       return run.phase() == Phase.FINISHED ? new To(run) : refused(run.summary());
     }
@@ -81,8 +85,7 @@ public sealed interface UpgradeChange {
         .isEmpty()) {
       return refused("the spare " + run.spare().get() + " does not answer, or has lost its data");
     }
-    return new To(
-        run.withPhase(Phase.RETURNING).withVoided(view.initialize().orElseThrow().version()));
+    return new To(run.withPhase(Phase.RETURNING));
   }
 
   private static UpgradeChange refused(String why) {

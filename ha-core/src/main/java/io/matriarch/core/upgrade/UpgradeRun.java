@@ -39,7 +39,7 @@ import java.util.stream.Stream;
  * @param failed why the others have not; they are cloned afterwards
  * @param synchronous whom the first commits on the new version wait for
  * @param voided the version of {@code initialize} that a return has to replace, because an
- *     unanswered write may still expect it
+ *     unanswered write may still expect it. The spare notes it before it rewrites anything
  * @param message why the run was abandoned
  * @param analyzed the work after the start is over
  * @param notes what that work has left to the operator

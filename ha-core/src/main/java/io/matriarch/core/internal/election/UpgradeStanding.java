@@ -54,7 +54,7 @@ public final class UpgradeStanding {
   /** The data is not the cluster's, and an upgrade explains that. */
   public static boolean hasOtherVersion(Situation s) {
     boolean explained =
-        mark(s).isPresent()
+        mark(s).filter(mark -> mark.stage() != UpgradeMark.Stage.PREPARED).isPresent()
             || seen(s)
                 .flatMap(
                     seen -> s.report().flatMap(ResourceReport::systemId).filter(seen.run()::knows))
@@ -70,7 +70,7 @@ public final class UpgradeStanding {
   /** The first commits on the new version wait for this member, though it does not stream yet. */
   public static boolean awaitsFirstStream(Situation s, NodeName member) {
     return run(s)
-        .filter(run -> run.phase() == Phase.OPEN && run.leader().equals(s.self()))
+        .filter(run -> run.isNewInForce() && run.leader().equals(s.self()))
         .filter(run -> run.synchronous().contains(member) && s.state().sync().required() == 0)
         .filter(run -> !hasLasted(s, FIRST_STREAM))
         .isPresent();

@@ -43,7 +43,7 @@ final class BeaconPlan {
                                         .withSite(draft.settings.site()),
                                     position,
                                     before)))
-            .or(() -> UpgradeWriter.beacon(draft.situation()))
+            .or(() -> UpgradeWriter.toPublish(draft.situation(), before))
             .orElse(before);
     return beacon.withFailsafe(topology(draft));
   }

@@ -6,7 +6,6 @@ import io.matriarch.core.internal.maintenance.UpgradeWriter;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.Returning;
-import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.upgrade.UpgradeRun;
 import java.util.Optional;
@@ -32,10 +31,11 @@ final class UpgradeFold {
           draft.switchover.withReturning(
               Optional.of(new Returning(draft.now, Optional.empty(), false)));
     }
-    Optional<LeaderBeacon> wanted = UpgradeWriter.beacon(s);
-    if (wanted.isPresent()
+    if (!s.runsAsLeader()
         && draft.lease instanceof LeaseState.Held held
-        && !held.published().withFailsafe(Optional.empty()).equals(wanted.get())) {
+        && UpgradeWriter.toPublish(s, held.published())
+            .filter(wanted -> !wanted.equals(held.published()))
+            .isPresent()) {
       draft.lease = held.renewingAt(draft.now);
     }
   }

@@ -61,6 +61,12 @@ public final class UpgradeWriter implements WritePlanner {
     if (UpgradeStanding.hasOpened(s, run)) {
       return Optional.of(store(s, run.withPhase(Phase.OPEN)));
     }
+    if (run.phase() == Phase.RETURNING && run.voided().isEmpty()) {
+      return s.view()
+          .flatMap(ClusterView::initialize)
+          .filter(any -> s.lease().isPresent() && UpgradeStanding.maySettle(s, run))
+          .map(identity -> store(s, run.withVoided(identity.version())));
+    }
     return beacon(s).isPresent() && isIdle(s) ? settle(s, run) : Optional.empty();
   }
 
@@ -136,7 +142,12 @@ public final class UpgradeWriter implements WritePlanner {
             .filter(run::hasConverted)
             .flatMap(name -> s.member(name).stream())
             .filter(UpgradeRequest::mayConfirm)
-            .sorted(Comparator.comparing(member -> member.tags().nofailover()))
+            .sorted(
+                Comparator.comparing(
+                        (MemberRecord member) ->
+                            s.sync().filter(sync -> sync.lists(member.name())).isEmpty())
+                    .thenComparing(member -> member.tags().replicatefrom().isPresent())
+                    .thenComparing(member -> member.tags().nofailover()))
             .limit(wanted.mode() == Mode.OFF ? 0 : wanted.standbys())
             .map(MemberRecord::name)
             .toList();
@@ -153,9 +164,10 @@ public final class UpgradeWriter implements WritePlanner {
   /**
    * What this leader publishes in place of the other version's LSNs, while it rewrites the store.
    */
-  public static Optional<LeaderBeacon> beacon(Situation s) {
+  private static Optional<LeaderBeacon> beacon(Situation s) {
     return UpgradeStanding.run(s)
         .filter(run -> UpgradeStanding.maySettle(s, run) && s.lease().isPresent())
+        .filter(run -> run.isNewInForce() || !run.voided().isEmpty())
         .map(
             run ->
                 LeaderBeacon.EMPTY
@@ -163,6 +175,25 @@ public final class UpgradeWriter implements WritePlanner {
                     .withRequired(
                         Optional.of(run.isNewInForce() ? new Position(0, 0) : run.end()),
                         List.of()));
+  }
+
+  /**
+   * The beacon of a leader that an upgrade has stopped. Before the commit it names the end of that
+   * stop, so that an asynchronous failover loses nothing.
+   */
+  public static Optional<LeaderBeacon> toPublish(Situation s, LeaderBeacon before) {
+    return UpgradeStanding.run(s)
+        .filter(run -> run.phase() == Phase.CONVERTING || run.phase() == Phase.LINKING)
+        .filter(
+            run ->
+                run.leader().equals(s.self())
+                    && s.state().config().synchronous().mode() == Mode.OFF)
+        .map(
+            run ->
+                before
+                    .withPosition(run.end().offset())
+                    .withRequired(Optional.of(run.end()), List.of()))
+        .or(() -> beacon(s).map(fresh -> fresh.withFailsafe(before.failsafe())));
   }
 
   /** The store does not show that beacon yet. */

@@ -144,6 +144,7 @@ public final class UpgradeTasks {
   private boolean isReleased() {
     return stored
         .filter(run -> mark.filter(own -> own.run() > run.id()).isEmpty())
+        .filter(run -> s.report().orElseThrow().systemId().map(run::knows).orElse(true))
         .map(run -> !run.keepsSpare(s.self()))
         .orElseGet(this::isRebuildOrdered);
   }
@@ -168,9 +169,13 @@ public final class UpgradeTasks {
 
   /** Leftovers never delay a start or an election. */
   private boolean isToTidy() {
-    return mark.flatMap(
-                own -> stored.filter(run -> run.phase().hasEnded() && run.id() >= own.run()))
-            .isPresent()
+    return mark.map(
+                own ->
+                    stored
+                        .filter(run -> run.id() >= own.run())
+                        .map(run -> run.phase().hasEnded())
+                        .orElse(has(Stage.ACTIVE)))
+            .orElse(false)
         && (s.source().isPresent() || (s.lease().isPresent() && s.running(Role.PRIMARY)))
         && s.state()
             .tasks()

@@ -1,0 +1,184 @@
+package io.matriarch.core.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.ConfigChange;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.LeaderBeacon;
+import io.matriarch.core.model.LeaderRecord;
+import io.matriarch.core.model.Lsn;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.model.RunState;
+import io.matriarch.core.model.Tags;
+import io.matriarch.core.model.Term;
+import io.matriarch.core.model.Versioned;
+import io.matriarch.core.resource.UpgradeMark;
+import io.matriarch.core.rolling.Server;
+import io.matriarch.core.rolling.Snapshot;
+import io.matriarch.core.upgrade.UpgradeRun.Phase;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+class UpgradeChangeTest {
+
+  private static final NodeName A = NodeName.of("a");
+  private static final NodeName B = NodeName.of("b");
+  private static final NodeName C = NodeName.of("c");
+  private static final UpgradeRequest REQUEST =
+      new UpgradeRequest(18, false, false, Optional.empty());
+  private static final UpgradeRun OPEN =
+      UpgradeRun.begun(7, 15, 18, A, "1")
+          .withNewSystemId("2")
+          .withSpare(Optional.of(C))
+          .withReplicas(List.of(B))
+          .withOpening(new Lsn(9))
+          .withPhase(Phase.OPEN);
+  private static final Optional<UpgradeMark> HELD = UpgradeMark.parse("7 HELD");
+
+  private final SortedMap<NodeName, MemberRecord> members =
+      new TreeMap<>(Map.of(A, member(A, true), B, member(B, true), C, member(C, true)));
+
+  @Test
+  void theSpareIsNotTheSynchronousStandby() {
+    UpgradeRun run = REQUEST.plan(view("{}", "1"), A, 15, Instant.EPOCH);
+
+    assertThat(run.spare()).contains(B);
+    assertThat(run.replicas()).containsExactly(C);
+    assertThat(refusals(REQUEST, "{\"ttl\":30}")).isEmpty();
+  }
+
+  @Test
+  void whatIsNotSupportedIsRefusedByName() {
+    assertThat(refusals(REQUEST, "{\"pause\":true}")).contains("paused");
+    assertThat(refusals(REQUEST, "{\"standby_cluster\":{\"host\":\"h\"}}"))
+        .contains("standby cluster");
+    assertThat(refusals(REQUEST, "{\"rolling_restart\":{\"state\":\"running\"}}"))
+        .contains("rolling restart");
+    assertThat(refusals(REQUEST, OPEN.withPhase(Phase.LINKING).into("{}")))
+        .contains("another upgrade");
+    assertThat(refusals(new UpgradeRequest(15, false, false, Optional.of(A)), "{\"ttl\":30}"))
+        .contains("runs version 15", "a is no replica");
+    members.put(B, member(B, false));
+    members.remove(C);
+    assertThat(refusals(REQUEST, "{\"ttl\":30}")).contains("b runs Patroni", "--no-way-back");
+  }
+
+  @Test
+  void aBeginningThatIsRepeatedDoesNotSetTheRunBack() {
+    assertThat(UpgradeChange.begin(view(OPEN), REQUEST, OPEN.withPhase(Phase.STOPPING)))
+        .isEqualTo(new UpgradeChange.To(OPEN));
+  }
+
+  @Test
+  void theWayBackNeedsTheSpareOfThisRun() {
+    assertThat(UpgradeChange.back(view(OPEN), HELD))
+        .isEqualTo(new UpgradeChange.To(OPEN.withPhase(Phase.RETURNING)));
+    assertThat(
+            List.of(
+                UpgradeChange.back(view(OPEN), Optional.empty()),
+                UpgradeChange.back(view(OPEN), UpgradeMark.parse("6 HELD")),
+                UpgradeChange.back(view(OPEN.withPhase(Phase.FINISHED)), HELD)))
+        .hasOnlyElementsOfType(UpgradeChange.Refused.class);
+  }
+
+  @Test
+  void aReturnCanBeGivenUpUntilTheSpareHasTakenOver() {
+    UpgradeRun returning = OPEN.withPhase(Phase.RETURNING);
+
+    assertThat(UpgradeChange.finish(view(returning)))
+        .isEqualTo(new UpgradeChange.To(OPEN.withPhase(Phase.FINISHED)));
+    assertThat(UpgradeChange.finish(view(returning.withVoided("3"))))
+        .isInstanceOf(UpgradeChange.Refused.class);
+  }
+
+  @Test
+  void theWayBackIsKeptWhileNoPrimaryRuns() {
+    assertThat(UpgradeChange.finish(view(OPEN).withLeader(Optional.empty())))
+        .isInstanceOf(UpgradeChange.Refused.class);
+  }
+
+  @Test
+  void aRestoredOrCopiedRunDoesNotCount() {
+    assertThat(UpgradeRun.of(view(OPEN.withPhase(Phase.LINKING)))).isEmpty();
+    assertThat(UpgradeRun.of(view(OPEN.into("{}"), "3"))).isEmpty();
+    assertThat(UpgradeRun.of(view("{\"major_upgrade\":{\"phase\":[]}}", "2"))).isEmpty();
+  }
+
+  @Test
+  void anEditNeitherRemovesNorChangesTheRun() {
+    UpgradeRun run = OPEN.readyOn(C).failedOn(B, "no \"room\"");
+    ConfigChange change = ConfigChange.of(ClusterConfig.parse(run.into("{}")));
+
+    for (ConfigChange edit :
+        List.of(
+            change.replace(Map.of("ttl", 40)),
+            change.patch(Map.of(UpgradeRun.KEY, Map.of("phase", "finished"))))) {
+      assertThat(UpgradeRun.of(view(edit.result().text(), "2"))).contains(run);
+    }
+  }
+
+  @Test
+  void aRollingRestartPassesOverTheSpare() {
+    assertThat(Snapshot.of(view(OPEN), ClusterConfig.parse(OPEN.into("{}")), Map.of()).servers())
+        .extracting(Server::name)
+        .containsExactly(A, B);
+  }
+
+  private String refusals(UpgradeRequest request, String config) {
+    ClusterView view = view(config, "1");
+    return String.join("\n", request.refusals(request.plan(view, A, 15, Instant.EPOCH), view));
+  }
+
+  private ClusterView view(UpgradeRun run) {
+    return view(run.into("{}"), "2");
+  }
+
+  private ClusterView view(String config, String systemId) {
+    return new ClusterView(
+        MonoTime.MIN,
+        Optional.of(new LeaderRecord(A, new Term(1), false, "", Optional.empty())),
+        members,
+        Optional.of(new Versioned(config, "1")),
+        Optional.of(new Versioned(systemId, "1")),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.of(new Versioned("{\"leader\":\"a\",\"sync_standby\":\"c\"}", "1")),
+        Optional.empty(),
+        LeaderBeacon.EMPTY);
+  }
+
+  private static MemberRecord member(NodeName name, boolean matriarch) {
+    OptionalLong none = OptionalLong.empty();
+    return new MemberRecord(
+        name,
+        "",
+        "",
+        RunState.RUNNING,
+        name.equals(A) ? Role.PRIMARY : Role.REPLICA,
+        "",
+        Tags.NONE,
+        none,
+        none,
+        none,
+        Optional.of("streaming"),
+        none,
+        false,
+        false,
+        new TreeMap<>(),
+        Optional.empty(),
+        "",
+        false,
+        matriarch,
+        Optional.empty());
+  }
+}

@@ -1,0 +1,140 @@
+package io.matriarch.testkit.sim.run;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.matriarch.core.internal.effect.Effect;
+import io.matriarch.core.internal.effect.StoreEffect;
+import io.matriarch.core.internal.effect.TaskEffect;
+import io.matriarch.core.internal.election.UpgradeStanding;
+import io.matriarch.core.internal.event.Occurrence;
+import io.matriarch.core.internal.machine.HaMachine;
+import io.matriarch.core.internal.machine.LeaseManager;
+import io.matriarch.core.internal.machine.Step;
+import io.matriarch.core.internal.plan.Fact;
+import io.matriarch.core.internal.plan.FactSet;
+import io.matriarch.core.internal.plan.TaskSpec;
+import io.matriarch.core.internal.policy.ViewFacts;
+import io.matriarch.core.internal.policy.rules.HaPolicy;
+import io.matriarch.core.internal.state.NodeState;
+import io.matriarch.core.store.Expected;
+import io.matriarch.core.store.StoreDocument;
+import io.matriarch.core.upgrade.UpgradeRun.Phase;
+import io.matriarch.testkit.sim.planted.PlantedBug;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Major upgrades under seeded faults. {@code -Dupgrade.seeds=N} runs more seeds, and {@code
+ * -Dupgrade.trace=SEED} prints one.
+ */
+class UpgradeSimTest {
+
+  private static final int SEEDS =
+      Integer.getInteger("upgrade.seeds", Boolean.getBoolean("long") ? 1000 : 20);
+  private static final int HUNT = 200;
+  private static final long TRACED = Long.getLong("upgrade.trace", 0);
+
+  @Test
+  void everyUpgradeEndsOnOneVersionWithItsCommits() {
+    List<String> complaints = new ArrayList<>();
+    Set<Phase> reached = EnumSet.noneOf(Phase.class);
+    for (long seed :
+        TRACED > 0 ? new long[] {TRACED} : LongStream.rangeClosed(1, SEEDS).toArray()) {
+      UpgradeTrial trial = new UpgradeTrial(seed, HaMachine.standard(), TRACED > 0);
+      trial.play().ifPresent(complaints::add);
+      trial.trace().forEach(System.out::println);
+      reached.addAll(trial.phases());
+    }
+    assertThat(complaints).isEmpty();
+    assertThat(reached).containsExactly(Phase.values());
+  }
+
+  @Test
+  void aRestoredStoreDoesNotReleaseTheSpare() {
+    assertThat(
+            LongStream.rangeClosed(1, HUNT)
+                .mapToObj(
+                    seed ->
+                        new UpgradeTrial(seed, HaMachine.standard(), false)
+                            .playWithRestoredStore()
+                            .orElse(""))
+                .filter(complaint -> !complaint.contains("has no spare"))
+                .limit(2))
+        .containsExactly("", "");
+  }
+
+  @Test
+  void ordinaryRulesOnTheSpareAreFound() {
+    ViewFacts honest = new ViewFacts();
+    assertFound(
+        "a held copy runs",
+        PlantedBug.finding(
+            ViewFacts.class,
+            s ->
+                FactSet.of(
+                    honest.find(s).toList().stream()
+                        .filter(
+                            fact ->
+                                !UpgradeStanding.isSetAside(s)
+                                    || (fact != Fact.UPGRADING
+                                        && fact != Fact.DATA_FOREIGN
+                                        && fact != Fact.SOURCE_KNOWN))
+                        .toArray(Fact[]::new))));
+  }
+
+  @Test
+  void aFirstCommitWithoutStandbyIsFound() {
+    assertFound(
+        "no second copy",
+        changing(
+            effect ->
+                effect instanceof TaskEffect.Start start
+                        && start.spec() instanceof TaskSpec.Upgrade task
+                    ? new TaskEffect.Start(
+                        start.id(),
+                        new TaskSpec.Upgrade(
+                            task.work(), task.order(), task.end(), task.sender(), Optional.empty()),
+                        start.deadline())
+                    : effect));
+  }
+
+  @Test
+  void aWriteWithoutComparisonIsFound() {
+    assertFound(
+        "went backwards|without a fault|committed and abandoned",
+        changing(
+            effect ->
+                effect instanceof StoreEffect.Put put
+                        && put.document() instanceof StoreDocument.Config
+                    ? new StoreEffect.Put(put.id(), put.document(), Expected.ANY, put.call())
+                    : effect));
+  }
+
+  private static void assertFound(String pattern, HaMachine planted) {
+    assertThat(
+            LongStream.rangeClosed(1, HUNT)
+                .mapToObj(seed -> new UpgradeTrial(seed, planted, false).play())
+                .flatMap(Optional::stream)
+                .peek(System.out::println)
+                .findFirst()
+                .orElse("nothing"))
+        .containsPattern(pattern);
+  }
+
+  private static HaMachine changing(UnaryOperator<Effect> bug) {
+    return new HaMachine(HaPolicy.standard(), new LeaseManager()) {
+      @Override
+      public Step step(NodeState before, Occurrence occurrence) {
+        Step step = super.step(before, occurrence);
+        return new Step(
+            step.next(), step.effects().stream().map(bug).toList(), step.wakeAt(), step.guard());
+      }
+    };
+  }
+}
