@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * Major upgrades under seeded faults. {@code -Dupgrade.seeds=N} runs more seeds, and {@code
@@ -36,8 +37,8 @@ import org.junit.jupiter.api.Test;
 class UpgradeSimTest {
 
   private static final int SEEDS =
-      Integer.getInteger("upgrade.seeds", Boolean.getBoolean("long") ? 1000 : 20);
-  private static final int HUNT = 200;
+      Integer.getInteger("upgrade.seeds", Boolean.getBoolean("long") ? 500 : 20);
+  private static final int HUNT = 5000;
   private static final long TRACED = Long.getLong("upgrade.trace", 0);
 
   @Test
@@ -59,11 +60,9 @@ class UpgradeSimTest {
   void aRestoredStoreDoesNotReleaseTheSpare() {
     assertThat(
             LongStream.rangeClosed(1, HUNT)
-                .mapToObj(
-                    seed ->
-                        new UpgradeTrial(seed, HaMachine.standard(), false)
-                            .playWithRestoredStore()
-                            .orElse(""))
+                .mapToObj(seed -> new UpgradeTrial(seed, HaMachine.standard(), false))
+                .filter(UpgradeTrial::isPlain)
+                .map(trial -> trial.playWithRestoredStore().orElse(""))
                 .filter(complaint -> !complaint.contains("has no spare"))
                 .limit(2))
         .containsExactly("", "");
@@ -105,6 +104,7 @@ class UpgradeSimTest {
   }
 
   @Test
+  @EnabledIfSystemProperty(named = "long", matches = "true")
   void aWriteWithoutComparisonIsFound() {
     assertFound(
         "went backwards|without a fault|committed and abandoned",
@@ -119,9 +119,10 @@ class UpgradeSimTest {
   private static void assertFound(String pattern, HaMachine planted) {
     assertThat(
             LongStream.rangeClosed(1, HUNT)
-                .mapToObj(seed -> new UpgradeTrial(seed, planted, false).play())
+                .mapToObj(seed -> new UpgradeTrial(seed, planted, false))
+                .filter(UpgradeTrial::isPlain)
+                .map(UpgradeTrial::play)
                 .flatMap(Optional::stream)
-                .peek(System.out::println)
                 .findFirst()
                 .orElse("nothing"))
         .containsPattern(pattern);

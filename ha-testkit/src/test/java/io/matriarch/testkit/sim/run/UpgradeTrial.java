@@ -185,6 +185,15 @@ final class UpgradeTrial implements Checker {
                     .formatted(world.seed(), swarm.flavour(), swarm.replication(), text, story));
   }
 
+  /** No fault will come, and commits wait for one of several replicas. */
+  boolean isPlain() {
+    return world.seed() % 2 == 0
+        && faultChance == 0
+        && isUndisturbed()
+        && isSynchronous()
+        && swarm.nodes() > 2;
+  }
+
   Set<Phase> phases() {
     return phases;
   }
@@ -254,17 +263,31 @@ final class UpgradeTrial implements Checker {
 
   private void disturb(Phase phase) {
     story.add(phase + " at " + world.now().toSeconds() + " s");
+    // Odd seeds take turns to kill each member in each phase.
+    long turn = world.seed() / 2;
+    if (world.seed() % 2 == 1 && turn % Phase.RETURNED.ordinal() == phase.ordinal()) {
+      int victim = (int) (turn / Phase.RETURNED.ordinal() % swarm.nodes());
+      strike(
+          new PlannedFault(
+              dice.spread(Duration.ofMillis(1), LOOK),
+              dice.between(LOOK, LONGEST_FAULT),
+              dice.chance(0.5) ? Fault.NODE_CRASH : Fault.AGENT_CRASH,
+              PlannedFault.afterLeader(victim)));
+    }
     while (dice.chance(faultChance)) {
-      PlannedFault fault =
+      strike(
           new PlannedFault(
               dice.spread(Duration.ofMillis(1), Duration.ofSeconds(5)),
               dice.spread(LOOK, LONGEST_FAULT),
               dice.pick(FAULTS),
-              dice.chance(0.3) ? PlannedFault.LEADER : dice.number(0, swarm.nodes() - 1));
-      story.add(fault.fault() + " of " + fault.node());
-      faults.begin(List.of(fault));
-      calmAt = Collections.max(List.of(calmAt, world.now().plus(fault.at()).plus(fault.lasts())));
+              dice.chance(0.3) ? PlannedFault.LEADER : dice.number(0, swarm.nodes() - 1)));
     }
+  }
+
+  private void strike(PlannedFault fault) {
+    story.add(fault.fault() + " of " + fault.node());
+    faults.begin(List.of(fault));
+    calmAt = Collections.max(List.of(calmAt, world.now().plus(fault.at()).plus(fault.lasts())));
   }
 
   @Override
