@@ -64,6 +64,8 @@ final class Bench {
       cluster.awaitHealthy(LONGEST);
       if (options.release().isPresent()) {
         bench.footprint(program.orElseThrow());
+      } else if (options.headline().isPresent()) {
+        bench.headline();
       } else {
         bench.measure();
       }
@@ -135,7 +137,20 @@ final class Bench {
     }
   }
 
-  private void recoveries(Recoveries recoveries) throws InterruptedException {
+  /** The first rows of the manual's table. */
+  private void headline() throws InterruptedException, IOException, SQLException {
+    stopAutovacuum();
+    Wait.pause(IDLE);
+    List<ProcessUse> before = use();
+    countRequests("idle: requests a second to the store, without autovacuum", IDLE);
+    noteUse(before, IDLE);
+    try (Writer writer = Writer.start(cluster.database())) {
+      switchoversAndCrashes(new Recoveries(cluster, writer));
+      writer.finish();
+    }
+  }
+
+  private void switchoversAndCrashes(Recoveries recoveries) throws InterruptedException {
     repeat(
         brief ? 5 : 9,
         seconds("switchover: time without a write"),
@@ -150,6 +165,10 @@ final class Bench {
           seconds("`kill -9` of the postmaster: time to the next write"),
           recoveries.postmasterKilled());
     }
+  }
+
+  private void recoveries(Recoveries recoveries) throws InterruptedException {
+    switchoversAndCrashes(recoveries);
     if (!brief) {
       repeat(
           5, seconds("SIGTERM to the leader: time to the next write"), recoveries::agentTerminated);
@@ -203,17 +222,24 @@ final class Bench {
     Duration window = IDLE.multipliedBy(2);
     Wait.pause(LOOP.multipliedBy(5));
     countRequests("idle: requests a second to the store, three nodes", window);
-    // Autovacuum's rounds through new databases write WAL, so that members publish positions.
+    stopAutovacuum();
+    Wait.pause(window);
+    List<ProcessUse> before = use();
+    countRequests("the same without autovacuum", window);
+    if (!brief) {
+      noteUse(before, window);
+    }
+  }
+
+  /** Autovacuum's rounds through new databases write WAL, so that members publish positions. */
+  private void stopAutovacuum() throws InterruptedException {
     cluster
         .awaitPrimary(LONGEST)
         .rest()
         .send("PATCH", "/config", "{\"postgresql\": {\"parameters\": {\"autovacuum\": \"off\"}}}");
-    Wait.pause(window);
-    List<ProcessUse> before = use();
-    countRequests("the same without autovacuum", window);
-    if (brief) {
-      return; // The agents have not settled yet.
-    }
+  }
+
+  private void noteUse(List<ProcessUse> before, Duration window) throws IOException {
     List<ProcessUse> after = use();
     for (int i = 0; i < after.size(); i++) {
       Duration spent = after.get(i).cpu().minus(before.get(i).cpu());

@@ -74,7 +74,7 @@ public final class BenchMain {
           new ArrayList<>(
               new BenchReport(options, Machine.describe(programs))
                   .lines(LocalDate.now(ZoneId.systemDefault()), results));
-      if (!options.brief() && options.release().isEmpty()) {
+      if (!options.brief() && options.release().isEmpty() && options.headline().isEmpty()) {
         lines.addAll(FleetMain.measure(work.path(), options.stores()));
       }
       lines.forEach(System.out::println);
@@ -97,6 +97,14 @@ public final class BenchMain {
                     System.err.println(
                         "bench: no Patroni 4.1 to compare with; ./verify fetches it"));
       }
+    }
+    options
+        .headline()
+        .ifPresent(
+            agent ->
+                subjects.removeIf(one -> one.patroni().isPresent() != agent.equals("patroni")));
+    if (subjects.isEmpty()) {
+      throw new TrialException("Patroni is measured on etcd, once ./verify has fetched it");
     }
     return subjects;
   }

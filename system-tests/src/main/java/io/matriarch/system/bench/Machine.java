@@ -13,7 +13,7 @@ public final class Machine {
 
   /** The machine in one sentence, without its full stop. */
   public static String describe(ServerPrograms programs) throws IOException {
-    return "%d cores, %d GiB of memory, %s %s; Java %s; PostgreSQL %s; three nodes, their servers and the store share it"
+    return "%d cores, %d GiB of memory, %s %s; Java %s; PostgreSQL %s; the nodes, their servers and the store share it"
         .formatted(
             Runtime.getRuntime().availableProcessors(),
             Math.round(memoryKib() / (double) (1 << KIB_IN_GIB)),

@@ -12,6 +12,17 @@ import java.util.stream.Stream;
 /** The Patroni that measurements compare with. */
 public record PatroniProgram(String version, AgentProgram agent) {
 
+  /** As {@link #find}, but fails with the remedy. */
+  public static PatroniProgram require() {
+    try {
+      return find()
+          .orElseThrow(
+              () -> new TrialException("no Patroni 4.1 to compare with; ./verify fetches it"));
+    } catch (IOException e) {
+      throw new TrialException("cannot run Patroni: " + e.getMessage(), e);
+    }
+  }
+
   /** Empty unless {@code ./verify} has fetched it. Blocks while it is asked for its version. */
   public static Optional<PatroniProgram> find() throws IOException {
     Optional<Path> found =

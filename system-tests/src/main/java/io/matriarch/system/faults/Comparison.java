@@ -33,10 +33,7 @@ final class Comparison {
   static int run(
       FaultOptions options, ServerPrograms programs, String store, Path work, List<Fault> chosen)
       throws IOException, InterruptedException {
-    PatroniProgram patroni =
-        PatroniProgram.find()
-            .orElseThrow(
-                () -> new TrialException("no Patroni 4.1 to compare with; ./verify fetches it"));
+    PatroniProgram patroni = PatroniProgram.require();
     FaultRun ours =
         new FaultRun(
             options,
@@ -47,7 +44,7 @@ final class Comparison {
             line -> System.err.println("Matriarch: " + line));
     FaultRun theirs =
         new FaultRun(
-            options.withoutFastFailover(),
+            options.forPatroni(),
             programs,
             patroni.agent(),
             1,
@@ -61,8 +58,8 @@ final class Comparison {
       List<String> lines = new ArrayList<>(setting(options, store, patroni, programs));
       lines.addAll(table(ourTallies, theirTallies));
       lines.forEach(System.out::println);
-      Pool.add(options, "Matriarch", ourTallies);
-      Pool.add(options.withoutFastFailover(), "Patroni", theirTallies);
+      Pool.add(options, ourTallies);
+      Pool.add(options.forPatroni(), theirTallies);
       Pool.summary(options).forEach(System.out::println);
       if (options.report().isPresent()) {
         Files.createDirectories(options.report().get().toAbsolutePath().getParent());

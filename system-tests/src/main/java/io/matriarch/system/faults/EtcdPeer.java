@@ -55,6 +55,12 @@ final class EtcdPeer extends StoreServer {
         });
   }
 
+  /** Asks this server, which leads, to make the other one the leader. */
+  void passLeadTo(EtcdPeer other) throws InterruptedException {
+    Map<?, ?> header = (Map<?, ?>) other.ask("/v3/maintenance/status", Map.of()).get("header");
+    ask("/v3/maintenance/transfer-leadership", Map.of("targetID", header.get("member_id")));
+  }
+
   private long secondsLeft(String path) throws InterruptedException {
     String key = Base64.getEncoder().encodeToString(path.getBytes(StandardCharsets.UTF_8));
     List<?> found = (List<?>) ask("/v3/kv/range", Map.of("key", key)).get("kvs");

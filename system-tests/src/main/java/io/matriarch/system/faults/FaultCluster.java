@@ -160,8 +160,17 @@ final class FaultCluster {
       if (options.store().hasEnsemble()) {
         cluster.storeLeader();
       }
-      cluster.members.forEach(member -> member.node().start());
+      if (options.sites().isPresent()) {
+        // The first primary is then in a largest site, without a switchover.
+        cluster.members.get(0).node().start();
+        Wait.until("the first primary", START, () -> cluster.primary().isPresent());
+      }
+      cluster.mend();
       cluster.awaitHealthy(START);
+      Duration roundTrip = options.sites().map(Sites::roundTrip).orElse(Duration.ZERO);
+      if (!roundTrip.isZero()) {
+        network.delay(Sites.NAMES.stream().map(cluster::placesIn).toList(), roundTrip, directory);
+      }
       return cluster;
     } catch (RuntimeException | IOException | InterruptedException e) {
       cluster.stop();
@@ -201,6 +210,21 @@ final class FaultCluster {
     return storePlaces;
   }
 
+  /** Whether the agents choose standbys and voters by site. */
+  boolean knowsSites() {
+    return options.sites().isPresent() && !options.patroni();
+  }
+
+  String siteOf(Place place) {
+    return options.sites().orElseThrow().of(place);
+  }
+
+  List<Place> placesIn(String site) {
+    return Stream.concat(members.stream().map(Member::place), storePlaces.stream())
+        .filter(place -> siteOf(place).equals(site))
+        .toList();
+  }
+
   /** Those of all servers of the store. */
   List<ProcessHandle> storeProcesses() {
     return onlyServer
@@ -221,16 +245,23 @@ final class FaultCluster {
     return options.fastFailover();
   }
 
-  /** Waits until every node says that all replicas are voters. Returns why they are not. */
+  /** Waits until every node says that the leader has all its voters. Returns why it has not. */
   Optional<String> awaitVoters(Duration longest) throws InterruptedException {
     AtomicReference<String> reason = new AtomicReference<>("");
     boolean all =
         Wait.within(
             longest,
             () -> {
+              int wanted =
+                  knowsSites()
+                      ? options
+                          .sites()
+                          .orElseThrow()
+                          .voters(siteOf(primary().orElseThrow().place()))
+                      : members.size() - 1;
               for (Member member : members) {
                 PeerLeaseStatus status = PeerLeaseStatus.of(member.node());
-                if (status.voters() < members.size() - 1) {
+                if (status.voters() < wanted) {
                   reason.set(status.reason());
                   return false;
                 }
@@ -267,21 +298,26 @@ final class FaultCluster {
 
   /**
    * Where the store is on the nodes, switches over until the primary's machine has the store's
-   * leader, or else one of its followers. Blocks until the cluster is in order.
+   * leader, or else one of its followers. With sites, until the primary is in a largest one. Blocks
+   * until the cluster is in order.
    */
   void placePrimary(boolean withStoreLeader) throws InterruptedException {
-    if (!options.storeOnNodes()) {
+    if (!options.storeOnNodes() && options.sites().isEmpty()) {
       return;
     }
     Wait.until(
-        "a primary beside the right server of the store",
+        "a primary at the right place",
         START,
         () -> {
           Place leads = storeLeader().place();
           List<Member> right =
               members.stream()
-                  .filter(member -> storePlaces.contains(member.place()))
-                  .filter(member -> member.place().equals(leads) == withStoreLeader)
+                  .filter(
+                      member ->
+                          options.sites().isPresent()
+                              ? options.sites().get().isLargest(siteOf(member.place()))
+                              : storePlaces.contains(member.place())
+                                  && member.place().equals(leads) == withStoreLeader)
                   .toList();
           Member primary = primary().orElseThrow();
           if (!right.contains(primary)) {
@@ -424,6 +460,13 @@ final class FaultCluster {
     if (options.fastFailover()) {
       text =
           NodeFile.withDynamic(text, "fast_failover: on\nfast_failover_scale: " + options.scale());
+    }
+    if (knowsSites()) {
+      text =
+          NodeFile.withDynamic(text, "synchronous_cross_site: prefer_remote")
+              + "site: "
+              + siteOf(place)
+              + "\n";
     }
     NodeFile.write(spec.configuration(), text + "leash: '" + options.leash() + "'\n");
     owner.give(spec.configuration());

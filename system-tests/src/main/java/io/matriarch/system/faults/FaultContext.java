@@ -175,9 +175,8 @@ final class FaultContext {
    * Once the primary is cut off: notes whether its peer lease stands. On a busy machine it may have
    * given that up a moment before, and then the lease counts.
    */
-  void notePeerLease() throws InterruptedException {
-    hadPeerLease =
-        cluster.hasFastFailover() && PeerLeaseStatus.of(replicas().get(0).node()).voters() > 0;
+  void notePeerLease(FaultCluster.Member survivor) throws InterruptedException {
+    hadPeerLease = cluster.hasFastFailover() && PeerLeaseStatus.of(survivor.node()).voters() > 0;
   }
 
   boolean hadPeerLease() {
@@ -189,7 +188,7 @@ final class FaultContext {
   }
 
   private void require(Wait.Condition writes) throws InterruptedException {
-    stuck = !Wait.within(ttl.plus(SOON), writes);
+    stuck |= !Wait.within(ttl.plus(SOON), writes);
     if (!stuck) {
       Wait.pause(OVERLAP_WATCH);
     }

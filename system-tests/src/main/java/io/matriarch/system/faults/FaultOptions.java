@@ -2,6 +2,7 @@ package io.matriarch.system.faults;
 
 import io.matriarch.system.cluster.AgentProgram;
 import io.matriarch.system.cluster.NodeFile;
+import io.matriarch.system.cluster.PatroniProgram;
 import io.matriarch.system.cluster.StoreKind;
 import io.matriarch.system.cluster.Timing;
 import io.matriarch.system.cluster.TrialException;
@@ -29,6 +30,8 @@ import java.util.Set;
  * @param replication when commits wait for replicas
  * @param leash what the nodes' files say of it
  * @param agent the program that runs the nodes; empty: the launcher of this build
+ * @param sites where the nodes are; empty: they have no sites
+ * @param patroni whether Patroni runs the nodes
  * @param besidePatroni whether Patroni is measured too, in a cluster of its own
  * @param fastFailover whether the cluster has {@code fast_failover: on}
  * @param scale its {@code fast_failover_scale}
@@ -50,6 +53,8 @@ record FaultOptions(
     Replication replication,
     String leash,
     Optional<Path> agent,
+    Optional<Sites> sites,
+    boolean patroni,
     boolean besidePatroni,
     boolean fastFailover,
     int scale,
@@ -90,6 +95,9 @@ record FaultOptions(
     Replication replication = Replication.ASYNC;
     String leash = USUAL_LEASH;
     Optional<Path> agent = Optional.empty();
+    Optional<String> layout = Optional.empty();
+    Duration roundTrip = Duration.ZERO;
+    boolean patroni = false;
     boolean besidePatroni = false;
     boolean fastFailover = false;
     int scale = 1;
@@ -113,6 +121,9 @@ record FaultOptions(
         case "--replication" -> replication = replication(value(word, words));
         case "--leash" -> leash = leash(value(word, words));
         case "--agent" -> agent = Optional.of(agent(value(word, words)));
+        case "--sites" -> layout = Optional.of(value(word, words));
+        case "--round-trip" -> roundTrip = Duration.ofMillis(number(word, words, 0, 1000));
+        case "--patroni" -> patroni = true;
         case "--beside-patroni" -> besidePatroni = true;
         case "--fast-failover" -> fastFailover = true;
         case "--scale" -> scale = (int) number(word, words, 1, 10);
@@ -135,6 +146,22 @@ record FaultOptions(
     if (fastFailover && leash.equals("off")) {
       throw new TrialException("--fast-failover needs the leash: leave --leash off out");
     }
+    if (patroni && (fastFailover || besidePatroni || agent.isPresent())) {
+      throw new TrialException(
+          "--patroni runs Patroni alone: leave --fast-failover, --beside-patroni and --agent out");
+    }
+    Optional<Sites> sites = Optional.empty();
+    if (layout.isPresent()) {
+      if (store != StoreKind.ETCD || arguments.contains("--nodes") || onNodes.isPresent()) {
+        throw new TrialException(
+            "--sites places the nodes and etcd: write --dcs etcd, and neither --nodes nor --store");
+      }
+      sites = Optional.of(new Sites(layout.get(), roundTrip));
+      nodes = sites.get().ofMembers().size();
+      onNodes = Optional.of(false);
+    } else if (!roundTrip.isZero()) {
+      throw new TrialException("--round-trip is the time between sites: add --sites");
+    }
     boolean silent = only.isEmpty() ? besidePatroni : only.stream().allMatch(SilentFaults::has);
     boolean possible = silent && store.hasEnsemble() && nodes >= USUAL_NODES;
     if (onNodes.orElse(false) && !possible) {
@@ -153,6 +180,8 @@ record FaultOptions(
         replication,
         leash,
         agent,
+        sites,
+        patroni,
         besidePatroni,
         fastFailover,
         scale,
@@ -164,7 +193,7 @@ record FaultOptions(
   }
 
   /** The same for Patroni's cluster. */
-  FaultOptions withoutFastFailover() {
+  FaultOptions forPatroni() {
     return new FaultOptions(
         repetitions,
         only,
@@ -177,6 +206,8 @@ record FaultOptions(
         replication,
         leash,
         agent,
+        sites,
+        true,
         besidePatroni,
         false,
         1,
@@ -198,6 +229,9 @@ record FaultOptions(
 
   /** What runs the nodes. */
   AgentProgram program() {
+    if (patroni) {
+      return PatroniProgram.require().agent();
+    }
     return agent
         .map(path -> new AgentProgram(List.of(path.toString())))
         .orElseGet(AgentProgram::launcher);
@@ -233,6 +267,9 @@ record FaultOptions(
   }
 
   private boolean isUsual(Fault fault) {
+    if (sites.isPresent()) {
+      return replication.keepsAll() || !fault.name().contains("-set-");
+    }
     if (besidePatroni) {
       return SilentFaults.has(fault.name());
     }
@@ -302,7 +339,12 @@ record FaultOptions(
 
   /** Where the servers of the store are, for a report. */
   String layout() {
-    return storeOnNodes ? "on the nodes" : "apart";
+    return sites
+        .map(
+            all ->
+                "in three sites (members %s, round trip %d ms)"
+                    .formatted(all.layout(), all.roundTrip().toMillis()))
+        .orElse(storeOnNodes ? "on the nodes" : "apart");
   }
 
   private static String leash(String word) {

@@ -48,7 +48,7 @@ record FaultReport(FaultOptions options, String store, String machine) {
             "A writer per node tries to write to it all the time, whatever its role. *Without a write*: the longest",
             "time in which nobody acknowledged one. *Two wrote*: from the first acknowledgement of the new primary to",
             "the last of the old one. *Lost*: acknowledged writes that are gone; *though confirmed*: a replica had",
-            "them on its disk. *In order after*: from the end of the fault to one primary with two others streaming",
+            "them on its disk. *In order after*: from the end of the fault to one primary with all others streaming",
             "on its timeline and right behind its writes, without a hand. Kept means in addition: all nodes hold the same rows in the end.",
             "*Not promised here*: nothing outside of the agent watches, so what was measured is what that costs.",
             ""));
@@ -72,8 +72,7 @@ record FaultReport(FaultOptions options, String store, String machine) {
             "",
             "## What is not here",
             "",
-            "- Lost packets, and delay on a link: routing rules swallow all or nothing. What delay does is seen where",
-            "  store or agent stutter.",
+            "- Lost packets, and delay that varies: routing rules swallow all or nothing.",
             "- Steps of the whole machine's clock: it belongs to everybody, so an agent gets one of its own.",
             "- Loss of power: killed processes leave what the system still has to write."));
     return lines;
@@ -98,7 +97,14 @@ record FaultReport(FaultOptions options, String store, String machine) {
     if (options.store() != FaultOptions.USUAL_STORE) {
       words.addAll(List.of("--dcs", options.store().option()));
     }
-    if (options.nodes() != FaultOptions.USUAL_NODES) {
+    if (options.patroni()) {
+      words.add("--patroni");
+    }
+    if (options.sites().isPresent()) {
+      Sites sites = options.sites().get();
+      words.addAll(
+          List.of("--sites", sites.layout(), "--round-trip", "" + sites.roundTrip().toMillis()));
+    } else if (options.nodes() != FaultOptions.USUAL_NODES) {
       words.addAll(List.of("--nodes", "" + options.nodes()));
     }
     if (options.replication() != Replication.ASYNC) {

@@ -33,7 +33,7 @@ public final class FaultsMain {
     List<Fault> chosen;
     try {
       options = FaultOptions.parse(arguments);
-      chosen = options.choose(catalogue());
+      chosen = options.choose(options.sites().isPresent() ? SiteFaults.all() : catalogue());
     } catch (TrialException e) {
       System.err.println("faults: " + e.getMessage());
       return BAD_OPTION;
@@ -48,7 +48,7 @@ public final class FaultsMain {
     return 1;
   }
 
-  /** Every fault there is. */
+  /** Every fault of a cluster without sites. */
   static List<Fault> catalogue() {
     return Stream.of(
             ProcessFaults.all(),
@@ -115,7 +115,7 @@ public final class FaultsMain {
       report.write(options.report().get(), LocalDate.now(ZoneOffset.UTC), tallies);
       say("written: " + options.report().get());
     }
-    Pool.add(options, "Matriarch", tallies);
+    Pool.add(options, tallies);
     Pool.summary(options).forEach(FaultsMain::say);
     return tallies.stream().allMatch(Tally::isKept) ? 0 : 1;
   }

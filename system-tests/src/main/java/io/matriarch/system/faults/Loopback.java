@@ -5,6 +5,7 @@ import io.matriarch.system.cluster.TrialException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
@@ -32,7 +33,12 @@ final class Loopback implements ClusterNetwork {
   }
 
   @Override
-  public void isolate(Place place) {
+  public void delay(List<List<Place>> groups, Duration roundTrip, Path directory) {
+    throw new TrialException("links on the loopback interface cannot be delayed");
+  }
+
+  @Override
+  public void isolate(List<Place> group) {
     throw uncuttable();
   }
 

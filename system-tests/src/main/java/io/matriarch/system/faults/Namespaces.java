@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 /**
  * Every place in a network namespace of its own, with a cable to this process, which forwards
  * between them. A link is cut by a routing rule that swallows packets, so a connection over it is
- * not refused or reset but silent, as with a broken switch. Delay and loss need a kernel module
- * that not every machine has, hence are not offered.
+ * not refused or reset but silent, as with a broken switch. A slow link is routed through a {@link
+ * DelayLine}.
  *
  * <p>This process must itself run in network, mount and process namespaces made for it: then its
  * end is the end of all this, however it comes.
@@ -29,6 +29,7 @@ final class Namespaces implements ClusterNetwork {
 
   private final List<Process> keepers = new ArrayList<>();
   private final List<String> rules = new ArrayList<>();
+  private final List<String> detours = new ArrayList<>();
   private final List<Path> disks = new ArrayList<>();
   private final List<Place> places = new ArrayList<>();
   private final int lane;
@@ -81,13 +82,28 @@ final class Namespaces implements ClusterNetwork {
   }
 
   @Override
-  public void isolate(Place place) throws InterruptedException {
-    drop(around(place));
+  public void isolate(List<Place> group) throws InterruptedException {
+    drop(around(group));
+  }
+
+  @Override
+  public void delay(List<List<Place>> groups, Duration roundTrip, Path directory)
+      throws IOException, InterruptedException {
+    String device = "delay" + lane;
+    String table = Integer.toString(FIRST_NETWORK + lane);
+    keepers.add(DelayLine.start(device, roundTrip.dividedBy(2), directory));
+    Command.run("ip", "route", "add", "default", "dev", device, "table", table);
+    // Rules that are added later come first, so a cut still holds.
+    groups.stream()
+        .flatMap(group -> around(group).stream())
+        .distinct()
+        .forEach(cut -> detours.add(cut.replace("blackhole", "table " + table)));
+    change("add", detours);
   }
 
   @Override
   public void blip(Place place, Duration time) throws InterruptedException {
-    List<String> around = around(place);
+    List<String> around = around(List.of(place));
     long end = System.nanoTime() + time.toNanos();
     change("add", around);
     Wait.pause(Duration.ofNanos(end - System.nanoTime()));
@@ -107,10 +123,12 @@ final class Namespaces implements ClusterNetwork {
     rules.addAll(more);
   }
 
-  private List<String> around(Place place) {
+  private List<String> around(List<Place> group) {
     return places.stream()
-        .filter(other -> !other.equals(place))
-        .flatMap(other -> Stream.of(rule(place, other), rule(other, place)))
+        .filter(other -> !group.contains(other))
+        .flatMap(
+            other ->
+                group.stream().flatMap(place -> Stream.of(rule(place, other), rule(other, place))))
         .toList();
   }
 
@@ -133,6 +151,8 @@ final class Namespaces implements ClusterNetwork {
 
   @Override
   public void remove() throws InterruptedException {
+    rules.addAll(detours);
+    detours.clear();
     heal();
     for (Path disk : disks) {
       Command.run("umount", "--lazy", disk.toString());

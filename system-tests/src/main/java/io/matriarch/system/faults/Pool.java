@@ -24,7 +24,7 @@ final class Pool {
   private record Row(boolean synchronous, Duration silence, Duration overlap, long lost) {}
 
   /** Adds a run's trials, if the options name a file. */
-  static void add(FaultOptions options, String agent, List<Tally> tallies) throws IOException {
+  static void add(FaultOptions options, List<Tally> tallies) throws IOException {
     if (options.pool().isEmpty()) {
       return;
     }
@@ -35,9 +35,11 @@ final class Pool {
             "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s"
                 .formatted(
                     tally.fault().name(),
-                    agent
+                    (options.patroni() ? "Patroni" : "Matriarch")
                         + (options.fastFailover() ? " with fast failover" : "")
-                        + (options.storeOnNodes() ? ", store on the nodes" : ""),
+                        + (options.storeOnNodes() || options.sites().isPresent()
+                            ? ", store " + options.layout()
+                            : ""),
                     options.store().option(),
                     options.replication().word(),
                     options.nodes(),

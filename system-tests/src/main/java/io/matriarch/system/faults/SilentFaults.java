@@ -139,7 +139,7 @@ final class SilentFaults {
         context,
         (cluster, member) -> {
           blow.to(cluster, member);
-          context.notePeerLease();
+          context.notePeerLease(context.replicas().get(0));
         });
   }
 
@@ -174,8 +174,7 @@ final class SilentFaults {
   }
 
   /** The wait for a lease is then the longest, and the same from run to run. */
-  private static void strikeAfterRenewal(FaultContext context, String key)
-      throws InterruptedException {
+  static void strikeAfterRenewal(FaultContext context, String key) throws InterruptedException {
     List<StoreServer> store = context.cluster().store();
     if (context.cluster().hasFastFailover()) {
       // The lease does not matter then, and the fault may fall anywhere between two heartbeats.

@@ -108,6 +108,23 @@ class FaultOptionsTest {
   }
 
   @Test
+  void aLayoutGivesTheNodesAndTheirSitesAndTheThirdSiteAlwaysHasAVote() {
+    FaultOptions options =
+        parse("--dcs", "etcd", "--sites", "2+2", "--beside-patroni", "--namespaces");
+    Sites sites = options.sites().orElseThrow();
+
+    assertThat(options.nodes()).isEqualTo(4);
+    assertThat(options.storeOnNodes()).isFalse();
+    assertThat(sites.ofMembers()).containsExactly("north", "north", "south", "south");
+    assertThat(sites.of(new Loopback().add("node3"))).isEqualTo("south");
+    assertThat(sites.of(new Loopback().add("store3"))).isEqualTo("west");
+    assertThatThrownBy(() -> parse("--dcs", "etcd", "--sites", "5"))
+        .hasMessage("--sites '5' is not known: write one of 1+1+1, 2+2+1, 2+2, 3+2");
+    assertThatThrownBy(() -> parse("--sites", "2+2")).hasMessageContaining("write --dcs etcd");
+    assertThatThrownBy(() -> parse("--round-trip", "30")).hasMessageContaining("add --sites");
+  }
+
+  @Test
   void namesAreUnique() {
     assertThat(FaultsMain.catalogue()).extracting(Fault::name).doesNotHaveDuplicates();
   }

@@ -38,9 +38,9 @@ class TallyTest {
     Tally later = new Tally(tally.fault());
     later.add(outcome(5000, 40, 2, 7, 0), List.of());
 
-    Pool.add(async, "Matriarch", List.of(tally));
-    Pool.add(quorum, "Matriarch", List.of(later));
-    Pool.add(quorum.withoutFastFailover(), "Patroni", List.of(later));
+    Pool.add(async, List.of(tally));
+    Pool.add(quorum, List.of(later));
+    Pool.add(quorum.forPatroni(), List.of(later));
 
     assertThat(Pool.summary(async))
         .endsWith(
