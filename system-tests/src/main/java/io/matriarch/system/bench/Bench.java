@@ -105,7 +105,7 @@ final class Bench {
   }
 
   /** In seconds, from its start to its end. */
-  private static double timeOf(String... command) throws IOException, InterruptedException {
+  static double timeOf(String... command) throws IOException, InterruptedException {
     long begun = System.nanoTime();
     Process process =
         new ProcessBuilder(command)

@@ -1,0 +1,187 @@
+# The timings of docs/measurements.md, from one run. To be sourced after lib.sh.
+# Two clusters run at once: one lane of parts measures Matriarch, and the other Patroni.
+
+figures_folder=target/verify/figures
+figures_seconds=830
+
+# figures [PATTERN]: writes target/verify/figures.md; with a pattern, only from the parts whose names match it.
+# It needs a built tree, etcd, Patroni, PgBouncer, HAProxy, the fault tools, and two versions of PostgreSQL.
+figures() {
+  local wanted=${1:-.} deadline=$((SECONDS + figures_seconds)) started=$SECONDS load beside
+  rm -rf "$figures_folder" && mkdir -p "$figures_folder"
+  : >"$figures_folder/failed"
+  read -r load _ </proc/loadavg
+  patroni_lane &
+  beside=$!
+  matriarch_lane
+  wait "$beside"
+  figures_page | tee "$figures_folder.md"
+  say "written: $figures_folder.md"
+  [ ! -s "$figures_folder/failed" ]
+}
+
+# The parts that need the processors come first, while Patroni's cluster is idle or has one writer.
+matriarch_lane() {
+  local pages
+  figure matriarch-headline 130 headline matriarch
+  figure matriarch-clients 130 clients_bench --report "$figures_folder/clients.md"
+  figure matriarch-fast 130 timed_faults --fast-failover --only primary-vanishes --repeat 5
+  site_figures matriarch 100 --fast-failover --repeat 3
+  figure matriarch-sites-30ms 100 site_lost 2+2+1 quorum --fast-failover --repeat 2 --round-trip 30
+  for pages in 25 250; do
+    figure "matriarch-upgrade-$pages" 80 bench_program UpgradeMain \
+      "${MATRIARCH_UPGRADED_POSTGRES_BIN:-${MATRIARCH_POSTGRES_BIN:-}}" "${MATRIARCH_NEWEST_POSTGRES_BIN:-}" "$pages"
+  done
+  figure matriarch-silent 200 timed_faults --only primary-vanishes,standby-vanishes,disk-stalled
+}
+
+patroni_lane() {
+  figure patroni-headline 220 headline patroni
+  figure patroni-silent 320 timed_faults --patroni --only primary-vanishes,standby-vanishes,disk-stalled
+  site_figures patroni 170 --patroni
+}
+
+# site_figures AGENT SECONDS OPTIONS...
+site_figures() {
+  figure "$1-sites-2+2+1" "$2" site_lost 2+2+1 quorum "${@:3}"
+  figure "$1-sites-1+1+1" "$2" site_lost 1+1+1 on "${@:3}"
+  figure "$1-sites-2+2" "$2" site_lost 2+2 on "${@:3}"
+}
+
+bench_program() {
+  "${java:-java}" -Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData \
+    -cp "system-tests/target/classes:system-tests/target/lib/*" "io.matriarch.system.bench.$1" "${@:2}"
+}
+
+headline() { bench_program BenchMain --short --dcs etcd --headline "$1" --report "$figures_folder/$1.md"; }
+timed_faults() { faults --dcs etcd --ttl 30 --replication on "$@"; }
+site_lost() { timed_faults --only primary-site-lost --sites "$1" --replication "${@:2}"; }
+
+# figure NAME SECONDS COMMAND...: runs one part. Its log keeps the trials that ended before a failure or the deadline.
+figure() {
+  local log=$figures_folder/$1.log begun=$SECONDS limit=$((deadline - SECONDS)) status=0
+  : >"$log"
+  [[ $1 =~ $wanted ]] || return 0
+  [ "$limit" -le "$2" ] || limit=$2
+  if [ "$limit" -le 0 ]; then
+    status=124
+  else
+    java=${java:-java} timeout "$limit" bash -c '. scripts/lib.sh; . scripts/faults.sh; . scripts/figures.sh; "$@"' \
+      figures "${@:3}" >"$log" 2>&1 </dev/null || status=$?
+  fi
+  say "$1: $(minutes_seconds $((SECONDS - begun)))"
+  # A fault that Patroni does not survive is a result.
+  if [[ $1 == patroni-* && $status == 1 ]] && grep -q '^failed: ' "$log" && ! grep -q 'no outcome' "$log"; then status=0; fi
+  ! grep -q '^skipped: ' "$log" || status=1
+  case $status in
+    0) ;;
+    124) say "- \`$1\` ran out of time." ;;
+    *) say "- \`$1\` failed: $({ grep -E '^(failed|skipped|bench): ' "$log" || tail -n 1 "$log"; } | sed 1q)" ;;
+  esac >>"$figures_folder/failed"
+}
+
+# silence PART FAULT: the median time without writes, with the worst and the number of trials if there are several.
+silence() {
+  local log=$figures_folder/$1.log over=
+  ! grep -q "^failed: $2, .*writes did not go on" "$log" || over='over '
+  sed -n "s/^  $2, seed [0-9]*: no write for \([0-9.]*\) s.*/\1/p" "$log" | sort -n | LC_ALL=C awk -v over="$over" '
+    { time[NR] = $1 }
+    END {
+      worst = over ? "over 60 s" : sprintf("%.1f s", time[NR])
+      if (NR < 2) print NR ? worst : "not measured"
+      else printf "%.1f s (worst of %d: %s)\n", (time[int((NR + 1) / 2)] + time[int(NR / 2) + 1]) / 2, NR, worst
+    }'
+}
+
+# harm AGENT: the sums of all its trials of faults.
+harm() {
+  sed -n 's/^  .*two wrote for .* (\([0-9]*\) writes); lost \([0-9]*\) .*/\1 \2/p' "$figures_folder/${1,}"-*.log |
+    awk -v agent="$1" '{ two += $1 > 0; lost += $2 } END { printf "| %s | %d | %d | %d |\n", agent, NR, lost, two }'
+}
+
+# Puts the two agents' reports side by side.
+headline_rows() {
+  awk -F ' *[|] *' '
+    $3 ~ /^[0-9]+$/ && $2 !~ /^load/ {
+      if (!($2 in times)) order[++rows] = $2
+      times[$2] = $3
+      cell[$2, FILENAME ~ /patroni.md$/] = $4
+    }
+    function of(what, agent) { return (what, agent) in cell ? cell[what, agent] : "not measured" }
+    END { for (i = 1; i <= rows; i++) printf "| %s | %s | %s | %s |\n", order[i], times[order[i]], of(order[i], 0), of(order[i], 1) }
+  ' "$figures_folder"/{matriarch,patroni}.md
+}
+
+# logged PATTERN: the first text that matches it in any log.
+logged() { cat "$figures_folder"/*.log | { grep -o "$1" || say unknown; } | sed -n 1p; }
+
+# both PART FAULT: Matriarch's cell and Patroni's.
+both() { say "$(silence "matriarch-$1" "$2") | $(silence "patroni-$1" "$2")"; }
+
+figures_page() {
+  touch "$figures_folder"/{matriarch,patroni,clients}.md
+  cat <<TEXT
+\`./verify --figures\` made these tables on $(date -u +%F) at commit $(git describe --always --dirty --exclude '*' 2>/dev/null || say unknown), in $(minutes_seconds $((SECONDS - started))) minutes.
+The machine: $(logged '^[0-9]* cores, .*PostgreSQL [0-9.]*'). Its load average was $load at the start.
+One cluster of Matriarch and one of $(logged 'Patroni [0-9][0-9.]*') ran at a time, on $(logged 'etcd [0-9][0-9.]*'), with the default \`ttl\` of 30.
+A cell with several trials gives their median, and the worst in parentheses. "Over 60 s" means that writes went on only when the fault was ended.
+
+## Beside Patroni
+
+Three nodes with asynchronous replication, no fast failover, and one server of etcd. The idle cost is taken over the cluster's
+second half minute, from the agent of the build, which is larger than the packaged one.
+
+| What | Samples | Matriarch | Patroni |
+| --- | --- | --- | --- |
+$(headline_rows)
+
+## Silent faults
+
+Three nodes in \`synchronous_mode: on\`, each with a server of etcd, without fast failover. Each fault was tried once, just after
+a renewal of the lease, which is the worst moment. Cells are the time without writes.
+
+| Fault | Matriarch | Patroni |
+| --- | --- | --- |
+| The primary's machine vanishes | $(both silent primary-vanishes) |
+| The synchronous standby's machine vanishes | $(both silent standby-vanishes) |
+| The primary's disk stalls | $(both silent disk-stalled) |
+
+## Fast failover
+
+The same cluster with \`fast_failover\`, which Patroni lacks. The primary's server of etcd is a follower.
+
+| Fault | Time without writes |
+| --- | --- |
+| The primary's machine vanishes | $(silence matriarch-fast primary-vanishes) |
+
+## Sites
+
+The primary's site vanishes with its server of etcd, a follower. No site is larger, and \`synchronous_node_count\` is 1. Matriarch has
+\`prefer_remote\` and fast failover. Patroni, tried once, has neither: in mode \`on\`, chance decides whether its standby is lost too.
+
+| Members | Mode | Matriarch | Patroni |
+| --- | --- | --- | --- |
+| 1+1+1 | \`on\` | $(both sites-1+1+1 primary-site-lost) |
+| 2+2, and a third vote | \`on\` | $(both sites-2+2 primary-site-lost) |
+| 2+2+1 | \`quorum\` | $(both sites-2+2+1 primary-site-lost) |
+| 2+2+1, round trip of 30 ms | \`quorum\` | $(silence matriarch-sites-30ms primary-site-lost) | not measured |
+
+| The last three tables | Trials | Commits lost | Trials with two writers |
+| --- | --- | --- | --- |
+$(harm Matriarch)
+$(harm Patroni)
+
+## What clients notice
+
+$(sed '$d' "$figures_folder/clients.md" | grep '' || say 'Not measured.')
+
+## Major upgrade
+
+Three nodes in \`synchronous_mode: on\` with 500 tables, under one writer, on $(stat -f -c %T "${MATRIARCH_WORK_DIR:-/tmp}"). Each size was tried once.
+
+| PostgreSQL | Data | Time without writes | Whole command | Commits lost |
+| --- | --- | --- | --- | --- |
+$(grep -h '^| ' "$figures_folder"/matriarch-upgrade-{25,250}.log || say '| not measured | | | | |')
+TEXT
+  [ ! -s "$figures_folder/failed" ] || printf '\n## Incomplete parts\n\n%s\n' "$(cat "$figures_folder/failed")"
+}
