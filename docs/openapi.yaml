@@ -431,6 +431,61 @@ paths:
       summary: Cancel the rolling restart, or delete one that has failed
       security: *secured
       responses: *cancel
+  /ha/upgrade:
+    get:
+      tags: [control]
+      summary: The last major upgrade of PostgreSQL, and this member's last rehearsal
+      responses:
+        "200":
+          description: What is not known is left out.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  rehearsal: {type: object, description: "With id, refusals, notes, estimate_seconds, and a state: running, refused, passed, stored (the run has begun) or unknown (it may have)."}
+                  run: {type: object, description: "With id, from, to, spare, failed, message, and a phase: stopping, converting, linking, committed, open, finished, abandoned, returning or returned."}
+                  bytes_since: {type: integer, description: The WAL that going back would lose.}
+                  mark: {type: string, description: How far this member's disk is; for agents.}
+    post:
+      tags: [control]
+      summary: Rehearse, start, finish or take back a major upgrade; only the leader takes the first two
+      security: *secured
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [action]
+              properties:
+                action: {type: string, enum: [check, start, finish, back]}
+                version: {type: integer, description: The new major version.}
+                spare: {type: string, description: The replica that keeps the old version.}
+                no_way_back: {type: boolean, description: No replica keeps it.}
+      responses:
+        "200": {description: The order is stored., content: &plain {text/plain: {schema: {type: string}}}}
+        "202": {description: The id of the rehearsal and of its run., content: *plain}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        default: &whyNot {description: Why not., content: *plain}
+  /ha/upgrade-review:
+    post:
+      tags: [control]
+      summary: What this member lacks for another major version; for agents
+      security: *secured
+      responses:
+        "200": {description: Refusals and notes., content: {application/json: {schema: {type: object}}}}
+        default: *whyNot
+  /ha/upgrade-files:
+    post:
+      tags: [control]
+      summary: What a replica needs of the upgraded leader; for agents
+      security: *secured
+      responses:
+        "200": {description: Encrypted with a key that only copies of the cluster have., content: {application/octet-stream: {schema: {type: string}}}}
+        default: *whyNot
   /ha/ui:
     get:
       tags: [explanation]

@@ -1,6 +1,7 @@
 package io.matriarch.server;
 
 import io.matriarch.postgres.PostgresConfig;
+import io.matriarch.postgres.os.ProgramFolders;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +17,8 @@ final class LocalChecks {
 
   static void check(PostgresConfig postgres) throws StartException {
     dataDirectory(postgres.dataDir());
-    programs(postgres.binDir());
+    programs(
+        ProgramFolders.forData(postgres.binDir(), postgres.binDirTemplate(), postgres.dataDir()));
   }
 
   /** An absent directory is fine: it will be made. */

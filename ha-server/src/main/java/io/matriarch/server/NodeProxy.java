@@ -16,6 +16,7 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.resource.UpgradableResource;
 import io.matriarch.core.store.StoreServers;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -118,6 +119,11 @@ final class NodeProxy implements NodeView {
   @Override
   public Optional<StoreServers> storeServers(Duration within) {
     return node.flatMap(running -> running.storeServers(within));
+  }
+
+  @Override
+  public Optional<UpgradableResource.Steps> upgradeSteps() {
+    return node.flatMap(running -> running.upgradeSteps());
   }
 
   void reconfigure(AgentConfig fresh) {

@@ -390,6 +390,70 @@ public final class ClusterClient implements AutoCloseable {
   }
 
   /**
+   * Has the leader's agent rehearse a major upgrade of PostgreSQL. Nothing stops.
+   *
+   * @param request to which version
+   * @return done once the rehearsal has begun; the message is the id for {@link #awaitUpgrade}
+   */
+  public Outcome checkUpgrade(MajorUpgrade.Request request) {
+    return command(() -> new MajorUpgrades(route()).begin("check", request));
+  }
+
+  /**
+   * The same, and the agents upgrade the cluster if the rehearsal passes. They go on without this
+   * client.
+   *
+   * @param request to which version
+   * @return done once the rehearsal has begun; the message is the id for {@link #awaitUpgrade}
+   */
+  public Outcome startUpgrade(MajorUpgrade.Request request) {
+    return command(() -> new MajorUpgrades(route()).begin("start", request));
+  }
+
+  /**
+   * {@return the last major upgrade that went beyond its rehearsal}
+   *
+   * @throws ClusterException the cluster cannot be read, or no member answered
+   */
+  public Optional<MajorUpgrade> upgrade() throws ClusterException {
+    return new MajorUpgrades(route()).read(Optional.empty());
+  }
+
+  /**
+   * Blocks for as long as the upgrade is {@link MajorUpgrade.State#RUNNING}. Asks twice a second.
+   *
+   * @param id of the upgrade or the rehearsal
+   * @param progress called on this thread with each change, the end too
+   * @return its state then
+   * @throws ClusterException no member has told of it for two minutes
+   * @throws InterruptedException the wait has ended, and the agents go on
+   */
+  public MajorUpgrade awaitUpgrade(String id, Consumer<? super MajorUpgrade> progress)
+      throws ClusterException, InterruptedException {
+    return new MajorUpgrades(route()).await(id, progress);
+  }
+
+  /**
+   * Gives the way back up: the spare is cloned, and the old data removed. Blocks for up to a minute
+   * for each member that it tries.
+   *
+   * @return done once the order is stored
+   */
+  public Outcome finishUpgrade() {
+    return command(() -> new MajorUpgrades(route()).end("finish"));
+  }
+
+  /**
+   * Returns to the old version, and <b>loses all writes on the new one</b>. Blocks as {@link
+   * #finishUpgrade} does.
+   *
+   * @return done once the order is stored; refused without a spare that answers
+   */
+  public Outcome takeUpgradeBack() {
+    return command(() -> new MajorUpgrades(route()).end("back"));
+  }
+
+  /**
    * Replaces a replica's data with a fresh copy.
    *
    * @param member the replica

@@ -2,10 +2,13 @@ package io.matriarch.agent.rest;
 
 import io.matriarch.agent.peers.Causes;
 import io.matriarch.core.api.CommandResult.Cause;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
@@ -14,8 +17,19 @@ import java.util.stream.Collectors;
  * @param code status code
  * @param headers names and values
  * @param body empty: none is sent
+ * @param source writes a body of unknown length instead
  */
-record Answer(int code, Map<String, String> headers, byte[] body) {
+record Answer(int code, Map<String, String> headers, byte[] body, Optional<Source> source) {
+
+  /** Writes a body, on the request's thread. Its format must show the reader where it ends. */
+  interface Source {
+    void writeTo(OutputStream to) throws IOException;
+  }
+
+  Answer(int code, Map<String, String> headers, byte[] body) {
+    this(code, headers, body, Optional.empty());
+  }
+
   private static final byte[] NOTHING = {};
   private static final Map<String, String> JSON = Map.of("Content-Type", "application/json");
   private static final Map<String, String> TEXT = Map.of("Content-Type", "text/html");
@@ -54,6 +68,11 @@ record Answer(int code, Map<String, String> headers, byte[] body) {
         utf8(documents.stream().map(line -> line + "\n").collect(Collectors.joining())));
   }
 
+  static Answer streamed(Source source) {
+    return new Answer(
+        200, Map.of("Content-Type", "application/octet-stream"), NOTHING, Optional.of(source));
+  }
+
   static Answer bare(int code) {
     return new Answer(code, Map.of(), NOTHING);
   }
@@ -76,7 +95,7 @@ record Answer(int code, Map<String, String> headers, byte[] body) {
   Answer withHeader(String name, String value) {
     Map<String, String> all = new HashMap<>(headers);
     all.put(name, value);
-    return new Answer(code, all, body);
+    return new Answer(code, all, body, source);
   }
 
   private static byte[] utf8(String text) {

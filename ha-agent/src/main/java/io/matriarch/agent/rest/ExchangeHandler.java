@@ -195,6 +195,17 @@ final class ExchangeHandler implements HttpHandler {
     return Answer.page(500, "The log of this node tells more.");
   }
 
+  /** It may take as long as the server lets any answer take. */
+  private void stream(Answer.Source source, HttpExchange exchange) throws IOException {
+    slowClients.end();
+    try {
+      source.writeTo(exchange.getResponseBody());
+    } finally {
+      slowClients.begin();
+      slowClients.watch();
+    }
+  }
+
   private void send(Pending pending, Answer answer) {
     // Closing the exchange writes what is still buffered, so the watch over it ends last.
     slowClients.begin();
@@ -206,6 +217,11 @@ final class ExchangeHandler implements HttpHandler {
         exchange.getResponseHeaders().set("Connection", "close");
       }
       answer.headers().forEach(exchange.getResponseHeaders()::set);
+      if (answer.source().isPresent()) {
+        exchange.sendResponseHeaders(answer.code(), 0);
+        stream(answer.source().get(), exchange);
+        return;
+      }
       boolean empty = answer.body().length == 0;
       exchange.sendResponseHeaders(answer.code(), empty ? -1 : answer.body().length);
       if (!empty) {

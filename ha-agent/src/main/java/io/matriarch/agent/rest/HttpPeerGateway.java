@@ -215,7 +215,7 @@ public final class HttpPeerGateway implements PeerLeaseGateway, ReviewGateway, U
   @Override
   public InputStream upgradeFiles(String apiUrl, NodeName leader, long run) throws IOException {
     return client.download(
-        URI.create(apiUrl).resolve("/" + Upgrades.ROUTE + "/files"),
+        URI.create(apiUrl).resolve("/" + Upgrades.FILES_ROUTE),
         to(leader),
         Json.compact(Map.of("run", run)),
         SILENT_UPGRADE);

@@ -8,6 +8,7 @@ import io.matriarch.core.api.HaNode;
 import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.resource.UpgradableResource;
 import io.matriarch.core.store.StoreServers;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -91,6 +92,11 @@ public interface NodeView {
       @Override
       public Optional<StoreServers> storeServers(Duration within) {
         return node.storeServers(within);
+      }
+
+      @Override
+      public Optional<UpgradableResource.Steps> upgradeSteps() {
+        return node.upgradeSteps();
       }
 
       @Override
@@ -233,6 +239,11 @@ public interface NodeView {
    */
   default Optional<StoreServers> storeServers(Duration within) {
     return Optional.of(StoreServers.UNTOLD);
+  }
+
+  /** {@return the resource's part in a major upgrade; see {@link HaNode#upgradeSteps}} */
+  default Optional<UpgradableResource.Steps> upgradeSteps() {
+    return Optional.empty();
   }
 
   /** {@return the certificates that the node shows as a client, by setting; by default none} */

@@ -5,6 +5,7 @@ import io.matriarch.agent.page.MemberSurvey;
 import io.matriarch.agent.peers.Peers;
 import io.matriarch.agent.rolling.RollingDriver;
 import io.matriarch.agent.tls.TlsFileException;
+import io.matriarch.agent.upgrade.Upgrades;
 import io.matriarch.core.api.HaNode;
 import io.matriarch.core.api.SystemTicker;
 import io.matriarch.core.model.Ticker;
@@ -26,6 +27,7 @@ public final class RestServer implements AutoCloseable {
   private final ExchangeHandler exchanges;
   private final Peers peers;
   private final RollingDriver rolling;
+  private final Upgrades upgrades;
   private final CheckRoutes check;
   private final MemberSurvey survey;
   private volatile Listener listener;
@@ -39,6 +41,7 @@ public final class RestServer implements AutoCloseable {
     this.exchanges = new ExchangeHandler(router, threads, section);
     this.peers = router.peers();
     this.rolling = router.rolling();
+    this.upgrades = router.upgrades();
     this.check = router.check();
     check.served(section, listener.tls());
     this.survey = router.survey();
@@ -132,6 +135,7 @@ public final class RestServer implements AutoCloseable {
     rest.callWithOwnCredentials();
     rest.serve(rest.listener);
     rest.rolling.watch();
+    rest.upgrades.watch();
     rest.survey.watch();
     return rest;
   }
@@ -211,6 +215,7 @@ public final class RestServer implements AutoCloseable {
   public synchronized void close() {
     closed = true;
     rolling.close();
+    upgrades.close();
     check.close();
     survey.close();
     peers.close();

@@ -4,6 +4,7 @@ import io.matriarch.agent.page.MemberSurvey;
 import io.matriarch.agent.peers.Peers;
 import io.matriarch.agent.peers.Roster;
 import io.matriarch.agent.rolling.RollingDriver;
+import io.matriarch.agent.upgrade.Upgrades;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Ticker;
 import java.io.IOException;
@@ -24,6 +25,7 @@ final class Router {
   private final StatusRoutes status;
   private final Peers peers;
   private final RollingDriver rolling;
+  private final Upgrades upgrades;
   private final CheckRoutes check;
   private final MemberSurvey survey;
   private final PageRoutes page;
@@ -49,6 +51,17 @@ final class Router {
             peers,
             roster,
             ticker);
+    this.upgrades =
+        new Upgrades(
+            new Upgrades.Node(
+                node::status,
+                node::reread,
+                node::nextConfigChange,
+                node::submit,
+                node::upgradeSteps),
+            peers,
+            roster,
+            ticker);
     this.check = new CheckRoutes(node, this::lastView, roster, ticker, peers);
     this.survey = new MemberSurvey(node::status, this::lastView, roster, peers, ticker);
     this.page =
@@ -63,6 +76,7 @@ final class Router {
             new CommandRoutes(node).routes(),
             page.routes(),
             new RollingRoutes(node, rolling, ticker).routes(),
+            new UpgradeRoutes(upgrades).routes(),
             check.routes(),
             new HaRoutes(node, status::now).routes())
         .flatMap(List::stream)
@@ -75,6 +89,10 @@ final class Router {
 
   RollingDriver rolling() {
     return rolling;
+  }
+
+  Upgrades upgrades() {
+    return upgrades;
   }
 
   CheckRoutes check() {

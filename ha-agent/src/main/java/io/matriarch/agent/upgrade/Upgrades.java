@@ -49,6 +49,8 @@ import org.slf4j.LoggerFactory;
 public final class Upgrades implements AutoCloseable {
 
   public static final String ROUTE = "ha/upgrade";
+  public static final String REVIEW_ROUTE = "ha/upgrade-review";
+  public static final String FILES_ROUTE = "ha/upgrade-files";
 
   private static final Logger LOG = LoggerFactory.getLogger(Upgrades.class);
 
@@ -200,22 +202,25 @@ public final class Upgrades implements AutoCloseable {
     return new Review(List.of(why), List.of());
   }
 
-  /** Writes what a replica needs of this leader. Blocks until all is written. */
-  public void send(long id, OutputStream to) throws IOException {
+  /** The run with this id, while replicas may fetch its files from this member. */
+  public Optional<UpgradeRun> sending(long id) {
     NodeStatus status = node.status().get();
-    UpgradeRun run =
-        status
-            .view()
-            .flatMap(UpgradeRun::of)
-            .filter(
-                it ->
-                    it.id() == id
-                        && it.phase().isBeforeCommit()
-                        && it.leader().equals(status.name()))
-            .orElseThrow(() -> new IOException(status.name() + " has no files of upgrade " + id));
+    return status
+        .view()
+        .flatMap(UpgradeRun::of)
+        .filter(
+            run ->
+                run.id() == id
+                    && run.phase().isBeforeCommit()
+                    && run.leader().equals(status.name()));
+  }
+
+  /** Writes what a replica needs of this leader. Blocks until all is written. */
+  public void send(UpgradeRun run, OutputStream to) throws IOException {
     try {
-      steps().send(order(id, run.to()), to, new SideTask(ticker, WITHOUT_PROGRESS));
+      steps().send(order(run.id(), run.to()), to, new SideTask(ticker, WITHOUT_PROGRESS));
     } catch (ResourceException | TaskCancelled e) {
+      LOG.warn("major upgrade: a replica has not got its files: {}", e.getMessage());
       throw new IOException(e.getMessage(), e);
     }
   }
@@ -377,9 +382,7 @@ public final class Upgrades implements AutoCloseable {
           .forEach(member -> notes.add(member.name() + " is away, and is cloned when it returns"));
       Peers.Request question =
           Peers.Request.post(
-              ROUTE + "/review",
-              Json.compact(Map.of("version", run.to())),
-              REVIEW.plus(MEMBER_CALL));
+              REVIEW_ROUTE, Json.compact(Map.of("version", run.to())), REVIEW.plus(MEMBER_CALL));
       peers.callAll(view.members().values(), question).join().forEach(this::note);
     }
 
@@ -414,7 +417,7 @@ public final class Upgrades implements AutoCloseable {
                   UpgradeChange.begin(
                       view, request, run.withPatience(UpgradeRequest.patience(rehearsed))));
       if (result.outcome() == Outcome.DONE) {
-        return "passed";
+        return "stored";
       }
       refusals.addAll(result.text().lines().toList());
       return result.outcome() == Outcome.UNKNOWN ? "unknown" : "refused";

@@ -20,6 +20,7 @@ final class Commands {
     ALL.put("reload", ReloadCommand::new);
     ALL.put("restart", RestartCommand::new);
     ALL.put("reinit", ReinitCommand::new);
+    ALL.put("upgrade", UpgradeCommand::new);
     ALL.put("failover", FailoverCommand::new);
     ALL.put("switchover", SwitchoverCommand::new);
     ALL.put("pause", PauseCommand::new);

@@ -237,8 +237,8 @@ public record UpgradeRun(
           case LINKING -> "converts the data of the replicas.";
           case COMMITTED -> "is committed, and the servers are about to start.";
           case OPEN ->
-              spare.isEmpty()
-                  ? "makes statistics."
+              spare.isEmpty() || !analyzed
+                  ? "starts the servers, and makes statistics."
                   : "keeps %s stopped on %s as the way back, until matriarchctl upgrade --finish."
                       .formatted(kept, from);
           case RETURNING -> "is being taken back, and waits for " + kept + " to lead.";

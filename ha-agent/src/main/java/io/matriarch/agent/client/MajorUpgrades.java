@@ -1,0 +1,206 @@
+package io.matriarch.agent.client;
+
+import io.matriarch.agent.client.MajorUpgrade.State;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.config.Values;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.upgrade.UpgradeRun;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+
+/**
+ * Starts, follows and ends a major upgrade. Only the leader starts one; any member does the rest.
+ */
+record MajorUpgrades(Route route) {
+
+  private static final String PATH = "ha/upgrade";
+  private static final int NOT_IMPLEMENTED = 501;
+  private static final Duration POLL = Duration.ofMillis(500);
+  private static final Duration CHANGE = Duration.ofMinutes(1);
+
+  /** Long enough for an election in the store and one among the members. */
+  private static final Duration LONGEST_SILENCE = Duration.ofMinutes(2);
+
+  Outcome begin(String action, MajorUpgrade.Request request) throws ClusterException {
+    Map<String, Object> body =
+        new HashMap<>(
+            Map.of(
+                "action",
+                action,
+                "version",
+                request.version(),
+                "no_way_back",
+                request.noWayBack()));
+    request.spare().ifPresent(name -> body.put("spare", name.value()));
+    return route
+        .read()
+        .leader()
+        .map(leader -> send(leader, body))
+        .orElseGet(() -> Outcome.refused("This cluster has no leader"));
+  }
+
+  /** These requests may be repeated. */
+  Outcome end(String action) throws ClusterException {
+    Outcome failure = Outcome.refused("This cluster has no members");
+    for (Member member : members()) {
+      Outcome answer = send(member, Map.of("action", action));
+      if (answer.isDone()) {
+        return answer;
+      }
+      failure = failure.kind() == Outcome.Kind.UNKNOWN ? failure : answer;
+      if (!answer.isUnanswered()) {
+        break;
+      }
+    }
+    return failure;
+  }
+
+  private Outcome send(Member member, Map<String, Object> body) {
+    Outcome answer =
+        route.rest().send(member, new RestCalls.Request("POST", PATH, Optional.of(body), CHANGE));
+    return answer.httpStatus().orElse(0) == NOT_IMPLEMENTED
+        ? Outcome.refused(member.name() + " runs Patroni or an older agent; update it first")
+        : answer;
+  }
+
+  /**
+   * @param id of a run or a rehearsal; without one, the stored run is meant
+   */
+  Optional<MajorUpgrade> read(Optional<String> id) throws ClusterException {
+    List<String> failures = new ArrayList<>();
+    List<Member> members = members();
+    for (Member member : members) {
+      Outcome answer = route.rest().send(member, route.rest().request("GET", PATH));
+      Optional<Map<String, Object>> json = Json.object(answer.message());
+      Optional<MajorUpgrade> found = json.flatMap(progress -> decode(progress, id));
+      if (found.isPresent()) {
+        return found;
+      }
+      if (json.isEmpty()) {
+        failures.add(member.name() + ": " + String.join("; ", answer.reasons()));
+      }
+    }
+    if (!members.isEmpty() && failures.size() == members.size()) {
+      throw new ClusterException(String.join("; ", failures));
+    }
+    return Optional.empty();
+  }
+
+  MajorUpgrade await(String id, Consumer<? super MajorUpgrade> progress)
+      throws ClusterException, InterruptedException {
+    Optional<MajorUpgrade> last = Optional.empty();
+    for (long heard = System.nanoTime(); ; Thread.sleep(POLL.toMillis())) {
+      try {
+        MajorUpgrade now =
+            read(Optional.of(id))
+                .orElseThrow(
+                    () ->
+                        new ClusterException(
+                            "no member knows of upgrade "
+                                + id
+                                + "; a rehearsal ends with the leader's agent"));
+        if (!last.equals(Optional.of(now))) {
+          progress.accept(now);
+        }
+        if (now.state() != State.RUNNING) {
+          return now;
+        }
+        last = Optional.of(now);
+        heard = System.nanoTime();
+      } catch (ClusterException silence) {
+        if (System.nanoTime() - heard > LONGEST_SILENCE.toNanos()) {
+          throw silence;
+        }
+      }
+    }
+  }
+
+  private List<Member> members() throws ClusterException {
+    return route.via().isPresent()
+        ? List.of(route.via().get())
+        : route.read().members().stream()
+            .sorted(Comparator.comparing(member -> !member.isLeader()))
+            .toList();
+  }
+
+  static Optional<MajorUpgrade> decode(Map<String, Object> json, Optional<String> id) {
+    Map<String, Object> rehearsal =
+        Json.asObject(json.get("rehearsal"))
+            .filter(it -> id.equals(Optional.of(String.valueOf(it.get("id")))))
+            .orElse(Map.of());
+    Optional<UpgradeRun> stored =
+        Json.asObject(json.get("run"))
+            .flatMap(UpgradeRun::decode)
+            .filter(run -> id.map(Long.toString(run.id())::equals).orElse(true));
+    List<String> notes = new ArrayList<>(lines(rehearsal.get("notes")));
+    Optional<Duration> estimate =
+        Values.integer(rehearsal.get("estimate_seconds"), "").stream()
+            .mapToObj(Duration::ofSeconds)
+            .findFirst();
+    if (stored.isPresent()) {
+      UpgradeRun run = stored.get();
+      if (run.isNewInForce()) {
+        run.failed()
+            .forEach(
+                (name, why) ->
+                    notes.add(name + " was not upgraded in place, and is cloned: " + why));
+      }
+      notes.addAll(run.notes());
+      return Optional.of(
+          new MajorUpgrade(
+              Long.toString(run.id()),
+              state(run),
+              run.summary(),
+              run.spare(),
+              List.of(),
+              notes,
+              estimate,
+              Values.integer(json.get("bytes_since"), "")));
+    }
+    // In any other state the run is stored, or may be, and only the store tells more.
+    return Optional.ofNullable(
+            Map.of("running", State.RUNNING, "refused", State.REFUSED, "passed", State.REHEARSED)
+                .get(String.valueOf(rehearsal.get("state"))))
+        .map(
+            state ->
+                new MajorUpgrade(
+                    id.orElseThrow(),
+                    state,
+                    "The upgrade from %s to %s %s."
+                        .formatted(
+                            rehearsal.get("from"),
+                            rehearsal.get("to"),
+                            switch (state) {
+                              case REFUSED -> "is refused, and nothing has stopped";
+                              case REHEARSED -> "has passed its rehearsal";
+                              default -> "is being rehearsed";
+                            }),
+                    Optional.ofNullable(rehearsal.get("spare"))
+                        .map(name -> NodeName.of(name.toString())),
+                    lines(rehearsal.get("refusals")),
+                    notes,
+                    estimate,
+                    OptionalLong.empty()));
+  }
+
+  private static State state(UpgradeRun run) {
+    return switch (run.phase()) {
+      case OPEN -> run.analyzed() ? State.UPGRADED : State.RUNNING;
+      case FINISHED -> State.FINISHED;
+      case ABANDONED -> State.ABANDONED;
+      case RETURNED -> State.RETURNED;
+      default -> State.RUNNING;
+    };
+  }
+
+  private static List<String> lines(Object field) {
+    return Json.asArray(field).orElse(List.of()).stream().map(String::valueOf).toList();
+  }
+}

@@ -1,0 +1,188 @@
+package io.matriarch.cli.command;
+
+import io.matriarch.agent.client.ClusterClient;
+import io.matriarch.agent.client.ClusterException;
+import io.matriarch.agent.client.MajorUpgrade;
+import io.matriarch.agent.client.MajorUpgrade.State;
+import io.matriarch.agent.client.Outcome;
+import io.matriarch.cli.CtlException;
+import io.matriarch.cli.cluster.Cluster;
+import io.matriarch.core.model.NodeName;
+import java.util.HashSet;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "upgrade",
+    description =
+        "Upgrades PostgreSQL to another major version. Without an option, shows the last upgrade.")
+final class UpgradeCommand implements Runnable {
+
+  private final Session session;
+  private final Set<String> shown = new HashSet<>();
+
+  @Mixin private ClusterOption named = new ClusterOption();
+
+  @Option(names = "--new-version", paramLabel = "N", description = "The major version, such as 18.")
+  private Optional<Integer> version = Optional.empty();
+
+  @Option(names = "--check", description = "Only rehearse; nothing stops.")
+  private boolean check;
+
+  @Option(
+      names = "--spare",
+      paramLabel = "MEMBER",
+      description = "The replica that keeps the old version.")
+  private Optional<String> spare = Optional.empty();
+
+  @Option(names = "--no-way-back", description = "Upgrade every member, and keep no spare.")
+  private boolean noWayBack;
+
+  @Option(names = "--finish", description = "Give the way back up, and clone the spare.")
+  private boolean finish;
+
+  @Option(
+      names = "--back",
+      description = "Return to the old version, and lose all writes since the upgrade.")
+  private boolean back;
+
+  @Option(names = "--force", description = "Do not ask.")
+  private boolean force;
+
+  UpgradeCommand(Session session) {
+    this.session = session;
+  }
+
+  @Override
+  public void run() {
+    if (Stream.of(version.isPresent(), finish, back).filter(given -> given).count() > 1) {
+      throw new CtlException("give only one of --new-version, --finish and --back");
+    }
+    if (version.isEmpty() && (check || noWayBack || spare.isPresent())) {
+      throw new CtlException("--check, --spare and --no-way-back need --new-version");
+    }
+    Cluster cluster = named.read(session);
+    try {
+      if (version.isPresent()) {
+        begin(cluster);
+      } else {
+        goOn(cluster.client());
+      }
+    } catch (ClusterException lost) {
+      throw new CtlException(lost.getMessage() + "; see matriarchctl list");
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+      throw new CtlException("interrupted; the agents go on");
+    }
+  }
+
+  private void begin(Cluster cluster) throws ClusterException, InterruptedException {
+    ClusterClient client = cluster.client();
+    MajorUpgrade.Request request =
+        new MajorUpgrade.Request(
+            version.orElseThrow(),
+            spare.map(
+                name ->
+                    cluster
+                        .member(name)
+                        .orElseThrow(() -> new CtlException(name + " is not a member of cluster"))
+                        .name()),
+            noWayBack);
+    if (check || !force) {
+      follow(client, id(client.checkUpgrade(request)), Set.of(State.REHEARSED));
+    }
+    if (!check) {
+      confirm("Upgrade %s to PostgreSQL %s now?".formatted(cluster.name(), request.version()));
+      String id = id(client.startUpgrade(request));
+      session
+          .terminal()
+          .line(
+              "The upgrade goes on without this terminal. To see it: matriarchctl upgrade "
+                  + cluster.name());
+      follow(client, id, Set.of(State.UPGRADED, State.FINISHED));
+    }
+  }
+
+  private void goOn(ClusterClient client) throws ClusterException, InterruptedException {
+    MajorUpgrade last =
+        client
+            .upgrade()
+            .orElseThrow(
+                () -> new CtlException("no upgrade is known; begin with --new-version N --check"));
+    if (finish) {
+      confirm("The old version's data is removed, and there is no way back. Finish the upgrade?");
+      Outcome finished = client.finishUpgrade();
+      Outcomes.require(finished);
+      session.terminal().line(finished.message());
+    } else if (back) {
+      String amount =
+          last.bytesSince().stream()
+              .mapToObj(
+                  bytes ->
+                      String.format(
+                          Locale.ROOT, ": about %.1f MB of WAL so far", bytes / 1048576.0))
+              .findFirst()
+              .orElse("");
+      session.terminal().line("Going back loses every write on the new version" + amount + ".");
+      confirm("Go back to the old version?");
+      Outcomes.require(client.takeUpgradeBack());
+      shown.addAll(last.notes().stream().map(UpgradeCommand::note).toList());
+      follow(client, last.id(), Set.of(State.RETURNED, State.ABANDONED));
+    } else {
+      session.terminal().line(last.message());
+      last.notes().forEach(line -> once(note(line)));
+    }
+  }
+
+  private static String id(Outcome begun) {
+    Outcomes.require(begun);
+    return begun.message();
+  }
+
+  private void confirm(String question) {
+    if (!force && !session.questions().confirm(question)) {
+      throw new CtlException("Aborted; nothing was changed");
+    }
+  }
+
+  private void follow(ClusterClient client, String id, Set<State> wanted)
+      throws ClusterException, InterruptedException {
+    MajorUpgrade end = client.awaitUpgrade(id, this::show);
+    if (!wanted.contains(end.state())) {
+      throw new CtlException(end.message());
+    }
+    session.terminal().line("Success: " + end.message());
+  }
+
+  private void show(MajorUpgrade upgrade) {
+    upgrade.notes().forEach(line -> once(note(line)));
+    upgrade
+        .estimate()
+        .ifPresent(
+            time ->
+                once(
+                    "Writes will stop for about %s s. %s keeps the old version."
+                        .formatted(
+                            time.toSeconds(),
+                            upgrade.spare().map(NodeName::value).orElse("No member"))));
+    upgrade.refusals().forEach(line -> once("Refused: " + line));
+    if (upgrade.state() == State.RUNNING && shown.add(upgrade.message())) {
+      session.terminal().line(TimeText.fine(session.clock()) + " " + upgrade.message());
+    }
+  }
+
+  private static String note(String line) {
+    return "Note: " + line;
+  }
+
+  private void once(String line) {
+    if (shown.add(line)) {
+      session.terminal().line(line);
+    }
+  }
+}
