@@ -37,6 +37,15 @@ class PlannerTest {
           "{\"synchronous_mode\":\"quorum\",\"synchronous_mode_strict\":true}");
 
   @Test
+  void theLeadStaysInItsSite() {
+    Model model = new Model(3, "{}");
+    model.nodes.forEach(node -> node.site = Optional.of("north"));
+    model.node("n2").site = Optional.of("south");
+    play(model, ALL, new Random(1), false, "sites");
+    assertThat(model.leader).isSameAs(model.node("n3"));
+  }
+
+  @Test
   void everyRunEndsWithTheNewValuesAndHarmsNothingOnItsWay() {
     int done = 0;
     for (int seed = 0; seed < 2000; seed++) {

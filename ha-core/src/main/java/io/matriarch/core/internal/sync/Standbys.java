@@ -187,7 +187,7 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
     }
     SortedSet<String> names = new TreeSet<>(awaited);
     s.sync().ifPresent(sync -> names.addAll(sync.standbys()));
-    active.forEach(names::remove);
+    active.forEach(name -> names.remove(name));
     for (MemberRecord member : s.view().orElseThrow().members().values()) {
       if (isPreferred(s, member)) {
         names.remove(member.name().value());
