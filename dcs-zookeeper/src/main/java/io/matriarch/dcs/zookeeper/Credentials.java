@@ -67,8 +67,33 @@ record Credentials(Optional<Tls> tls, Map<String, String> authData, List<ACL> ac
         .map("set_acls")
         .forEach(
             (principal, words) ->
-                acls.add(new ACL(permissions(section, words), x509(section, principal))));
+                acls.add(new ACL(permissions(section, words), id(section, principal))));
     return acls.isEmpty() ? Ids.OPEN_ACL_UNSAFE : acls;
+  }
+
+  /** A principal without a scheme is a certificate's subject. */
+  private static Id id(SectionReader section, String principal) {
+    String[] parts = principal.split(":", 2);
+    if (parts.length == 1 || parts[0].contains("=")) {
+      return x509(section, principal);
+    }
+    // The value is not shown: it may hold a password where its hash belongs.
+    return switch (parts[0]) {
+      case "x509" -> x509(section, parts[1]);
+      case "sasl", "ip", "world", "auth" -> new Id(parts[0], parts[1]);
+      case "digest" -> {
+        if (!parts[1].matches("[^:]+:[A-Za-z0-9+/]{27,}={0,2}")) {
+          throw section.wrong(
+              "set_acls",
+              "a digest has no hash; write digest:USER:HASH, with the SHA-1 of USER:PASSWORD in Base64");
+        }
+        yield new Id(parts[0], parts[1]);
+      }
+      default ->
+          throw section.wrong(
+              "set_acls",
+              "'" + parts[0] + "' is no scheme; write digest, x509, sasl, ip, world or auth");
+    };
   }
 
   private static Id x509(SectionReader section, String principal) {

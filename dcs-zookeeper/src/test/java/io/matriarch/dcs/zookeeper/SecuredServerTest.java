@@ -37,6 +37,7 @@ import org.apache.zookeeper.ZooDefs.Perms;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
 import org.apache.zookeeper.data.Id;
+import org.apache.zookeeper.server.auth.DigestAuthenticationProvider;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -120,6 +121,31 @@ class SecuredServerTest {
   @AfterEach
   void closeStores() {
     stores.forEach(ZooKeeperStore::close);
+  }
+
+  @Test
+  void a_digest_acl_admits_only_its_password() throws Exception {
+    String principal = "digest:" + DigestAuthenticationProvider.generateDigest("pg:right");
+    ZooKeeperStore node =
+        store(
+            "digest",
+            section(
+                "node",
+                "auth_data",
+                Map.of("digest", "pg:right"),
+                "set_acls",
+                Map.of(principal, List.of("ALL"))));
+    node.put(new StoreDocument.Config("{}"), Expected.ANY, call());
+    assertThat(node.read(call()).config()).isPresent();
+
+    ZooKeeperStore other =
+        store("digest", section("node", "auth_data", Map.of("digest", "pg:wrong")));
+    assertThatThrownBy(() -> other.put(new StoreDocument.Config("{}"), Expected.ANY, call()))
+        .isInstanceOf(StoreRejectedException.class);
+    assertThatThrownBy(
+            () -> store("digest", section("node", "set_acls", Map.of("digest:pg:s3cret", "ALL"))))
+        .hasMessageContaining("write digest:USER:HASH")
+        .hasMessageNotContaining("s3cret");
   }
 
   @Test
