@@ -32,7 +32,8 @@ record ClusterAnswer(Optional<String> scope, List<Member> members, boolean pause
       Optional<URI> api,
       Optional<ReplicationSource> server,
       long timeline,
-      OptionalLong lag) {}
+      OptionalLong lag,
+      Optional<String> site) {}
 
   /** An error lists nobody. */
   static ClusterAnswer of(Map<String, Object> document) {
@@ -56,7 +57,8 @@ record ClusterAnswer(Optional<String> scope, List<Member> members, boolean pause
         api(fields.apiUrl()),
         fields.asSource(),
         fields.timeline().orElse(0),
-        listed.lagBytes());
+        listed.lagBytes(),
+        fields.site());
   }
 
   private static Optional<URI> api(String url) {
@@ -80,7 +82,11 @@ record ClusterAnswer(Optional<String> scope, List<Member> members, boolean pause
     return members.stream()
         .filter(Member::readable)
         .flatMap(
-            m -> m.server().map(server -> new ClusterSnapshot.Replica(server, m.lag())).stream())
+            m ->
+                m
+                    .server()
+                    .map(server -> new ClusterSnapshot.Replica(server, m.lag(), m.site()))
+                    .stream())
         .toList();
   }
 }

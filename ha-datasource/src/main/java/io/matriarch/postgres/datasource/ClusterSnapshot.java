@@ -61,7 +61,7 @@ record ClusterSnapshot(
    *
    * @param lag in bytes, as it was published; empty if unknown
    */
-  record Replica(ReplicationSource server, OptionalLong lag) {
+  record Replica(ReplicationSource server, OptionalLong lag, Optional<String> site) {
 
     boolean isWithin(long maximumLag) {
       return lag.isPresent() && lag.getAsLong() <= maximumLag;

@@ -91,6 +91,7 @@ import javax.sql.DataSource;
 public final class LeaderDataSource extends PlainDataSource implements AutoCloseable {
   private static final Duration DEFAULT_TTL = ClusterConfig.DEFAULT.timing().ttl();
 
+  final Optional<String> site;
   private final String cluster;
   private final Watcher watcher;
   private final Connector dialer;
@@ -111,6 +112,7 @@ public final class LeaderDataSource extends PlainDataSource implements AutoClose
     super(builder.loginTimeout);
     cluster = source.toString();
     ticker = builder.ticker;
+    this.site = builder.site;
     newest = new NewestPrimary(ticker);
     role = builder.role();
     dialer = new Connector(builder.database, builder.properties);

@@ -27,6 +27,7 @@ public final class LeaderDataSourceBuilder {
   Duration longestHold = Duration.ofSeconds(15);
   Optional<Duration> every = Optional.empty();
   Optional<Duration> silence = Optional.empty();
+  Optional<String> site = Optional.empty();
   OnUnknown onUnknown = OnUnknown.RETIRE;
   Ticker ticker = new SystemTicker();
 
@@ -142,6 +143,18 @@ public final class LeaderDataSourceBuilder {
    */
   public LeaderDataSourceBuilder database(String value) {
     database = value;
+    return this;
+  }
+
+  /**
+   * Lets reads try the replicas of one site first. The others serve while none of these is fit. An
+   * open connection stays where it is, so a pool returns as it renews its connections.
+   *
+   * @param value the members' {@code site}; by default, or if it is empty, all replicas take turns
+   * @return this
+   */
+  public LeaderDataSourceBuilder preferSite(String value) {
+    site = Optional.of(value.strip()).filter(text -> !text.isEmpty());
     return this;
   }
 

@@ -6,6 +6,8 @@ import io.matriarch.core.model.Ticker;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -103,13 +105,25 @@ final class Readers extends PlainDataSource implements AutoCloseable {
         .toList();
   }
 
+  /** The replicas of the site take turns among themselves, and so do the others after them. */
+  static List<ClusterSnapshot.Replica> inOrder(
+      List<ClusterSnapshot.Replica> replicas, Optional<String> site, int turn) {
+    List<ClusterSnapshot.Replica> near = new ArrayList<>();
+    List<ClusterSnapshot.Replica> far = new ArrayList<>();
+    replicas.forEach(one -> (site.isEmpty() || site.equals(one.site()) ? near : far).add(one));
+    Collections.rotate(near, -turn);
+    Collections.rotate(far, -turn);
+    near.addAll(far);
+    return near;
+  }
+
   private Optional<Connector.Link> connect(
       Watcher.Known known, Login as, Attempts attempts, long lsn, boolean orPrimary)
       throws SQLException {
-    List<ClusterSnapshot.Replica> candidates = candidates(known);
-    int first = turn.getAndIncrement();
+    List<ClusterSnapshot.Replica> candidates =
+        inOrder(candidates(known), primary.site, turn.getAndIncrement());
     for (int i = 0; i < candidates.size(); i++) {
-      ClusterSnapshot.Replica replica = candidates.get(Math.floorMod(first + i, candidates.size()));
+      ClusterSnapshot.Replica replica = candidates.get(i);
       Duration share = attempts.left().dividedBy(candidates.size() - i + (orPrimary ? 1 : 0));
       OptionalLong position = known.snapshot().get().position();
       try {

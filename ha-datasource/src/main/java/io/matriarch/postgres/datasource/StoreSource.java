@@ -118,7 +118,10 @@ final class StoreSource implements LeaderSource {
         own.isPresent() && position > 0
             ? OptionalLong.of(Math.max(0, position - own.getAsLong()))
             : OptionalLong.empty();
-    return member.asSource().map(server -> new ClusterSnapshot.Replica(server, lag)).stream();
+    return member
+        .asSource()
+        .map(server -> new ClusterSnapshot.Replica(server, lag, member.site()))
+        .stream();
   }
 
   @Override

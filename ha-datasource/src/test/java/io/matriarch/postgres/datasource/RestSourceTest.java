@@ -11,6 +11,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -55,8 +56,10 @@ class RestSourceTest {
     assertThat(snapshot.confirmed()).isTrue();
     assertThat(snapshot.replicas())
         .containsExactly(
-            new ClusterSnapshot.Replica(server("node1", "10.0.0.1"), OptionalLong.of(100)),
-            new ClusterSnapshot.Replica(server("node4", "10.0.0.4"), OptionalLong.empty()));
+            new ClusterSnapshot.Replica(
+                server("node1", "10.0.0.1"), OptionalLong.of(100), Optional.empty()),
+            new ClusterSnapshot.Replica(
+                server("node4", "10.0.0.4"), OptionalLong.empty(), Optional.empty()));
     assertThat(source).hasToString("orders");
   }
 

@@ -130,6 +130,7 @@ public class LeaderDataSourceAutoConfiguration {
             .user(user, null)
             .passwordFrom(pool::getPassword)
             .database(settings.database())
+            .preferSite(settings.preferSite())
             .longestHold(settings.longestHold())
             .onUnknown(settings.keepOnUnknown() ? OnUnknown.KEEP : OnUnknown.RETIRE);
     driver.forEach(builder::property);

@@ -121,6 +121,7 @@ public record MatriarchProperties(
    *     failsafe mode.
    * @param maximumReplicaLag If set, read-only transactions go to replicas that are at most this
    *     far behind, such as 16MB.
+   * @param preferSite Site whose replicas get the read-only transactions while one of them is fit.
    * @param longestHold How long new transactions are held in a planned change of the primary. With
    *     0s, a switchover ends the connections instead.
    */
@@ -133,6 +134,7 @@ public record MatriarchProperties(
       @DefaultValue Map<String, String> properties,
       boolean keepOnUnknown,
       DataSize maximumReplicaLag,
+      @DefaultValue("") String preferSite,
       @DefaultValue("15s") @DurationUnit(ChronoUnit.SECONDS) Duration longestHold) {
     @Override
     public String toString() {
