@@ -190,19 +190,39 @@ all_replicas_vote() {
     -eq $((trial_pods - 1)) ]
 }
 
-# The node drops the pod's packets in both directions, until another primary takes writes. The API server is not told.
-cut_primary_off() {
-  local address status=0
-  address=$(kubectl get pod "$primary" -o 'jsonpath={.status.podIP}') && await 120 "fast failover" all_replicas_vote &&
-    pod_rules add "$address" || return 1
+# The node drops the packets of the primary's zone in both directions, until another primary takes writes. The API server
+# is not told.
+# shellcheck disable=SC2016
+cut_zone_off() {
+  local addresses status=0
+  addresses=$(from_agent cluster '(.members[] | select(.role == "leader").site) as $own | .members[] | select(.site == $own).host') &&
+    expect "pods in the primary's zone" 2 "$(wc -l <<<"$addresses")" && await 120 "fast failover" all_replicas_vote &&
+    pod_rules add "$addresses" || return 1
   await 120 "another primary" another_primary "$primary" &&
     await 120 "writes to the new primary" writes_beyond "$(acknowledged | wc -l)" &&
     await 30 "a take-over in the pods' logs" took_over || status=1
-  pod_rules del "$address" && return "$status"
+  pod_rules del "$addresses" && return "$status"
 }
 
-# pod_rules add|del ADDRESS
-pod_rules() { printf 'rule %s pref 10 %s %s blackhole\n' "$1" from "$2" "$1" to "$2" | in_node ip -batch -; }
+# pod_rules add|del ADDRESSES
+pod_rules() { sed "s/.*/rule $1 pref 10 from & blackhole\nrule $1 pref 10 to & blackhole/" <<<"$2" | in_node ip -batch -; }
+
+# from_agent PATH FILTER
+# shellcheck disable=SC2016
+from_agent() { kubectl exec "$primary" -- bash -o pipefail -c 'curl -s --noproxy "*" "http://127.0.0.1:8008/$0" | jq -er "$1"' "$@"; }
+
+set_zone() { kubectl label --overwrite node node1 "topology.kubernetes.io/zone=$1" >/dev/null; }
+
+# There is one node, so it changes its zone between the starts of the pods.
+spread_over_zones() {
+  local replicas
+  mapfile -t replicas < <(of_pods '{.metadata.name}' role=replica)
+  set_zone b && kubectl delete pod "${replicas[@]:0:2}" --timeout=5m >/dev/null && await 300 "zone b" has_zones aaabb &&
+    set_zone c && kubectl delete pod "${replicas[2]}" --timeout=5m >/dev/null && await 300 "zone c" has_zones aabbc &&
+    await 120 "a check that every zone may be lost" from_agent ha/check '[.losses[].survives] == [true, true, true]'
+}
+
+has_zones() { is_healthy && [ "$(from_agent cluster '[.members[].site] | sort | add')" = "$1" ]; }
 
 took_over() { [[ $(kubectl logs -l "cluster-name=$trial_release" --tail=200) == *'fast failover: removed the key'* ]]; }
 
@@ -227,9 +247,11 @@ upgrade_image() {
 trial_of_faults() {
   kubectl label namespace "$chart_namespace" pod-security.kubernetes.io/enforce=restricted >/dev/null &&
     { [ -n "$chart_context" ] || trial_step "the API server accepts the optional objects" objects_are_accepted; } &&
+    { [ -n "$chart_context" ] || set_zone a; } &&
     trial_step "helm install, five pods ready, a first write" install_and_write &&
     trial_step "the replicas' service leads to a replica" await 60 "a replica" replicas_answer &&
-    { [ -n "$chart_context" ] || under_writes "the primary's pod loses its network" cut_primary_off; } &&
+    { [ -n "$chart_context" ] || under_writes "pods start in three zones" spread_over_zones; } &&
+    { [ -n "$chart_context" ] || under_writes "the primary's zone loses its network" cut_zone_off; } &&
     under_writes "the primary's pod is deleted" delete_primary &&
     under_writes "the primary's PostgreSQL is killed" kill_postgres &&
     under_writes "the primary's agent is frozen" freeze_agent &&

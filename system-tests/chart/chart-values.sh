@@ -27,6 +27,8 @@ chart_takes_good_values() {
     fast_failover_is 'true true' fastFailover=true && fast_failover_is 'false false' synchronous.enabled=true,fastFailover=false &&
     [[ $(helm_without_cluster template "$chart" --set synchronous.enabled=true) != *synchronous_mode_strict* ]] &&
     chart_does lint 0 '0 chart(s) failed' --strict --set "$chart_options" &&
+    expect "mentions of prefer_remote, which only a new cluster reads" 1 \
+      "$(helm_without_cluster template "$chart" --set synchronous.enabled=true | grep -c prefer_remote)" &&
     chart_does template 0 policy/v1beta1 --kube-version 1.20.2 &&
     chart_does template 0 '"shared_buffers":"384MB"' --set resources.limits.memory=1.5Gi &&
     chart_does template 0 'kind: Certificate' --set tls.enabled=true,tls.issuerRef.name=ca &&

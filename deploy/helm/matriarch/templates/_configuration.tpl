@@ -46,10 +46,11 @@ none. Lines that admit connections without TLS do not replace those of tls.enabl
 {{- end -}}
 {{- end }}
 
-{{/* Only the pod that creates the cluster reads it, so an upgrade does not switch fast failover on. */}}
+{{/* Only the pod that creates the cluster reads it, so an upgrade changes neither fast failover nor the choice of standbys. */}}
 {{- define "matriarch.firstDynamicConfiguration" -}}
 {{- $first := include "matriarch.dynamicConfiguration" . | fromJson -}}
 {{- if and .Values.synchronous.enabled (not (hasKey $first "fast_failover")) }}{{ $_ := set $first "fast_failover" true }}{{ end -}}
+{{- if and .Values.synchronous.enabled (not (hasKey $first "synchronous_cross_site")) }}{{ $_ := set $first "synchronous_cross_site" "prefer_remote" }}{{ end -}}
 {{ toJson $first }}
 {{- end }}
 

@@ -42,6 +42,7 @@ rules:
   {{- $endpoints := $.Values.store.useEndpoints }}
   {{- $kind := ternary "endpoints" "configmaps" $endpoints }}
   - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
+  - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list]} # for the pod's zone
   - {apiGroups: [""], resources: [pods], verbs: [patch], resourceNames: {{ toJson $pods }}}
   - {apiGroups: [""], resources: [{{ $kind }}], verbs: [get, list, watch, create]}
   - apiGroups: [""]

@@ -51,6 +51,9 @@ spec:
             - {name: PATRONI_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: PATRONI_KUBERNETES_POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: PATRONI_POSTGRESQL_DATA_DIR, value: {{ include "matriarch.dataDirectory" . | quote }}}
+            - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
+            - {name: POD_ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
+            - {name: PODS_SERVICE, value: {{ $name }}-pods}
             - {name: PGUSER, value: {{ quote .Values.auth.superuser }}}
             {{- range list "superuser" "replication" }}
             - name: PATRONI_{{ upper . }}_PASSWORD
