@@ -32,6 +32,7 @@ public final class DynamicKeys {
       synchronous_mode | word on off true false quorum | `off` | [Synchronous replication](replication.md).
       synchronous_mode_strict | flag | `false` | Commits wait while there is no synchronous standby.
       synchronous_node_count | int 1.. | 1 | Replicas that must confirm a commit.
+      manage_synchronized_standby_slots | flag | `true` | From PostgreSQL 17 on, consumers of failover slots wait for the synchronous standbys.
       synchronous_cross_site | word any prefer_remote remote_only prefer_local local_only balanced | `any` | The sites that synchronous standbys are chosen from.
       synchronous_hide_unconfirmed | flag | as `synchronous_mode_strict` | A restarted primary keeps applications out until a standby has its commits.
       maximum_lag_on_syncnode | int -1.. | -1 | A synchronous standby more bytes behind is replaced; 0 or -1: never.

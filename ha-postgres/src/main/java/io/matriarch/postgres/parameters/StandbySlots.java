@@ -1,5 +1,7 @@
 package io.matriarch.postgres.parameters;
 
+import io.matriarch.core.config.Json;
+import io.matriarch.core.config.Values;
 import io.matriarch.core.model.SyncStandbys;
 import java.util.Map;
 import java.util.Optional;
@@ -14,6 +16,7 @@ import java.util.TreeSet;
  */
 final class StandbySlots {
   private static final String PARAMETER = "synchronized_standby_slots";
+  private static final String SWITCH = "manage_synchronized_standby_slots";
   private static final int SINCE_MAJOR = 17;
 
   /** No slot has this name, so consumers wait as long as commits do. */
@@ -34,6 +37,10 @@ final class StandbySlots {
       int major) {
     if (major < SINCE_MAJOR
         || !settings.useSlots()
+        || !Json.object(settings.clusterConfig())
+            .map(keys -> keys.get(SWITCH))
+            .flatMap(Values::bool)
+            .orElse(true)
         || !settings.controlled().get("wal_level").equals("logical")) {
       return;
     }

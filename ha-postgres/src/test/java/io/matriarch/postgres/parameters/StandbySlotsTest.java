@@ -35,6 +35,13 @@ class StandbySlotsTest {
   }
 
   @Test
+  void patronisKeySwitchesItOff() {
+    String keys = LOGICAL + "}, \"manage_synchronized_standby_slots\": ";
+    assertThat(value(keys + "true, \"slots\": {", "b")).isEqualTo("b");
+    assertThat(value(keys + "false, \"slots\": {", "b")).isNull();
+  }
+
+  @Test
   void theOperatorsSlotsStay() {
     String own =
         "\"parameters\": {\"wal_level\": \"logical\", \"synchronized_standby_slots\": \"dr\"}";
