@@ -203,6 +203,7 @@ paths:
                 leader: {type: string, description: Who leads now.}
                 candidate: {type: string, description: Who shall lead; the best one by default.}
                 member: {type: string, description: The same by its older name.}
+                site: {type: string, description: The best replica of this site takes over. Ignored beside a candidate.}
                 scheduled_at: {type: string, description: When; ISO 8601 with an offset.}
       description: A 412 for want of candidates has the header Matriarch-Reasons, which names what speaks against each.
       responses: &move
@@ -629,6 +630,7 @@ components:
         failsafe_mode_is_active: {type: boolean}
         fast_failover: {$ref: "#/components/schemas/FastFailover"}
         dcs_last_seen: {type: integer, format: int64}
+        site: {type: string, description: Absent if the member names none.}
         tags: {type: object, description: "As configured; nofailover as well while a replica's copy is unusable."}
         database_system_identifier: {type: string}
         pending_restart: {type: boolean}
@@ -725,6 +727,12 @@ components:
         lag_bytes: {type: integer, nullable: true, description: WAL that the first candidate lacks.}
         members: {type: array, items: {type: object, properties: {name: {type: string}, can_take_over: {type: boolean, nullable: true}, reason: {type: string, nullable: true}}}}
         findings: {type: array, items: {type: object, properties: {id: {type: string}, status: {type: string}, members: {type: array, items: {type: string}}, text: {type: string}, remedy: {type: string}}}}
+        losses:
+          type: array
+          description: The rehearsed loss of each site. Without two sites, one entry tells how many members may fail together.
+          items:
+            type: object
+            description: Has site, members (a count), survives, loses_commits, store_keeps_majority and text. null means not known.
         not_checked: {type: array, items: {type: string}, description: What was not tried.}
     Rules:
       type: object

@@ -42,6 +42,7 @@ final class MemberDescription {
                   case ON -> LeashMode.ON;
                   case REQUIRED -> LeashMode.REQUIRED;
                 });
+    config.agent().site().ifPresent(node::site);
     config.proxy().ifPresent(pool -> node.proxy(pool.host(), pool.port()));
     device(config.agent().watchdog(), ttl, ticker)
         .ifPresent(device -> node.watchdog(device.watchdog(), device.required()));

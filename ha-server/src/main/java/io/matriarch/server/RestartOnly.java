@@ -19,6 +19,7 @@ final class RestartOnly {
     compare(keys, "scope", started, fresh, config -> config.agent().cluster().scope());
     compare(keys, "namespace", started, fresh, config -> config.agent().cluster().namespace());
     compare(keys, "name", started, fresh, config -> config.agent().name());
+    compare(keys, "site", started, fresh, config -> config.agent().site());
     compare(keys, "leash", started, fresh, config -> config.agent().leash());
     compare(keys, "watchdog", started, fresh, config -> config.agent().watchdog());
     compare(keys, "postgresql.data_dir", started, fresh, config -> config.postgres().dataDir());

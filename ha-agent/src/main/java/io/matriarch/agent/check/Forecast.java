@@ -213,6 +213,11 @@ final class Forecast {
         seen.leaderName()
             .map(name -> opening.replace("%s", name.value()))
             .orElse("Nobody leads, and ");
+    return premise + outcome() + ".";
+  }
+
+  /** The second half of the verdict. */
+  String outcome() {
     if (candidates.isEmpty()) {
       // The election knows nothing of the needs, so a member that lacks one may still be promoted.
       boolean inVain =
@@ -221,9 +226,9 @@ final class Forecast {
                   one -> mayBeElected(one) && needs.reason(one, Needs.Effect.PREVENTS).isPresent());
       String none = inVain ? "clients get no working primary" : "no member takes over";
       String outcome = survives().isPresent() ? none : "it is not known who takes over";
-      return premise + outcome + ": " + obstacles() + ".";
+      return outcome + ": " + obstacles();
     }
-    return premise + Words.names(candidates, "or") + " takes over" + loss() + ".";
+    return Words.names(candidates, "or") + " takes over" + loss();
   }
 
   /** Why nobody is a candidate. */

@@ -6,9 +6,11 @@ import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.store.StoreServers;
+import io.matriarch.core.upgrade.UpgradeRun;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Everything that a check is judged by.
@@ -30,6 +32,15 @@ public record Observations(
     List<NodeName> missing,
     Optional<StoreServers> store,
     Instant now) {
+
+  Observations without(Predicate<MemberFacts> gone) {
+    List<MemberFacts> rest = members.stream().filter(gone.negate()).toList();
+    return new Observations(cluster, node, view, config, rest, missing, store, now);
+  }
+
+  Optional<UpgradeRun> upgrade() {
+    return view.flatMap(UpgradeRun::of).filter(run -> !run.phase().hasEnded());
+  }
 
   Optional<NodeName> leaderName() {
     return view.flatMap(ClusterView::leader).map(LeaderRecord::holder);

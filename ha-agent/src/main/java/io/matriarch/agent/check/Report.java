@@ -17,10 +17,19 @@ public final class Report {
   private Report() {}
 
   /** {@return the judgement of what was seen} */
-  public static Assessment of(Observations seen) {
+  public static Assessment of(Observations all) {
+    // The spare of an upgrade is meant to be stopped.
+    Observations seen =
+        all.without(
+            m ->
+                m.answers()
+                    && !m.serverRuns()
+                    && !all.leads(m)
+                    && all.upgrade().filter(run -> run.keepsSpare(m.name())).isPresent());
     Needs needs = new Needs(seen);
     Forecast forecast = new Forecast(seen, needs);
-    List<Finding> findings = Risks.find(seen, needs, forecast);
+    List<Assessment.Loss> losses = Losses.of(seen, forecast);
+    List<Finding> findings = Risks.find(seen, needs, forecast, losses);
     List<String> notChecked = new ArrayList<>(needs.notChecked());
     if (seen.store().filter(servers -> servers.count() == 0).isPresent()) {
       notChecked.add("the store's servers, of which this store tells nothing");
@@ -38,6 +47,7 @@ public final class Report {
         forecast.losesCommits(),
         forecast.lagBytes().map(OptionalLong::of).orElse(OptionalLong.empty()),
         forecast.chances().stream().map(Report::replica).toList(),
+        losses,
         findings,
         notChecked);
   }

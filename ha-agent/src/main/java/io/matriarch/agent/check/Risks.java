@@ -7,11 +7,13 @@ import static io.matriarch.agent.client.Assessment.Status.WARNING;
 import io.matriarch.agent.check.MemberFacts.Slot;
 import io.matriarch.agent.check.MemberFacts.Validity;
 import io.matriarch.agent.client.Assessment.Finding;
+import io.matriarch.agent.client.Assessment.Loss;
 import io.matriarch.agent.client.Assessment.Status;
 import io.matriarch.core.api.FastFailover;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.store.StoreServers;
+import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.wire.SyncCodec;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -44,12 +46,14 @@ final class Risks {
   }
 
   /** The rows that hold, the worst first. */
-  static List<Finding> find(Observations seen, Needs needs, Forecast forecast) {
+  static List<Finding> find(Observations seen, Needs needs, Forecast forecast, List<Loss> losses) {
     Risks risks = new Risks(seen, forecast);
     risks.takeOver();
     needs.lacks().forEach(risks::lack);
     risks.addresses();
     risks.replicas();
+    risks.sites(losses);
+    risks.upgrade();
     risks.store();
     risks.agents();
     risks.wal();
@@ -210,6 +214,41 @@ final class Risks {
             "Mend it, or give it the tag nofailover if it is not meant to lead.");
       }
     }
+  }
+
+  private void sites(List<Loss> losses) {
+    for (Loss loss : losses) {
+      boolean storeLost = loss.storeKeepsMajority().equals(Optional.of(false));
+      String site = loss.site().orElse("");
+      cluster(
+          "store-in-one-site",
+          WARNING,
+          storeLost,
+          "The store would be lost with the site %s.".formatted(site),
+          "Spread the store's servers over three places, and name them all in each member's file.");
+      cluster(
+          "site-not-covered",
+          WARNING,
+          !storeLost && loss.survives().equals(Optional.of(false)),
+          "The loss of the site %s would stop the writes.".formatted(site),
+          "Keep enough replicas streaming in other sites. In a synchronous mode, set synchronous_cross_site to prefer_remote.");
+    }
+    boolean used = seen.members().stream().anyMatch(m -> m.published().site().isPresent());
+    members(
+        "site-missing",
+        WARNING,
+        m -> used && m.published().site().isEmpty(),
+        "No site is known for %s, so the rehearsals of a site's loss may be wrong.",
+        "Set site in its file, and restart its agent.");
+  }
+
+  private void upgrade() {
+    cluster(
+        "upgrade-unfinished",
+        WARNING,
+        seen.upgrade().isPresent(),
+        "A major upgrade has not ended. " + seen.upgrade().map(UpgradeRun::summary).orElse(""),
+        "Once the new version has proved itself, take a backup and run matriarchctl upgrade --finish.");
   }
 
   private boolean isListed(MemberFacts member) {
@@ -471,7 +510,7 @@ final class Risks {
         UNKNOWN,
         m -> m.answers() && !m.runsPatroni() && !m.inspected(),
         "Not all that a take-over needs is known for %s.",
-        "Upgrade an older agent; otherwise check that it can connect to PostgreSQL.");
+        "Ask again if its machine is busy. Upgrade an older agent; otherwise check that it can connect to PostgreSQL.");
     each(
         "certificate-unreadable",
         UNKNOWN,

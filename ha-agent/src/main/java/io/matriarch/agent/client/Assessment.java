@@ -23,6 +23,8 @@ import java.util.stream.Stream;
  * @param losesCommits whether the new primary may lack acknowledged commits
  * @param lagBytes the WAL that the likeliest candidate lacks
  * @param replicas every member but the leader
+ * @param losses the rehearsed loss of each site, or one entry for any members if there are no two
+ *     sites; empty unless the loss of the leader alone is survived
  * @param findings the worst first
  * @param notChecked what was not tried, so that {@link Status#OK} says nothing of it
  */
@@ -37,6 +39,7 @@ public record Assessment(
     Optional<Boolean> losesCommits,
     OptionalLong lagBytes,
     List<Replica> replicas,
+    List<Loss> losses,
     List<Finding> findings,
     List<String> notChecked) {
 
@@ -89,10 +92,30 @@ public record Assessment(
    */
   public record Replica(String name, Optional<Boolean> canTakeOver, Optional<String> reason) {}
 
+  /**
+   * What the loss of several members at once would lead to.
+   *
+   * @param site whose members are lost; empty if they may be any
+   * @param members how many are lost; without a site, the most that may be
+   * @param survives whether writes go on without an operator. A store of which that is not known is
+   *     taken to keep its majority
+   * @param losesCommits whether acknowledged commits may be lost
+   * @param storeKeepsMajority known only where the store's servers run on the members' machines
+   * @param text the result in words
+   */
+  public record Loss(
+      Optional<String> site,
+      int members,
+      Optional<Boolean> survives,
+      Optional<Boolean> losesCommits,
+      Optional<Boolean> storeKeepsMajority,
+      String text) {}
+
   /** Keeps copies. */
   public Assessment {
     candidates = List.copyOf(candidates);
     replicas = List.copyOf(replicas);
+    losses = List.copyOf(losses);
     findings = List.copyOf(findings);
     notChecked = List.copyOf(notChecked);
   }
@@ -119,6 +142,7 @@ public record Assessment(
         losesCommits,
         lagBytes,
         replicas,
+        losses,
         findings,
         Stream.concat(notChecked.stream(), Stream.of(what)).toList());
   }
@@ -146,6 +170,7 @@ public record Assessment(
                         .mapToLong(Number::longValue)
                         .findAny(),
                     objects(json, "members").map(Assessment::replica).toList(),
+                    objects(json, "losses").map(Assessment::loss).toList(),
                     objects(json, "findings").map(Assessment::finding).toList(),
                     texts(json, "not_checked")));
   }
@@ -163,6 +188,7 @@ public record Assessment(
     json.put("loses_commits", losesCommits.orElse(null));
     json.put("lag_bytes", lagBytes.isPresent() ? lagBytes.getAsLong() : null);
     json.put("members", replicas.stream().map(Assessment::fields).toList());
+    json.put("losses", losses.stream().map(Assessment::fields).toList());
     json.put("findings", findings.stream().map(Assessment::fields).toList());
     json.put("not_checked", notChecked);
     return json;
@@ -184,6 +210,27 @@ public record Assessment(
     json.put("text", finding.text());
     json.put("remedy", finding.remedy());
     return json;
+  }
+
+  private static Map<String, Object> fields(Loss loss) {
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("site", loss.site().orElse(null));
+    json.put("members", loss.members());
+    json.put("survives", loss.survives().orElse(null));
+    json.put("loses_commits", loss.losesCommits().orElse(null));
+    json.put("store_keeps_majority", loss.storeKeepsMajority().orElse(null));
+    json.put("text", loss.text());
+    return json;
+  }
+
+  private static Loss loss(Map<String, Object> json) {
+    return new Loss(
+        field(json, "site", String.class),
+        field(json, "members", Number.class).orElse(0).intValue(),
+        field(json, "survives", Boolean.class),
+        field(json, "loses_commits", Boolean.class),
+        field(json, "store_keeps_majority", Boolean.class),
+        text(json, "text"));
   }
 
   private static Replica replica(Map<String, Object> json) {

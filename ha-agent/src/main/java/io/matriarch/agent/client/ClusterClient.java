@@ -253,6 +253,25 @@ public final class ClusterClient implements AutoCloseable {
   }
 
   /**
+   * Switches over to the best candidate of a site, which first becomes a synchronous standby if it
+   * has to. Blocks like {@link #switchover(NodeName, Optional, Optional)}.
+   *
+   * @param leader the present leader; the command is refused if another member leads
+   * @param site where the next leader runs
+   * @param at when; empty for now
+   * @return done once the switchover is scheduled or another member leads
+   */
+  public Outcome switchoverToSite(NodeName leader, String site, Optional<OffsetDateTime> at) {
+    if (site.isBlank()) {
+      return Outcome.refused("site: is empty; name one");
+    }
+    FailoverRequest request =
+        new FailoverRequest(
+            Optional.of(leader), Optional.empty(), at.map(Timestamps::text), Optional.of(site));
+    return command(() -> new Switchovers(route()).send(request));
+  }
+
+  /**
    * Has the leader hand over, now or later. Blocks for up to {@code 2 × max(10 s, loop_wait) + 20
    * s}.
    *

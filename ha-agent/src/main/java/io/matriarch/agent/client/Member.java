@@ -182,6 +182,11 @@ public final class Member {
     return fields.apiUrl();
   }
 
+  /** {@return its zone or data center, if it names one} */
+  public Optional<String> site() {
+    return fields.site();
+  }
+
   /** {@return its tags} */
   public Tags tags() {
     return fields.tags();

@@ -43,7 +43,8 @@ record Switchovers(Route route) {
   private Outcome send(ClusterState cluster, FailoverRequest request) {
     // A member that the caller chose gives its own answer. Patroni does not check a schedule,
     // though.
-    boolean memberChecks = route.via().isPresent() && request.scheduledAt().isEmpty();
+    boolean memberChecks =
+        route.via().isPresent() && request.scheduledAt().isEmpty() && request.site().isEmpty();
     Optional<String> obstacle = memberChecks ? Optional.empty() : obstacle(cluster, request);
     if (obstacle.isPresent()) {
       return Outcome.refused(obstacle.get());
@@ -71,6 +72,7 @@ record Switchovers(Route route) {
     Map<String, Object> body = new LinkedHashMap<>();
     what.leader().ifPresent(name -> body.put("leader", name.value()));
     what.candidate().ifPresent(name -> body.put("candidate", name.value()));
+    what.site().ifPresent(site -> body.put("site", site));
     what.scheduledAt().ifPresent(time -> body.put("scheduled_at", time));
     long wait = 2 * Math.max(10, cluster.config().timing().loopWait().toSeconds());
     return new RestCalls.Request(
@@ -109,6 +111,9 @@ record Switchovers(Route route) {
       return Optional.of(
           "scheduledAt: '%s' is no time; write ISO 8601 with an offset".formatted(time.get()));
     }
+    if (request.site().isPresent()) {
+      return obstacleOfSite(cluster, request.site());
+    }
     boolean possible =
         cluster.members().stream()
             .filter(member -> !member.isLeader() && !member.tags().nofailover())
@@ -119,6 +124,19 @@ record Switchovers(Route route) {
             candidate
                 .map(name -> "Member " + name + " does not exist or is tagged as nofailover")
                 .orElse("No candidates found"));
+  }
+
+  /** A leader without a site may be an agent that would pass over the site, and choose anybody. */
+  private static Optional<String> obstacleOfSite(ClusterState cluster, Optional<String> site) {
+    if (cluster.leader().flatMap(Member::site).isEmpty()) {
+      return Optional.of("The leader has no site; name a candidate instead");
+    }
+    boolean possible =
+        cluster.members().stream()
+            .anyMatch(
+                one -> !one.isLeader() && !one.tags().nofailover() && one.site().equals(site));
+    return site.filter(any -> !possible)
+        .map(name -> "Site " + name + " has no replica that may lead; see matriarchctl list");
   }
 
   /** Patroni and older agents delete a request that is being carried out, and call that done. */

@@ -4,6 +4,7 @@ import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Tags;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * One node's local configuration, checked, without the sections {@code postgresql} and {@code
@@ -18,6 +19,7 @@ import java.util.List;
  * @param leash the guard outside of the agent
  * @param watchdog the machine's watchdog device
  * @param log what is logged, where and how
+ * @param site the zone or data center of this node
  * @param warnings what is in the file, or around it, and is not honoured; one line each
  */
 public record AgentConfig(
@@ -30,7 +32,24 @@ public record AgentConfig(
     LeashMode leash,
     WatchdogSection watchdog,
     LogSection log,
+    Optional<String> site,
     List<String> warnings) {
+
+  /** A node without a site. */
+  public AgentConfig(
+      ClusterId cluster,
+      NodeName name,
+      RestSection rest,
+      CtlSection ctl,
+      StoreSection store,
+      Tags tags,
+      LeashMode leash,
+      WatchdogSection watchdog,
+      LogSection log,
+      List<String> warnings) {
+    this(cluster, name, rest, ctl, store, tags, leash, watchdog, log, Optional.empty(), warnings);
+  }
+
   public AgentConfig {
     warnings = List.copyOf(warnings);
   }

@@ -8,6 +8,7 @@ import io.matriarch.core.settings.Section;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** Checks the agent's sections of a configuration and turns them into records; no state. */
@@ -77,7 +78,17 @@ public final class AgentConfigReader {
         LeashMode.read(root),
         WatchdogReader.read(root.section("watchdog")),
         LogReader.read(root.section("log")),
+        site(root),
         document.warnings(root));
+  }
+
+  private static Optional<String> site(Section root) {
+    Optional<String> site = root.text("site").map(String::strip).filter(text -> !text.isEmpty());
+    if (site.filter(text -> !text.matches("\\P{Cc}{1,255}")).isPresent()) {
+      root.refuse(
+          "site", "is not one line of at most 255 characters", "write a name such as north");
+    }
+    return site;
   }
 
   private static NodeName name(Section root) {

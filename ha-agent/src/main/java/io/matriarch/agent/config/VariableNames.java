@@ -41,7 +41,7 @@ final class VariableNames {
 
   private static final List<Group> GROUPS =
       List.of(
-          group("", "", "NAME NAMESPACE SCOPE THREAD_POOL_SIZE THREAD_STACK_SIZE"),
+          group("", "", "NAME NAMESPACE SCOPE SITE THREAD_POOL_SIZE THREAD_STACK_SIZE"),
           group(
               "RESTAPI_",
               "restapi",

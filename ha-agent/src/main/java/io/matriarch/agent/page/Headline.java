@@ -7,6 +7,7 @@ import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.rolling.Run;
+import io.matriarch.core.upgrade.UpgradeRun;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -43,6 +44,10 @@ public record Headline(Level level, String text) {
       return withoutStore(cluster, writers);
     }
     Optional<Member> leader = cluster.leader();
+    Optional<UpgradeRun> upgrade = cluster.upgrade().filter(run -> run.phase().standsStill());
+    if (upgrade.isPresent() && leader.filter(Member::answers).isPresent()) {
+      return new Headline(Level.BUSY, upgrade.get().summary());
+    }
     if (cluster.move().filter(move -> move.scheduledAt().isEmpty()).isPresent()
         && leader.map(Member::answers).orElse(true)) {
       return of(
@@ -145,7 +150,9 @@ public record Headline(Level level, String text) {
       return of(Level.BUSY, "%s while a rolling restart is under way.", leads);
     }
     List<Member> replicas =
-        cluster.members().stream().filter(other -> !other.name().equals(leader.name())).toList();
+        cluster.members().stream()
+            .filter(other -> !other.name().equals(leader.name()) && !cluster.isSpare(other))
+            .toList();
     return awaited(leads, replicas, member -> !member.listed(), "come back")
         .or(() -> awaited(leads, replicas, member -> !member.answers(), "answer"))
         .or(() -> awaited(leads, replicas, member -> !cluster.follows(member), "stream"))

@@ -17,6 +17,7 @@ import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.rolling.Run;
+import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.wire.FailoverCodec;
 import io.matriarch.core.wire.MemberStatusCodec;
 import io.matriarch.core.wire.RestartCodec;
@@ -140,7 +141,9 @@ public final class Overview {
       Optional<MemberStatus> live = MemberStatusCodec.decode(member, answer);
       members.add(new Member(member, listed, live, live.isPresent() ? answer : Map.of()));
     }
-    members.sort(Comparator.comparing(Member::name));
+    members.sort(
+        Comparator.comparing((Member one) -> one.stored().site().orElse(""))
+            .thenComparing(Member::name));
   }
 
   NodeName self() {
@@ -188,6 +191,16 @@ public final class Overview {
         .map(Versioned::value)
         .flatMap(Json::object)
         .flatMap(Run::in);
+  }
+
+  Optional<UpgradeRun> upgrade() {
+    return view.flatMap(UpgradeRun::of).filter(run -> !run.phase().hasEnded());
+  }
+
+  boolean isSpare(Member member) {
+    return member.answers()
+        && !member.runs()
+        && upgrade().filter(run -> run.keepsSpare(member.name())).isPresent();
   }
 
   SyncMembership sync(Member member) {
@@ -275,6 +288,7 @@ public final class Overview {
     json.put("standby_of", config().standbyCluster().map(Overview::remote));
     json.put("scheduled_switchover", move().flatMap(FailoverRequest::scheduledAt));
     json.put("members", members.stream().map(this::document).toList());
+    json.put("upgrade", upgrade().map(UpgradeRun::summary));
     json.put("rolling_restart", run().map(this::progress));
     json.put(
         "ended_rolling_restarts",
@@ -298,6 +312,8 @@ public final class Overview {
     MemberRecord stored = member.stored();
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("name", member.name());
+    json.put("site", stored.site());
+    json.put("spare", isSpare(member));
     json.put("listed", member.listed());
     json.put("answers", member.answers());
     json.put("role", RoleNames.text(member.role()));

@@ -98,7 +98,8 @@ final class CommandRoutes {
         kind,
         text(body, "leader").map(CommandRoutes::name),
         text(body, "candidate").or(() -> text(body, "member")).map(CommandRoutes::name),
-        text(body, "scheduled_at"));
+        text(body, "scheduled_at"),
+        text(body, "site"));
   }
 
   /** An empty text is as good as none. */

@@ -128,6 +128,7 @@ public final class ClusterJson {
       json.put("pending_restart_reason", RestartCodec.reasons(member.pendingRestartReason()));
     }
     member.scheduledRestart().ifPresent(restart -> json.put("scheduled_restart", restart(restart)));
+    member.site().ifPresent(site -> json.put("site", site));
     if (!member.tags().values().isEmpty()) {
       json.put("tags", member.tags().values());
     }
@@ -155,6 +156,7 @@ public final class ClusterJson {
     json.put("at", move.scheduledAt().orElseThrow());
     move.leader().ifPresent(name -> json.put("from", name.value()));
     move.candidate().ifPresent(name -> json.put("to", name.value()));
+    move.site().ifPresent(site -> json.put("site", site));
     return json;
   }
 }

@@ -3,9 +3,11 @@ package io.matriarch.agent.status;
 import io.matriarch.core.api.FastFailover;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.api.StatusNow;
+import io.matriarch.core.api.Succession;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Values;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
@@ -58,6 +60,7 @@ public final class Metrics {
     metrics.cluster(lastView);
     metrics.node();
     metrics.fastFailover(suspensions);
+    metrics.status.view().or(() -> lastView).ifPresent(metrics::site);
     metrics
         .attribute(StatusJson.SYNCHRONOUS)
         .flatMap(Json::asObject)
@@ -166,6 +169,18 @@ public final class Metrics {
     text.gauge("postgres_state", "State of the server as a number.", STATES, number(at.state()));
     text.gauge(
         "failover_priority", "How much this node is preferred as a leader; 0: never.", priority());
+  }
+
+  private void site(ClusterView view) {
+    Optional<String> site = view.member(status.name()).flatMap(MemberRecord::site);
+    if (site.isPresent()) {
+      text.flags(
+          "site", "1, with this member's site as the label site.", "site", List.of(site.get()));
+      text.flag(
+          "commits_leave_site",
+          "1 while every synchronous commit is also in another site than the leader's.",
+          Succession.commitsLeaveSite(view));
+    }
   }
 
   private void fastFailover(long suspensions) {

@@ -4,6 +4,7 @@ import io.matriarch.core.api.FastFailover;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.api.StatusNow;
 import io.matriarch.core.config.Json;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
@@ -137,6 +138,11 @@ public final class StatusJson {
       json.put("failsafe_mode_is_active", true);
     }
     fastFailover(json, status.fastFailover());
+    status
+        .view()
+        .flatMap(view -> view.member(status.name()))
+        .flatMap(MemberRecord::site)
+        .ifPresent(site -> json.put("site", site));
     json.put("dcs_last_seen", status.storeLastSeen().map(Instant::getEpochSecond).orElse(0L));
     if (!status.tags().values().isEmpty()) {
       json.put("tags", status.tags().values());

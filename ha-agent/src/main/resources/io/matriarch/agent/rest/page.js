@@ -149,6 +149,7 @@ function renderBanner() {
     show('advice',
       cluster.level === 'ok' && check?.status === 'CRITICAL' && check.findings[0].text !== sentence
         && el('p', '', check.findings[0].text),
+      cluster.upgrade !== sentence && cluster.upgrade && el('p', '', cluster.upgrade),
       cluster.scheduled_switchover && el('p', '', `A switchover is scheduled for ${clock(cluster.scheduled_switchover)}.`),
       pending.length > 0 && el('p', '', `A restart is pending on ${count(pending.length, 'member')}.`));
   }
@@ -164,6 +165,7 @@ function condition(m) {
   if (!m.listed && m.answers && m.role === 'primary') return ['critical', 'a primary, cut off from the store'];
   if (!m.listed) return ['warning', m.answers ? 'cut off from the store' : 'down'];
   if (!m.answers) return [leads ? 'critical' : 'warning', 'does not answer'];
+  if (m.spare) return ['busy', 'keeps the old version'];
   if (m.state !== 'running') return [leads || /hung|fail|crash/.test(m.state) ? 'critical' : 'warning', m.state];
   if (m.commits_blocked) return ['critical', 'commits wait'];
   if (m.role === 'primary') return leads ? ['ok', 'running'] : ['warning', 'runs without the leader lock'];
@@ -202,7 +204,7 @@ function card(m) {
       m.replay_lag > m.lag && fact('To replay', bytes(m.replay_lag - m.lag)),
       m.lsn && fact(m.answers ? 'LSN' : 'Last LSN', m.lsn, 'detail'),
       version && fact('Version', version, 'detail')),
-    m.listed && el('div', 'chips', takeOver(m),
+    m.listed && el('div', 'chips', m.site && chip('plain', `site ${m.site}`), takeOver(m),
       m.pending_restart && chip('warning', `restart pending${pendingChanges(m) && ': '}${pendingChanges(m)}`),
       m.scheduled_restart && chip('busy', `restart at ${clock(m.scheduled_restart.schedule)}`),
       m.patroni && chip('plain', `Patroni ${m.patroni}`), tags),
@@ -222,7 +224,16 @@ function link(m) {
 const placeholder = (tone, title, text) =>
   el('article', `card absent ${tone}`, el('div', 'top', el('h3', '', title)), el('p', 'quiet', text));
 
+function renderSites() {
+  const sites = [...new Set(cluster.members.map(m => m.site))];
+  $('sites').hidden = !sites.some(Boolean);
+  show('sites', sites.some(Boolean) && sites.map(site => el('div', 'site', el('b', '', site ?? 'No site'),
+    el('div', 'chips', cluster.members.filter(m => m.site === site)
+      .map(m => chip(condition(m)[0], m.name === cluster.leader ? `${m.name} leads` : m.name))))));
+}
+
 function renderPicture() {
+  renderSites();
   const placed = new Set();
   let depth = 1;
   const branch = (m, level) => {
@@ -298,6 +309,7 @@ function renderFindings() {
     el('ul', '', check.findings.map(finding => el('li', `finding ${finding.status.toLowerCase()}`,
       el('p', '', el('span', 'toned', `${capital(finding.status.toLowerCase())}: `), finding.text),
       el('p', 'quiet', finding.remedy)))),
+    check.losses.map(loss => el('p', 'quiet loss', loss.text)),
     check.not_checked.map(what => el('p', 'quiet unchecked', `Not checked: ${what}.`)));
 }
 

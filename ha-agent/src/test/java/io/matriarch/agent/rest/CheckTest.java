@@ -196,6 +196,44 @@ class CheckTest {
   }
 
   @TestFactory
+  Stream<DynamicTest> sites() {
+    String[] five = {"n", "s", "w", "n", "s"};
+    return Stream.of(
+        row("", c -> c.sites(five).synchronous("on", 0, "b")),
+        row("", c -> c.sites("n", "n", "n")),
+        row("WARNING site-missing [c]", c -> c.sites("n", "s")),
+        row("WARNING store-in-one-site []", c -> c.sites("n", "s", "s")),
+        row("WARNING site-not-covered []", c -> c.sites(five).synchronous("on", 0, "d")),
+        row("WARNING site-not-covered []", c -> c.sites(five).synchronous("quorum", 3, "b,c,d,e")),
+        loss("If n is lost, b" + NO_LOSS, c -> c.sites(five).synchronous("on", 0, "b")),
+        loss("If s is lost, a goes on leading.", c -> c.sites(five).synchronous("on", 0, "b")),
+        loss("If n is lost, b or c takes over" + ASYNC, c -> c.sites("n", "s", "w")),
+        loss(
+            "If s is lost, a goes on leading, but its commits wait for a synchronous standby. Whether the store keeps its majority is not known.",
+            c ->
+                c.sites("n", "s", "s")
+                    .strict()
+                    .nodes
+                    .values()
+                    .forEach(node -> node.knowsStoreOn("a", "b", "elsewhere"))),
+        loss(
+            "Any one member may fail, but not any two together. Set synchronous_node_count to 2 to survive the loss of any two.",
+            c -> c.sites(new String[5]).synchronous("quorum", 3, "b,c,d,e")),
+        loss(
+            "Any 2 members may fail together, if the store keeps its majority.",
+            c ->
+                c.sites(new String[5]).synchronous("quorum", 2, "b,c,d,e").keys.config =
+                    "{\"synchronous_mode\": \"quorum\", \"synchronous_node_count\": 2}"));
+  }
+
+  private static DynamicTest loss(String text, Consumer<CheckedCluster> change) {
+    return dynamicTest(
+        text,
+        () ->
+            assertThat(changed(change).losses()).extracting(Assessment.Loss::text).contains(text));
+  }
+
+  @TestFactory
   Stream<DynamicTest> needs() {
     String none = "CRITICAL no-candidate [], ";
     return Stream.of(

@@ -44,6 +44,7 @@ final class CheckedCluster {
     final List<Object> slots = new ArrayList<>();
     final List<Trial> trials = new ArrayList<>();
     String host;
+    String site;
     boolean patroni;
 
     private Node(String name) {
@@ -140,6 +141,18 @@ final class CheckedCluster {
     return this;
   }
 
+  /** Of a, b, c and so many further replicas. */
+  CheckedCluster sites(String... sites) {
+    for (int i = 0; i < sites.length; i++) {
+      nodes.computeIfAbsent(Character.toString('a' + i), Node::new).site = sites[i];
+    }
+    nodes
+        .values()
+        .forEach(
+            node -> nodes.keySet().forEach(peer -> node.tried(Need.LOGIN, peer, Outcome.PASSED)));
+    return this;
+  }
+
   CheckedCluster strict() {
     synchronous("on", 0, "b").keys.config =
         "{\"synchronous_mode\": true, \"synchronous_mode_strict\": true}";
@@ -158,6 +171,7 @@ final class CheckedCluster {
         (name, node) -> {
           Map<String, Object> key = new LinkedHashMap<>(Map.of("tags", node.tags));
           key.put("conn_url", "postgres://" + node.host + ":5432/postgres");
+          key.put("site", node.site);
           if (!node.patroni) {
             key.put("matriarch", "0.1.0");
           }

@@ -1,15 +1,18 @@
 package io.matriarch.cli.cluster;
 
 import io.matriarch.agent.client.Member;
+import io.matriarch.cli.CtlException;
 import io.matriarch.cli.format.Format;
 import io.matriarch.cli.format.TableText;
 import io.matriarch.core.api.FastFailover;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.upgrade.UpgradeRun;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 
 /** Everything that is printed about one cluster: its members, and what holds for all of them. */
@@ -18,9 +21,21 @@ public final class ClusterPage {
 
   /** Without the last line break. */
   public static String render(Cluster cluster, Format format, boolean extended) {
+    return render(cluster, format, extended, Optional.empty());
+  }
+
+  /** With a site, the table has only its members. */
+  public static String render(
+      Cluster cluster, Format format, boolean extended, Optional<String> site) {
+    if (site.isPresent() && cluster.members().stream().noneMatch(one -> one.site().equals(site))) {
+      throw new CtlException(
+          "--site: no member of %s is in '%s'; list them all to see their sites"
+              .formatted(cluster.name(), site.get()));
+    }
     List<String> lines = new ArrayList<>();
     String table =
-        TableText.render(MemberTable.of(cluster, format, extended), format, title(cluster), "\t");
+        TableText.render(
+            MemberTable.of(cluster, format, extended, site), format, title(cluster), "\t");
     lines.add(table);
     if (format.isForPeople()) {
       if (cluster.isPaused()) {
@@ -36,6 +51,12 @@ public final class ClusterPage {
                     : "not in force: " + fast.reason()));
       }
       cluster.state().scheduledSwitchover().ifPresent(move -> lines.addAll(scheduled(move)));
+      cluster
+          .state()
+          .view()
+          .flatMap(UpgradeRun::of)
+          .filter(run -> !run.phase().hasEnded())
+          .ifPresent(run -> lines.add(" " + run.summary()));
       lines.addAll(unusedSettings(cluster));
     }
     return String.join("\n", lines);
@@ -77,6 +98,7 @@ public final class ClusterPage {
     move.candidate()
         .map(NodeName::value)
         .ifPresent(name -> lines.add("%24s: %s".formatted("to", name)));
+    move.site().ifPresent(site -> lines.add("%24s: %s".formatted("site", site)));
     return lines;
   }
 }

@@ -57,17 +57,20 @@ public final class MemberTable {
   /**
    * @param extended with the columns that are left out where nobody has anything to say
    */
-  public static Table of(Cluster cluster, Format format, boolean extended) {
-    return new MemberTable(cluster, format).table(extended);
+  public static Table of(Cluster cluster, Format format, boolean extended, Optional<String> site) {
+    return new MemberTable(cluster, format).table(extended, site);
   }
 
-  private Table table(boolean extended) {
+  private Table table(boolean extended, Optional<String> site) {
     List<Column> columns = new ArrayList<>();
     if (!format.isForPeople()) {
       columns.add(Column.left("Cluster"));
       if (cluster.group().isPresent()) {
         columns.add(Column.right("Group"));
       }
+    }
+    if (cluster.members().stream().anyMatch(member -> member.site().isPresent())) {
+      columns.add(Column.left("Site"));
     }
     columns.addAll(
         List.of(
@@ -80,7 +83,10 @@ public final class MemberTable {
             new Column("Receive Lag", "Lag", true),
             Column.right("Replay LSN"),
             new Column("Replay Lag", "Lag", true)));
-    List<Line> lines = lines();
+    List<Line> lines =
+        lines().stream()
+            .filter(line -> site.isEmpty() || site.equals(line.member().site()))
+            .toList();
     for (String name :
         List.of("Pending restart", "Pending restart reason", "Scheduled restart", "Tags")) {
       if (extended || lines.stream().anyMatch(line -> !cell(line, name).equals(""))) {
@@ -105,6 +111,7 @@ public final class MemberTable {
     return switch (column) {
       case "Cluster" -> cluster.name();
       case "Group" -> cluster.group().orElseThrow();
+      case "Site" -> member.site().orElse("");
       case "Member" -> line.label();
       case "Host" -> member.server().map(this::host).orElse("");
       case "Role" -> title(cluster.role(member));

@@ -121,6 +121,7 @@ final class CheckCommand implements Callable<Integer> {
       lines.add(finding.status() + " " + finding.id() + ": " + finding.text());
       lines.add("  " + finding.remedy());
     }
+    report.losses().forEach(loss -> lines.add(loss.text()));
     report.notChecked().forEach(what -> lines.add("Not checked: " + what + "."));
     String ids =
         report.findings().stream().map(Finding::id).distinct().collect(Collectors.joining(", "));

@@ -26,7 +26,8 @@ final class FailoverCommand implements Runnable {
     Optional<String> to = dialog.candidate(cluster, options.candidate());
     to.flatMap(cluster::member).ifPresent(candidate -> accept(cluster, candidate));
     dialog.confirm(cluster, Optional.empty());
-    new Move(ACTION, Optional.empty(), to, Optional.empty()).carryOut(session, cluster);
+    new Move(ACTION, Optional.empty(), to, Optional.empty(), Optional.empty())
+        .carryOut(session, cluster);
   }
 
   /** An asynchronous node may lack what clients were told is safe. */

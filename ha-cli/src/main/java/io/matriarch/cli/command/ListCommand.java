@@ -3,6 +3,7 @@ package io.matriarch.cli.command;
 import io.matriarch.cli.cluster.ClusterPage;
 import io.matriarch.cli.format.Format;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -34,6 +35,12 @@ final class ListCommand implements Runnable {
       description = "${COMPLETION-CANDIDATES}; by default pretty.")
   private Format format = Format.PRETTY;
 
+  @Option(
+      names = "--site",
+      paramLabel = "SITE",
+      description = "Show only the members of this site.")
+  private Optional<String> site = Optional.empty();
+
   ListCommand(Session session) {
     this.session = session;
   }
@@ -49,6 +56,6 @@ final class ListCommand implements Runnable {
             session.terminal().line(TimeText.seconds(session.clock()));
           }
         },
-        scope -> ClusterPage.render(session.read(scope, group.named()), format, extended));
+        scope -> ClusterPage.render(session.read(scope, group.named()), format, extended, site));
   }
 }

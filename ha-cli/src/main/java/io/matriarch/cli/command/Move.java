@@ -19,12 +19,14 @@ import java.util.Optional;
  * @param action {@code switchover} or {@code failover}
  * @param leader who leads now; absent: nobody, or it does not matter
  * @param candidate who shall lead next; absent: the best one
+ * @param site where the best one is looked for; absent: anywhere
  * @param at when; absent: now
  */
 record Move(
     String action,
     Optional<String> leader,
     Optional<String> candidate,
+    Optional<String> site,
     Optional<OffsetDateTime> at) {
 
   /** Asks a member to carry it out; where none answers, leaves the request in the store. */
@@ -45,6 +47,9 @@ record Move(
   }
 
   private Outcome send(ClusterClient client) {
+    if (site.isPresent()) {
+      return client.switchoverToSite(NodeName.of(leader.orElseThrow()), site.get(), at);
+    }
     return leader.isPresent()
         ? client.switchover(NodeName.of(leader.get()), candidate.map(NodeName::of), at)
         : client.failover(NodeName.of(candidate.orElseThrow()));
@@ -70,7 +75,7 @@ record Move(
   private void leaveInStore(Session session, Cluster cluster) {
     FailoverRequest request =
         new FailoverRequest(
-            leader.map(NodeName::of), candidate.map(NodeName::of), at.map(Timestamps::text));
+            leader.map(NodeName::of), candidate.map(NodeName::of), at.map(Timestamps::text), site);
     Outcomes.require(cluster.client().requestInStore(request));
     session
         .terminal()

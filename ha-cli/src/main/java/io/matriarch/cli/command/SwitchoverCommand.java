@@ -22,6 +22,12 @@ final class SwitchoverCommand implements Runnable {
       description = "Who leads now.")
   private Optional<String> leader = Optional.empty();
 
+  @Option(
+      names = "--site",
+      paramLabel = "SITE",
+      description = "The best replica of this site shall lead next.")
+  private Optional<String> site = Optional.empty();
+
   @Option(names = "--scheduled", paramLabel = "TIME", description = "When; now by default.")
   private Optional<String> scheduled = Optional.empty();
 
@@ -31,17 +37,21 @@ final class SwitchoverCommand implements Runnable {
 
   @Override
   public void run() {
+    if (site.isPresent() && options.candidate().isPresent()) {
+      throw new CtlException("--site and --candidate exclude each other; give one of them");
+    }
     SwitchoverDialog dialog = new SwitchoverDialog(session, ACTION, options.force());
     Cluster cluster = dialog.begin(options);
     String from = dialog.leader(cluster, leader);
-    Optional<String> to = dialog.candidate(cluster, options.candidate());
+    Optional<String> to =
+        site.isPresent() ? Optional.empty() : dialog.candidate(cluster, options.candidate());
     Optional<OffsetDateTime> at = TimeText.parse(when(), session.clock());
     if (at.isPresent() && cluster.isPaused()) {
       throw new CtlException("Can't schedule switchover in the paused state");
     }
     dialog.warnOfLostSlots(cluster, to);
     dialog.confirm(cluster, at);
-    new Move(ACTION, Optional.of(from), to, at).carryOut(session, cluster);
+    new Move(ACTION, Optional.of(from), to, site, at).carryOut(session, cluster);
   }
 
   private String when() {

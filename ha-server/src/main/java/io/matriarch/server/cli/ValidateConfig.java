@@ -5,10 +5,14 @@ import io.matriarch.agent.config.ConfigSource;
 import io.matriarch.agent.config.Document;
 import io.matriarch.agent.config.validate.Validation;
 import io.matriarch.core.settings.Section;
+import io.matriarch.postgres.PostgresConfig;
+import io.matriarch.postgres.os.ProgramFolders;
 import io.matriarch.server.config.FollowerConfig;
 import io.matriarch.server.config.ServerConfig;
 import java.io.PrintWriter;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** {@code --validate-config}: one line on standard error for everything that is wrong. */
@@ -37,7 +41,7 @@ final class ValidateConfig {
           Validation.followsOnly(document)
               ? FollowerConfig.check(document, stores)
               : ServerConfig.check(document, stores);
-      List<String> problems = Validation.problems(document, read, ports);
+      List<String> problems = Validation.problems(document, read, ports, programs(document));
       problems.forEach(err::println);
       Validation.warnings(document, read, stores).forEach(line -> err.println("Warning: " + line));
       if (problems.isEmpty() && print) {
@@ -50,6 +54,16 @@ final class ValidateConfig {
     } finally {
       out.flush();
       err.flush();
+    }
+  }
+
+  private Optional<Path> programs(Document document) {
+    try {
+      PostgresConfig postgres = ServerConfig.read(document, stores).postgres();
+      return ProgramFolders.forData(
+          postgres.binDir(), postgres.binDirTemplate(), postgres.dataDir());
+    } catch (ConfigException toldAmongTheProblems) {
+      return Optional.empty();
     }
   }
 }

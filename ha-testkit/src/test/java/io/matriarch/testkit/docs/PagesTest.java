@@ -69,7 +69,7 @@ class PagesTest {
         files(ROOT.resolve("ha-agent/src/main/java/io/matriarch/agent/check"), ".java")) {
       findings.addAll(matches(FINDING, file));
     }
-    String page = Files.readString(ROOT.resolve("docs/monitoring.md"));
+    String page = Files.readString(ROOT.resolve("docs/findings.md"));
 
     assertThat(findings)
         .contains("no-leader", "cannot-follow")

@@ -23,14 +23,16 @@ final class ServerCheck {
   private static final int TWO_PART_UNTIL = 10;
 
   private final Tree tree;
+  private final Optional<String> folder;
   private final List<Problem> problems = new ArrayList<>();
 
-  private ServerCheck(Tree tree) {
+  private ServerCheck(Tree tree, Optional<Path> programs) {
     this.tree = tree;
+    this.folder = programs.map(Path::toString).or(() -> tree.text("postgresql.bin_dir"));
   }
 
-  static List<Problem> problems(Tree tree) {
-    ServerCheck check = new ServerCheck(tree);
+  static List<Problem> problems(Tree tree, Optional<Path> programs) {
+    ServerCheck check = new ServerCheck(tree, programs);
     check.programs();
     check.dataDirectory();
     check.passFile();
@@ -38,7 +40,7 @@ final class ServerCheck {
   }
 
   private void programs() {
-    Object binDir = tree.text("postgresql.bin_dir").orElse(null);
+    Object binDir = folder.orElse(null);
     for (String program : PROGRAMS) {
       String name = name(program);
       if (find(name).isEmpty()) {
@@ -138,8 +140,7 @@ final class ServerCheck {
   }
 
   private Optional<Path> find(String name) {
-    String directories =
-        tree.text("postgresql.bin_dir").orElseGet(() -> System.getenv().getOrDefault("PATH", ""));
+    String directories = folder.orElseGet(() -> System.getenv().getOrDefault("PATH", ""));
     return Arrays.stream(directories.split(File.pathSeparator))
         .map(directory -> Path.of(directory, name))
         .filter(Files::isExecutable)

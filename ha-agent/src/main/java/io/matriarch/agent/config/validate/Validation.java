@@ -5,10 +5,12 @@ import io.matriarch.agent.config.UnreadKeys;
 import io.matriarch.core.settings.InvisibleCharacters;
 import io.matriarch.core.settings.Problem;
 import io.matriarch.core.settings.Section;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -35,6 +37,16 @@ public final class Validation {
    * @return one line each, in the order of the schema: path, value, message
    */
   public static List<String> problems(Document document, Section read, boolean ports) {
+    return problems(document, read, ports, Optional.empty());
+  }
+
+  /**
+   * The same for a caller that knows which programs would run.
+   *
+   * @param programs their directory, which after a major upgrade is not {@code bin_dir}
+   */
+  public static List<String> problems(
+      Document document, Section read, boolean ports, Optional<Path> programs) {
     Tree tree = new Tree(document.values());
     List<Problem> problems = new ArrayList<>();
     boolean member = !followsOnly(document);
@@ -48,7 +60,7 @@ public final class Validation {
     }
     problems.addAll(StoreCheck.problems(tree));
     if (member) {
-      problems.addAll(ServerCheck.problems(tree));
+      problems.addAll(ServerCheck.problems(tree, programs));
     }
     Set<String> told = problems.stream().map(Problem::path).collect(Collectors.toSet());
     return Stream.concat(

@@ -1,0 +1,114 @@
+package io.matriarch.testkit.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/**
+ * {@code docs/findings.md} lists the findings of {@code check}. They are read from its sources,
+ * where each row begins with the id and ends with the text and the remedy.
+ */
+class FindingsPageTest {
+  private static final Path PAGE = Path.of("../docs/findings.md");
+  private static final Path SOURCES = Path.of("../ha-agent/src/main/java/io/matriarch/agent/check");
+  private static final String MARK =
+      "<!-- Generated from the agent's sources by FindingsPageTest. -->\n";
+  private static final Pattern ROW =
+      Pattern.compile("\\b(cluster|members|each|add|judge|differ|Finding)\\(\\s*\"([a-z-]+)\",");
+  private static final Pattern LITERAL = Pattern.compile("(\\+\\s*)?\"([^\"]*)\"(\\s*\\+)?");
+  private static final Pattern TOKEN = Pattern.compile("\"[^\"]*\"|.", Pattern.DOTALL);
+
+  @Test
+  void thePageShowsEveryFinding() throws IOException {
+    Set<String> rows = new TreeSet<>();
+    for (String file : List.of("Risks.java", "Needs.java")) {
+      String source = Files.readString(SOURCES.resolve(file));
+      ROW.matcher(source).results().forEach(call -> rows.add(row(call, source)));
+    }
+    String old = Files.readString(PAGE);
+    String page =
+        old.substring(0, old.indexOf(MARK))
+            + MARK
+            + "\n| Finding | Status | It says | Remedy |\n| --- | --- | --- | --- |\n"
+            + String.join("", rows);
+    if (Boolean.getBoolean("pages.rewrite")) {
+      Files.writeString(PAGE, page);
+    }
+
+    assertThat(page).contains("`no-leader`", "`cannot-follow`");
+    assertThat(Files.readString(PAGE)).as("generate it with -Dpages.rewrite=true").isEqualTo(page);
+  }
+
+  private static String row(MatchResult call, String source) {
+    List<String> arguments = arguments(source.substring(call.end()));
+    String status = arguments.get(0);
+    String text = words(arguments.get(arguments.size() - 2), source);
+    if (call.group(1).equals("differ")) {
+      text =
+          (status.startsWith("\"") ? "The version of " + words(status, source) : "A setting")
+              + " differs between members that may lead.";
+      status = "WARNING";
+    } else if (!status.matches("[A-Z]+")) {
+      String effect = arguments.get(arguments.size() - 3);
+      status =
+          effect.contains("PREVENTS")
+              ? "up to CRITICAL"
+              : effect.contains("HARMS") ? "WARNING" : "UNKNOWN";
+      text = "A member " + text + ".";
+    }
+    return "| `%s` | %s | %s | %s |\n"
+        .formatted(
+            call.group(2),
+            status,
+            text.replace("….", "…"),
+            words(arguments.get(arguments.size() - 1), source));
+  }
+
+  /** The arguments up to the end of the call, without what they have in parentheses. */
+  private static List<String> arguments(String rest) {
+    List<String> arguments = new ArrayList<>();
+    StringBuilder argument = new StringBuilder();
+    Matcher tokens = TOKEN.matcher(rest);
+    for (int depth = 0; depth >= 0 && tokens.find(); ) {
+      String token = tokens.group();
+      depth += token.equals("(") ? 1 : token.equals(")") ? -1 : 0;
+      if (depth < 0 || (depth == 0 && token.equals(","))) {
+        arguments.add(argument.toString().strip());
+        argument.setLength(0);
+      } else if (depth == 0) {
+        argument.append(token);
+      }
+    }
+    return arguments;
+  }
+
+  /** The texts of an expression, or of the variable that it names, with dots for its values. */
+  private static String words(String expression, String source) {
+    Matcher constant =
+        Pattern.compile("String " + Pattern.quote(expression) + " = (\".*\");").matcher(source);
+    String text =
+        LITERAL
+            .matcher(constant.find() ? constant.group(1) : expression)
+            .results()
+            .map(
+                part ->
+                    (part.group(1) == null ? "" : "…")
+                        + part.group(2)
+                        + (part.group(3) == null ? "" : "…"))
+            .collect(Collectors.joining(" Or: "));
+    return text.isEmpty()
+        ? "The finding names it."
+        : text.replace("… Or: …", "…").replace("%s", "…");
+  }
+}
