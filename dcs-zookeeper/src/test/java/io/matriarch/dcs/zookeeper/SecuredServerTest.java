@@ -124,7 +124,7 @@ class SecuredServerTest {
   }
 
   @Test
-  void a_digest_acl_admits_only_its_password() throws Exception {
+  void a_digest_acl_lets_only_its_password_write() throws Exception {
     String principal = "digest:" + DigestAuthenticationProvider.generateDigest("pg:right");
     ZooKeeperStore node =
         store(
@@ -134,7 +134,7 @@ class SecuredServerTest {
                 "auth_data",
                 Map.of("digest", "pg:right"),
                 "set_acls",
-                Map.of(principal, List.of("ALL"))));
+                Map.of(principal, List.of("ALL"), "world:anyone", List.of("READ"))));
     node.put(new StoreDocument.Config("{}"), Expected.ANY, call());
     assertThat(node.read(call()).config()).isPresent();
 
