@@ -51,7 +51,10 @@ public final class MemberRecordFactory {
             || runState == RunState.STARTING
             || runState == RunState.RESTARTING;
     boolean replica = report.filter(r -> r.role() == Role.REPLICA).isPresent();
-    Optional<Position> position = report.flatMap(ResourceReport::position);
+    Optional<Position> position =
+        report
+            .flatMap(ResourceReport::position)
+            .filter(any -> !UpgradeStanding.hasOtherVersion(new Situation(state, state.now())));
     SortedMap<String, ParameterChange> pending =
         report.map(ResourceReport::pendingRestart).orElseGet(TreeMap::new);
     return new MemberRecord(
