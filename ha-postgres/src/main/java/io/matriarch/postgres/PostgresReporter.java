@@ -35,6 +35,7 @@ import io.matriarch.postgres.sql.SqlFailure;
 import io.matriarch.postgres.tasks.data.InterruptedWork;
 import io.matriarch.postgres.tasks.lifecycle.Checkpoints;
 import io.matriarch.postgres.tasks.lifecycle.RecoveryProgress;
+import io.matriarch.postgres.tasks.upgrade.MarkFile;
 import io.matriarch.postgres.timeline.LocalPosition;
 import io.matriarch.postgres.timeline.LocalTimeline;
 import io.matriarch.postgres.wal.LocalHistory;
@@ -82,6 +83,7 @@ final class PostgresReporter {
   private final WaitsInForce waits;
   private final ArchiveKeeper keeper;
   private final ArchiveGate gate;
+  private final MarkFile upgradeMark;
   private String lastProblem = "";
   private boolean hasAnswered;
 
@@ -94,7 +96,9 @@ final class PostgresReporter {
       ReplicationSlots replicationSlots,
       SenderWatch senderWatch,
       ArchiveKeeper keeper,
-      ArchiveGate gate) {
+      ArchiveGate gate,
+      MarkFile upgradeMark) {
+    this.upgradeMark = upgradeMark;
     this.keeper = keeper;
     this.gate = gate;
     this.instance = instance;
@@ -122,6 +126,9 @@ final class PostgresReporter {
       return failed(blind.get());
     }
     try {
+      if (upgradeMark.isActivating() && !serves()) {
+        return blind(RunPhase.STOPPED, "the upgraded data are being put in place");
+      }
       interrupted.recover();
       Finding found = instance.data().inspect(instance.programs().major(call.deadline()));
       if (found.state() == DataState.PRESENT) {

@@ -29,6 +29,8 @@ import io.matriarch.core.resource.StartRequest;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
+import io.matriarch.core.resource.UpgradableResource;
+import io.matriarch.core.resource.UpgradableResource.Steps;
 import io.matriarch.postgres.archive.ArchiveGate;
 import io.matriarch.postgres.archive.ArchiveKeeper;
 import io.matriarch.postgres.check.Inspection;
@@ -53,6 +55,8 @@ import io.matriarch.postgres.tasks.lifecycle.RestartTask;
 import io.matriarch.postgres.tasks.lifecycle.StartTask;
 import io.matriarch.postgres.tasks.lifecycle.StopTask;
 import io.matriarch.postgres.tasks.rewind.RewindTask;
+import io.matriarch.postgres.tasks.upgrade.MarkFile;
+import io.matriarch.postgres.tasks.upgrade.UpgradeSteps;
 import io.matriarch.postgres.timeline.ArchiveGuard;
 import io.matriarch.postgres.timeline.Comparison;
 import io.matriarch.postgres.timeline.ForeignTimelines;
@@ -70,7 +74,11 @@ import org.slf4j.LoggerFactory;
  * server that runs already is adopted as it is. Threads as the interfaces say.
  */
 public final class PostgresResource
-    implements EpochResource, StandbyClusterResource, BootstrappableResource, ConfigurableResource {
+    implements EpochResource,
+        StandbyClusterResource,
+        BootstrappableResource,
+        ConfigurableResource,
+        UpgradableResource {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresResource.class);
 
   private final List<ResourceListener> listeners = new CopyOnWriteArrayList<>();
@@ -95,6 +103,8 @@ public final class PostgresResource
   private final LiveConfiguration live;
   private final ChangeReviewer reviewer;
   private final Inspection inspection;
+  private final MarkFile upgradeMark;
+  private final UpgradeSteps upgrade;
 
   /**
    * Takes the server as it is; nothing is started or stopped yet.
@@ -114,6 +124,7 @@ public final class PostgresResource
     interrupted = new InterruptedWork(instance);
     keeper = new ArchiveKeeper(instance);
     gate = new ArchiveGate(instance);
+    upgradeMark = new MarkFile(instance);
     reporter =
         new PostgresReporter(
             instance,
@@ -124,7 +135,8 @@ public final class PostgresResource
             slots,
             senderWatch,
             keeper,
-            gate);
+            gate,
+            upgradeMark);
     comparison = new Comparison(instance, timeline);
     archive = new ArchiveGuard(instance, comparison, keeper, gate);
     reconnector = new Reconnector(instance, slots::names, archive);
@@ -133,6 +145,16 @@ public final class PostgresResource
     start = new StartTask(instance, interrupted, promote);
     live = new LiveConfiguration(instance);
     inspection = new Inspection(instance, slots);
+    upgrade =
+        new UpgradeSteps(
+            instance,
+            upgradeMark,
+            stop,
+            slots::names,
+            () -> {
+              archive.rest();
+              gate.open();
+            });
     reviewer =
         new ChangeReviewer(
             instance,
@@ -141,7 +163,8 @@ public final class PostgresResource
 
   @Override
   public ResourceReport observe(Call call) {
-    ResourceReport report = hangWatch.report(() -> reporter.look(call));
+    ResourceReport report = upgradeMark.report(() -> hangWatch.report(() -> reporter.look(call)));
+    upgrade.tidy();
     reconnector.seen(report);
     afterLook.run();
     archive.seen(report);
@@ -156,6 +179,7 @@ public final class PostgresResource
       throws ResourceException, TaskCancelled {
     interruptible(
         () -> {
+          upgradeMark.refuseIfHeld();
           archive.beforeStart(request, task);
           start.run(request, task);
         });
@@ -180,6 +204,7 @@ public final class PostgresResource
           if (hangWatch.reportedHung()) {
             instance.postmaster().fence();
           }
+          upgradeMark.refuseIfHeld();
           instance.files().lastGood().failure(Optional.empty());
           new RestartTask(instance, stop, start)
               .run(
@@ -386,6 +411,11 @@ public final class PostgresResource
   }
 
   @Override
+  public Steps upgradeSteps() {
+    return upgrade;
+  }
+
+  @Override
   public void fence() {
     boolean filling = instance.state().isFilling();
     if (instance.postmaster().fence() && !filling) {
@@ -432,6 +462,7 @@ public final class PostgresResource
   }
 
   private void replacing(Task task) throws ResourceException, TaskCancelled {
+    upgradeMark.refuseIfHeld();
     instance.epochs().replacing(true);
     archive.rest();
     gate.open();

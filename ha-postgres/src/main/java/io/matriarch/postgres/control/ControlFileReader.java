@@ -40,6 +40,14 @@ public final class ControlFileReader {
    * @throws ResourceException it cannot be read, or was written by another major version
    */
   public ControlFile read(MonoTime deadline) throws ResourceException, InterruptedException {
+    ControlFile found = parse(fields(deadline));
+    lastRead = found;
+    return found;
+  }
+
+  /** All that the program prints, by its labels. One value is secret. */
+  public Map<String, String> fields(MonoTime deadline)
+      throws ResourceException, InterruptedException {
     CommandResult result =
         runner.run(
             List.of(programs.path("pg_controldata"), "-D", dataDir.toString()),
@@ -48,9 +56,7 @@ public final class ControlFileReader {
     if (!result.succeeded()) {
       throw new ResourceException("cannot read pg_control: " + result.complaint());
     }
-    ControlFile found = parse(result.fields());
-    lastRead = found;
-    return found;
+    return result.fields();
   }
 
   /**

@@ -170,6 +170,19 @@ public final class EpochFile {
     }
   }
 
+  /** Likewise, and forgets the vote: another major version counts its epochs anew. */
+  public void forgetCluster() throws ResourceException {
+    forget();
+    try {
+      if (Files.deleteIfExists(closedFile)) {
+        Disk.sync(closedFile.getParent());
+      }
+      lastClosed = 0;
+    } catch (IOException e) {
+      throw new ResourceException("cannot remove " + closedFile + ": " + Disk.reason(e), e);
+    }
+  }
+
   /** To be called before a server runs, since that renames {@code backup_label}. */
   public void forgetIfRestored() throws ResourceException {
     if (data.isUnusedBackup()) {

@@ -7,8 +7,10 @@ import io.matriarch.core.settings.Problem;
 import io.matriarch.postgres.parameters.ConfigurationFiles;
 import io.matriarch.postgres.parameters.EffectiveSettings;
 import io.matriarch.postgres.parameters.LocalConfig;
+import io.matriarch.postgres.parameters.OldArchive;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,6 +25,7 @@ public final class InstanceState {
   private static final Logger LOG = LoggerFactory.getLogger(InstanceState.class);
 
   private final LocalConfig local;
+  private final OldArchive oldArchive;
   private volatile EffectiveSettings settings;
   private String stored;
   private volatile List<String> ignored = List.of();
@@ -38,7 +41,8 @@ public final class InstanceState {
   InstanceState(LocalConfig local) {
     this.local = local;
     stored = lastSeen(local);
-    settings = EffectiveSettings.merge(local.get(), stored);
+    oldArchive = new OldArchive(local.get().dataDir());
+    settings = EffectiveSettings.merge(local.get(), stored, oldArchive::withholds);
   }
 
   /** Local and cluster's configuration together, as far as it is known. */
@@ -54,13 +58,14 @@ public final class InstanceState {
   /** Takes over a cluster's configuration, and whatever the node's own says now. */
   public synchronized EffectiveSettings configure(String newest) {
     LastGoodValues<Problem> good = withLastGoodValues(newest);
-    List<String> lines = good.problems().stream().map(Problem::toString).toList();
+    List<String> lines = new ArrayList<>(good.problems().stream().map(Problem::toString).toList());
+    lines.addAll(oldArchive.complaints(EffectiveSettings.merge(local.get(), good.document())));
     lines.stream()
         .filter(line -> !ignored.contains(line))
         .forEach(line -> LOG.warn("ignored: {}", line));
     stored = newest;
-    ignored = lines;
-    settings = EffectiveSettings.merge(local.get(), good.document());
+    ignored = List.copyOf(lines);
+    settings = EffectiveSettings.merge(local.get(), good.document(), oldArchive::withholds);
     return settings;
   }
 

@@ -74,7 +74,19 @@ public final class CommandRunner {
       Consumer<String> lines,
       MonoTime deadline)
       throws ResourceException, InterruptedException {
-    Process process = start(builder(command, environment, Path.of("/")).redirectErrorStream(true));
+    return run(command, environment, Path.of("/"), progress, lines, deadline);
+  }
+
+  /** Likewise, in a working directory. */
+  public CommandResult run(
+      List<String> command,
+      Map<String, String> environment,
+      Path directory,
+      ProgressMonitor progress,
+      Consumer<String> lines,
+      MonoTime deadline)
+      throws ResourceException, InterruptedException {
+    Process process = start(builder(command, environment, directory).redirectErrorStream(true));
     OutputTail tail = OutputTail.of(process, lines.andThen(progress::says));
     try {
       process.getOutputStream().close();

@@ -35,6 +35,7 @@ public final class ProgressMonitor {
   private MonoTime movedAt;
   private MonoTime lookedAt;
   private OptionalLong work = OptionalLong.empty();
+  private Runnable onWork = () -> {};
 
   /**
    * @param patience how long it may stand still; twelve times as long in steps that show nothing
@@ -51,6 +52,11 @@ public final class ProgressMonitor {
   /** The same for a program whose steps are not known: it has the time of a silent one. */
   public static ProgressMonitor ofUnknown(Duration patience, Ticker ticker) {
     return new ProgressMonitor(Sign.WORK, patience.multipliedBy(SILENT_FACTOR), ticker);
+  }
+
+  /** Runs this on the thread that looks, whenever the program is seen to work. */
+  public void onWork(Runnable listener) {
+    onWork = listener;
   }
 
   /** The program says something. */
@@ -74,6 +80,7 @@ public final class ProgressMonitor {
       if (seen.isEmpty() || !seen.equals(work)) {
         // What cannot be seen is not held against it.
         movedAt = now;
+        onWork.run();
       }
       work = seen;
     }

@@ -196,6 +196,8 @@ public final class ConfigurationFiles {
     parameters.putAll(settings.recovery());
     Map<String, String> usable = check.parameters(parameters, settings, role, found(settings));
     libraries.removeMissing(usable);
+    OldArchive oldArchive = new OldArchive(data.path());
+    usable.replaceAll((name, value) -> oldArchive.withholds(name, value) ? "" : value);
     if (!settings.restores()) {
       restoreCommand(settings).ifPresent(command -> usable.put("restore_command", command));
     }

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
 
 /**
  * Local and dynamic configuration together. Local values win parameter by parameter, except for the
@@ -79,6 +80,12 @@ public record EffectiveSettings(
 
   /** Pure; never throws. */
   public static EffectiveSettings merge(PostgresConfig local, String clusterConfig) {
+    return merge(local, clusterConfig, (name, value) -> false);
+  }
+
+  /** Likewise, without the parameters of recovery that are withheld by their name and value. */
+  public static EffectiveSettings merge(
+      PostgresConfig local, String clusterConfig, BiPredicate<String, String> withheld) {
     Section cluster = Section.ofJson(clusterConfig);
     Section postgresql = cluster.section("postgresql");
     boolean useSlots = postgresql.flag("use_slots").orElse(true);
@@ -95,6 +102,7 @@ public record EffectiveSettings(
     ClusterConfig common = ClusterConfig.parse(clusterConfig);
     Optional<StandbySettings> standby = StandbySettings.of(common, cluster);
     standby.ifPresent(section -> section.addTo(recovery));
+    recovery.entrySet().removeIf(each -> withheld.test(each.getKey(), each.getValue()));
     SlotSettings slots = SlotSettings.of(cluster, common);
     boolean hideUnconfirmed =
         cluster.flag("synchronous_hide_unconfirmed").orElse(common.synchronous().strict())

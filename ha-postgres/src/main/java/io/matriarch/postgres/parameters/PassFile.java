@@ -38,16 +38,21 @@ public final class PassFile {
 
   /** Holds what is needed to connect to this source, and nothing else. */
   public void write(ReplicationSource source) throws ResourceException {
+    write(source, local.get().passFile());
+  }
+
+  /** Likewise in another file, for a program that runs beside the node's tasks. */
+  public void write(ReplicationSource source, Path file) throws ResourceException {
     PostgresConfig config = local.get();
     try {
-      data.write(config.passFile(), content(source));
+      data.write(file, content(source));
       String services = services(config);
       if (!services.isEmpty()) {
         data.write(serviceFile(config), services);
       }
     } catch (IOException e) {
       throw new ResourceException(
-          "cannot write the password file " + config.passFile() + ": " + Disk.reason(e), e);
+          "cannot write the password file " + file + ": " + Disk.reason(e), e);
     }
   }
 

@@ -4,6 +4,7 @@ import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
+import io.matriarch.postgres.os.CommandRunner;
 import io.matriarch.postgres.os.Poll;
 import io.matriarch.postgres.os.ProcessFiles;
 import java.io.IOException;
@@ -47,6 +48,8 @@ public final class Workers {
         Poll.until(
             () -> {
               List<Long> left = all();
+              // A server's children have overwritten their environment with their titles.
+              left.forEach(pid -> ProcessHandle.of(pid).ifPresent(CommandRunner::killTree));
               left.forEach(Fence::kill);
               return left.isEmpty();
             },

@@ -10,6 +10,7 @@ import io.matriarch.core.resource.TaskStage;
 import io.matriarch.postgres.CopySettings;
 import io.matriarch.postgres.ReplicaMethod;
 import io.matriarch.postgres.instance.Instance;
+import io.matriarch.postgres.os.ProgramFolders;
 import io.matriarch.postgres.parameters.ServerRole;
 import io.matriarch.postgres.tasks.data.FreeSpace;
 import io.matriarch.postgres.tasks.data.InterruptedWork;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,7 +54,11 @@ public final class ReinitializeTask {
     stop.run(StopMode.IMMEDIATE, task);
     Optional<String> worthKeeping = worthKeeping();
     List<Path> formerOnes = place.former();
+    OptionalInt version = ProgramFolders.versionOf(place.directory());
     Optional<Path> old = make(methods, request, place, first, task);
+    if (version.isPresent() && !version.equals(ProgramFolders.versionOf(place.directory()))) {
+      instance.epochs().forgetCluster();
+    }
     complete(Optional.of(request.source()), request.clusterConfig(), task);
     // There is another copy now: what earlier ones had put aside has had its time.
     formerOnes.forEach(place::remove);

@@ -1,0 +1,299 @@
+package io.matriarch.postgres.tasks.upgrade;
+
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.UpgradableResource;
+import io.matriarch.core.settings.ValueText;
+import io.matriarch.postgres.instance.Instance;
+import io.matriarch.postgres.os.CommandResult;
+import io.matriarch.postgres.os.ServerPrograms;
+import io.matriarch.postgres.parameters.LibraryCheck;
+import io.matriarch.postgres.parameters.OldArchive;
+import io.matriarch.postgres.parameters.SlotNames;
+import io.matriarch.postgres.parameters.StandbyNames;
+import io.matriarch.postgres.tasks.data.FreeSpace;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/** Finds what keeps this running member from an upgrade, and what would not survive. Used once. */
+final class MemberCheck {
+  private static final List<String> OLD_PROGRAMS =
+      List.of(
+          "postgres",
+          "initdb",
+          "pg_ctl",
+          "pg_controldata",
+          "pg_resetwal",
+          "pg_dump",
+          "pg_dumpall",
+          "psql");
+  private static final List<String> NEW_PROGRAMS =
+      List.of("pg_upgrade", "pg_restore", "vacuumdb", "pg_basebackup", "pg_rewind");
+
+  /** Copying more than this makes the stop noticeably longer than the rehearsal. */
+  private static final long MUCH_BYTES = 1L << 30;
+
+  private static final String OBSTACLES =
+      """
+      SELECT format('database %I allows no connections; allow them, or drop it', datname)
+        FROM pg_database WHERE datname <> 'template0' AND (NOT datallowconn OR datconnlimit = -2)
+      UNION ALL
+      SELECT 'database template0 allows connections; forbid them'
+        FROM pg_database WHERE datname = 'template0' AND datallowconn
+      UNION ALL
+      SELECT format('transaction %L is prepared; commit it or roll it back', gid)
+        FROM (SELECT gid FROM pg_prepared_xacts LIMIT 3) AS prepared
+      """;
+
+  private static final String LOSSES =
+      """
+      SELECT format('logical slot %s will be lost with the changes that its consumer has not read', slot_name)
+        FROM pg_replication_slots WHERE slot_type = 'logical'
+      UNION ALL
+      SELECT format('subscription %I will be disabled, and forget how far it has come', subname)
+        FROM pg_subscription WHERE current_setting('server_version_num')::int < 170000
+      """;
+
+  private final Instance instance;
+  private final Workspace work;
+  private final Catalogs catalogs;
+  private final int version;
+  private final List<String> refusals = new ArrayList<>();
+  private final List<String> notes = new ArrayList<>();
+
+  MemberCheck(Instance instance, Workspace work, int version) {
+    this.instance = instance;
+    this.work = work;
+    this.catalogs = new Catalogs(instance);
+    this.version = version;
+  }
+
+  /**
+   * @param memberSlots the slot names of the members, whether or not slots are used
+   */
+  UpgradableResource.Review run(Set<String> memberSlots)
+      throws IOException, SQLException, InterruptedException {
+    try {
+      ServerPrograms programs = programs();
+      parameters(programs);
+      libraries(programs);
+    } catch (ResourceException e) {
+      refusals.add(e.getMessage());
+    }
+    directories();
+    room();
+    archiveSettings();
+    if (!instance.data().hasStandbySignal()) {
+      refusals.addAll(catalogs.ask(OBSTACLES));
+      notes.addAll(catalogs.ask(LOSSES));
+      archiveNote(instance).ifPresent(notes::add);
+    }
+    for (String name :
+        catalogs.ask(
+            """
+        SELECT application_name FROM pg_stat_replication JOIN pg_stat_activity USING (pid, application_name)
+         WHERE datname IS NULL
+        """)) {
+      String member = StandbyNames.member(name).replace('/', '_');
+      if (member.isBlank() || !memberSlots.contains(SlotNames.of(NodeName.of(member)))) {
+        notes.add(
+            "'%s' streams WAL; unless it is a member, it needs a new copy afterwards, as every standby cluster does"
+                .formatted(name));
+      }
+    }
+    return new UpgradableResource.Review(refusals, notes);
+  }
+
+  static Optional<String> archiveNote(Instance instance) throws SQLException {
+    if (new Catalogs(instance).setting("archive_mode").equals("off")) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        OldArchive.commands(instance.settings()).isEmpty()
+            ? "old backups do not fit the new version: after the upgrade take a new one, with pgBackRest after stanza-upgrade"
+            : "the archive ends with the old version: after the upgrade WAL piles up in pg_wal until you change"
+                + " archive_command and restore_command to a new archive; then take a new backup");
+  }
+
+  private ServerPrograms programs() throws ResourceException, InterruptedException {
+    MonoTime deadline = instance.in(UpgradeSteps.ASKING);
+    int now = instance.programs().major(deadline);
+    if (version <= now) {
+      throw new ResourceException(
+          "PostgreSQL %d is not newer than %d, which runs".formatted(version, now));
+    }
+    ServerPrograms programs = instance.programs().of(version, deadline);
+    require(instance.programs(), OLD_PROGRAMS.stream());
+    require(programs, Stream.concat(OLD_PROGRAMS.stream(), NEW_PROGRAMS.stream()));
+    return programs;
+  }
+
+  private void require(ServerPrograms programs, Stream<String> names) {
+    List<String> missing =
+        names.filter(name -> !Files.isExecutable(Path.of(programs.path(name)))).toList();
+    if (!missing.isEmpty()) {
+      refusals.add(
+          "%s lacks %s; install the server's and the client's package, or correct postgresql.bin_dir_template"
+              .formatted(programs.place(), String.join(", ", missing)));
+    }
+  }
+
+  /** The new server reads the real files, with all that they include, and ends before the data. */
+  private void parameters(ServerPrograms programs)
+      throws IOException, ResourceException, InterruptedException {
+    CommandResult result =
+        instance
+            .runner()
+            .run(
+                List.of(
+                    programs.path("postgres"),
+                    "-C",
+                    "port",
+                    "-D",
+                    work.data().toString(),
+                    "--config-file=" + instance.files().main(),
+                    "--lc_messages=C",
+                    "--log_destination=stderr",
+                    "--log_min_messages=warning",
+                    "--log_line_prefix="),
+                Map.of("LC_ALL", "C"),
+                instance.in(UpgradeSteps.ASKING));
+    if (!result.succeeded()) {
+      List<String> said =
+          result
+              .output()
+              .lines()
+              .filter(line -> line.startsWith("LOG:") && !line.contains("skipping missing"))
+              .map(line -> line.substring("LOG:".length()).strip())
+              .toList();
+      (said.isEmpty() ? List.of(result.complaint()) : said).forEach(this::refuseSetting);
+    }
+  }
+
+  private void refuseSetting(String complaint) {
+    refusals.add(
+        "PostgreSQL %d says: %s; remove or change that setting first"
+            .formatted(version, ValueText.withoutPasswords(complaint)));
+  }
+
+  private void libraries(ServerPrograms programs)
+      throws SQLException, ResourceException, InterruptedException {
+    LibraryCheck check =
+        new LibraryCheck(instance.data(), programs, instance.runner(), instance.ticker());
+    String path = catalogs.setting("dynamic_library_path");
+    Map<String, String> written = instance.files().written();
+    for (String kind : List.of("shared", "session", "local")) {
+      String name = kind + "_preload_libraries";
+      for (String value :
+          new TreeSet<>(List.of(catalogs.setting(name), written.getOrDefault(name, "")))) {
+        check
+            .faults(Map.of("dynamic_library_path", path, name, value))
+            .forEach(
+                fault ->
+                    refusals.add(
+                        "%s %s for PostgreSQL %d; install it"
+                            .formatted(name, fault.wrong(), version)));
+      }
+    }
+    for (String library :
+        catalogs.askEverywhere("SELECT DISTINCT probin FROM pg_proc WHERE oid >= 16384")) {
+      String quoted = '"' + library.replace("\"", "\"\"") + '"';
+      if (!check
+          .faults(Map.of("dynamic_library_path", path, "session_preload_libraries", quoted))
+          .isEmpty()) {
+        refusals.add(
+            "the library %s is not installed for PostgreSQL %d; install its extension, or drop it"
+                .formatted(ValueText.oneLine(library), version));
+      }
+    }
+  }
+
+  private void directories() throws IOException {
+    if (!work.data().toString().matches("[^\"$`\\\\\\n]*")) {
+      refusals.add("pg_upgrade cannot quote the path " + work.data() + "; rename the directory");
+    }
+    if (Files.exists(work.folder().resolve("old"))) {
+      refusals.add(work.folder() + " holds data of an earlier upgrade; finish that one first");
+    }
+    for (String entry : Workspace.ENTRIES) {
+      if (Workspace.isElsewhere(work.data().resolve(entry))) {
+        refusals.add(
+            work.data().resolve(entry)
+                + " is a link or a mount point, as only pg_wal and tablespaces may be; move it in");
+      }
+    }
+    for (String link : work.links()) {
+      Path place = work.data().resolve(link).toRealPath();
+      if (place.startsWith(work.data()) && !link.equals(Workspace.WAL)) {
+        refusals.add("the tablespace " + place + " is inside the data directory; move it out");
+      }
+      Trees.names(place).stream()
+          .filter(name -> name.startsWith("PG_" + version + "_"))
+          .forEach(name -> refusals.add(place.resolve(name) + " is in the way; move it elsewhere"));
+    }
+  }
+
+  /** The catalogs are there twice more, and their restore writes as much WAL. */
+  private void room() throws IOException, SQLException {
+    Set<String> tables = catalogs.tables();
+    long copied =
+        Shadow.paths(work).stream()
+            .filter(path -> !Shadow.isLinked(path, tables))
+            .mapToLong(path -> work.data().resolve(path).toFile().length())
+            .sum();
+    long wal =
+        4
+            * Long.parseLong(
+                catalogs.ask("SELECT pg_size_bytes(current_setting('wal_segment_size'))").get(0));
+    requireRoom(work.data(), 3 * copied + wal);
+    for (String link : work.links()) {
+      requireRoom(
+          work.data().resolve(link).toRealPath(), link.equals(Workspace.WAL) ? copied + wal : 0);
+    }
+    if (copied > MUCH_BYTES && !instance.data().hasStandbySignal()) {
+      notes.add(
+          FreeSpace.text(copied)
+              + " of catalogs and other files are copied during the stop, which the estimate leaves out");
+    }
+  }
+
+  private void requireRoom(Path place, long bytes) throws IOException {
+    FreeSpace.at(place, OptionalLong.of(bytes + FreeSpace.BESIDE))
+        .objection(OptionalLong.empty())
+        .ifPresent(refusals::add);
+  }
+
+  /** The agent can withhold only the commands that it writes itself. */
+  private void archiveSettings() throws SQLException {
+    if (!catalogs
+        .ask("SELECT name FROM pg_settings WHERE name = 'archive_library' AND setting <> ''")
+        .isEmpty()) {
+      refusals.add(
+          "archive_library would write into the old archive; use archive_command during the upgrade");
+    }
+    for (String row :
+        catalogs.ask(
+            """
+        SELECT concat_ws(chr(10), lower(name), sourcefile, setting) FROM pg_file_settings
+         WHERE name IS NOT NULL AND sourcefile <> current_setting('config_file')
+        """)) {
+      String[] fields = row.split("\n", 3);
+      if (OldArchive.reachesArchive(fields[0], fields[2])) {
+        refusals.add(
+            "%s in %s would reach the old archive; move it to postgresql.parameters"
+                .formatted(fields[0], fields[1]));
+      }
+    }
+  }
+}

@@ -1,0 +1,295 @@
+package io.matriarch.postgres;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.matriarch.core.model.Lsn;
+import io.matriarch.core.model.SyncStandbys;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.StopMode;
+import io.matriarch.core.resource.UpgradableResource.Order;
+import io.matriarch.core.resource.UpgradableResource.Steps;
+import io.matriarch.core.resource.UpgradeMark;
+import io.matriarch.core.resource.UpgradeMark.Stage;
+import io.matriarch.postgres.parameters.StandbyNames;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.FileVisitOption;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The steps of an upgrade from 15 to 18. {@code -Dupgrade.all=true} adds the slower cases. */
+class MajorUpgradeTest {
+  @RegisterExtension final PostgresHarness harness = new PostgresHarness();
+
+  private Order order = new Order(7, 18, TestNode.CLUSTER);
+
+  @BeforeEach
+  void installBothVersions() throws IOException {
+    for (Map.Entry<String, String> version : Map.of("15", "UPGRADED", "18", "NEWEST").entrySet()) {
+      String programs = System.getenv("MATRIARCH_" + version.getValue() + "_POSTGRES_BIN");
+      assumeTrue(programs != null, "needs the two versions that ./verify fetches");
+      Files.createSymbolicLink(
+          harness.folder().resolve(version.getKey()), Path.of(programs).getParent());
+    }
+  }
+
+  @Test
+  void replicaIsUpgradedInPlaceWithTablespaceAndExternalWal() throws Exception {
+    TestNode a = node("a", "--waldir=" + harness.folder().resolve("wal")).bootstrap();
+    Path oldArchive = directory(a, "old-archive");
+    Path space = directory(a, "space");
+    order = new Order(7, 18, archivingTo(oldArchive));
+    a.cluster = order.clusterConfig();
+    a.stop(StopMode.FAST);
+    a.startAsPrimary();
+    a.sql("CREATE TABLESPACE space LOCATION '" + space + "'");
+    a.sql("ALTER SYSTEM SET work_mem = '7MB'");
+    a.sql(
+        """
+        CREATE TABLE t (n serial PRIMARY KEY) TABLESPACE space;
+        INSERT INTO t SELECT FROM generate_series(1, 1000);
+        CREATE UNLOGGED TABLE unlogged AS SELECT 1 AS n;
+        SELECT lo_from_bytea(4711, 'large')
+        """);
+    TestNode b = node("b");
+    b.cluster = a.cluster;
+    b.cloneFrom(a);
+    a.leaveLockFile(b.dataDir.resolve("server.crt"), "of b");
+    assertThat(steps(a).review(order, task()).notes())
+        .singleElement()
+        .asString()
+        .contains("archive");
+    assertThat(steps(b).review(order, task()).refusals()).isEmpty();
+    steps(a).prepare(order, task());
+    a.sql("CREATE TABLE late AS SELECT 1 AS n");
+    Path table = file(b, "t");
+    Object inode = Files.getAttribute(table, "fileKey");
+    b.awaitWalOf(a);
+    Lsn end = stop(a);
+    String[] archived = oldArchive.toFile().list();
+    assertThatThrownBy(() -> steps(b).stopAt(order, new Lsn(1), task()))
+        .hasMessageContaining("not stopped cleanly");
+    b.startFollowing(a);
+    steps(b).stopAt(order, end, task());
+
+    Map<Path, String> before = fingerprint(a.dataDir);
+    steps(a).convert(order, end, task());
+    assertThat(fingerprint(a.dataDir)).isEqualTo(before);
+    assertThatThrownBy(a::startAsPrimary).hasMessageContaining("held");
+
+    byte[] files = sent(a);
+    assertThatThrownBy(() -> receive(b, Arrays.copyOf(files, 20_000)))
+        .hasMessageContaining("cut short");
+    byte[] damaged = files.clone();
+    damaged[100] ^= 1;
+    assertThatThrownBy(() -> receive(b, damaged)).hasMessageContaining("damaged");
+    byte[] rows = Files.readAllBytes(table);
+    Files.write(table, Arrays.copyOf(rows, 8192));
+    assertThatThrownBy(() -> receive(b, files)).hasMessageContaining("shorter");
+    Files.write(table, rows);
+    receive(b, files);
+
+    // The exchange is cut off halfway by a volume that is gone, and the next agent completes it.
+    Optional<SyncStandbys> standbys = StandbyNames.parse("b");
+    Path away = Files.move(space, space.resolveSibling("away"));
+    assertThatThrownBy(() -> steps(a).activate(order, standbys, task()))
+        .isInstanceOf(ResourceException.class);
+    Files.move(away, space);
+    a.adopt();
+    assertThat(stage(a)).contains(Stage.ACTIVATING);
+    assertThat(a.look().data()).isEqualTo(ResourceReport.DataState.PRESENT);
+    assertThatThrownBy(() -> steps(a).undo(task())).hasMessageContaining("cannot be undone");
+    assertThatThrownBy(() -> steps(a).finish(task())).hasMessageContaining("not due");
+    steps(a).activate(order, standbys, task());
+    steps(b).activate(order, Optional.empty(), task());
+    a.startAsPrimary();
+    assertThat(a.ask("SHOW synchronous_standby_names")).isEqualTo("b");
+    a.retainFor("b");
+    b.startFollowing(a);
+    a.sql("INSERT INTO t DEFAULT VALUES; SELECT pg_switch_wal()");
+    assertThat(a.ask("SELECT count(*) FROM unlogged")).isEqualTo("1");
+    assertThat(a.dataDir.resolve("pg_wal")).isSymbolicLink();
+
+    assertThat(a.ask("SHOW archive_command")).isEmpty();
+    assertThat(b.ask("SHOW restore_command")).isEmpty();
+    assertThat(a.look().attributes().get(ResourceReport.IGNORED_SETTINGS))
+        .asString()
+        .contains("archive_command");
+    Path newArchive = directory(a, "new-archive");
+    a.resource.configure(archivingTo(newArchive), false, TestNode.call());
+    await().atMost(Duration.ofSeconds(90)).until(() -> newArchive.toFile().list().length > 0);
+    assertThat(oldArchive.toFile().list()).containsExactlyInAnyOrder(archived);
+
+    steps(a).finish(task());
+    steps(b).finish(task());
+    assertThat(stage(a)).isEmpty();
+    assertThat(space.toFile().list()).singleElement().asString().startsWith("PG_18_");
+    a.stop(StopMode.FAST);
+    b.promote();
+    assertThat(b.ask("SHOW server_version")).startsWith("18");
+    assertThat(
+            b.ask(
+                """
+        SELECT concat_ws(' ', (SELECT count(*) FROM t), (SELECT n FROM late), (SELECT count(*) FROM unlogged),
+                         encode(lo_get(4711), 'escape'), current_setting('work_mem'))
+        """))
+        .isEqualTo("1001 1 0 large 7MB");
+    assertThat(Files.getAttribute(file(b, "t"), "fileKey")).isEqualTo(inode);
+    assertThat(b.dataDir.resolve("server.crt")).hasContent("of b");
+    b.stop(StopMode.FAST);
+    assertNothingIsLeft();
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "upgrade.all", matches = "true")
+  void reviewAndRehearsalNameWhatWouldFail() throws Exception {
+    TestNode a = node("a").bootstrap();
+    assertThat(steps(a).review(new Order(7, 17, "{}"), task()).refusals())
+        .singleElement()
+        .asString()
+        .contains("17 is not installed");
+    a.sql("ALTER SYSTEM SET vacuum_defer_cleanup_age = 1");
+    a.sql("ALTER SYSTEM SET archive_command = 'cp %p /nowhere'");
+    a.sql("CREATE EXTENSION adminpack");
+    assertThat(steps(a).review(order, task()).refusals())
+        .hasSize(3)
+        .asString()
+        .contains("vacuum_defer_cleanup_age", "adminpack", "archive_command");
+
+    a.sql("DROP EXTENSION adminpack; CREATE TABLE procedures (p regproc)");
+    assertThatThrownBy(() -> steps(a).rehearse(order, task()))
+        .hasMessageContaining("public.procedures.p");
+    a.sql("DROP TABLE procedures; CREATE VIEW v AS SELECT checkpoints_timed FROM pg_stat_bgwriter");
+    assertThatThrownBy(() -> steps(a).rehearse(order, task()))
+        .hasMessage(
+            "pg_upgrade failed: ERROR: column pg_stat_bgwriter.checkpoints_timed does not exist (creating VIEW \"public.v\")");
+
+    steps(a).prepare(order, task());
+    Lsn end = stop(a);
+    assertThatThrownBy(() -> steps(a).convert(order, end, task()))
+        .hasMessageContaining("checkpoints_timed");
+    steps(a).undo(task());
+    assertNothingIsLeft();
+    a.startAsPrimary();
+    assertThat(a.ask("SELECT count(*) FROM v")).isEqualTo("1");
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "upgrade.all", matches = "true")
+  void promotedPrimaryIsConvertedAgainAfterAnUndoAndTheSpareClonesIt() throws Exception {
+    TestNode spare =
+        node("spare", "--data-checksums", "--wal-segsize=4", "--allow-group-access").bootstrap();
+    TestNode a = node("a").cloneFrom(spare);
+    spare.stop(StopMode.FAST);
+    a.promote();
+    a.sql("CREATE DATABASE \"o'ther one\" TEMPLATE template0 ENCODING 'LATIN1'");
+    a.sql("CREATE EXTENSION hstore VERSION '1.4'; CREATE TABLE t AS SELECT 'a=>1'::hstore AS h");
+    a.sql("VACUUM FULL pg_class, pg_largeobject");
+    assertThat(steps(a).rehearse(order, task())).isPositive();
+    steps(a).prepare(order, task());
+    steps(a).convert(order, stop(a), task());
+    a.startByHand();
+    a.sql("INSERT INTO t VALUES ('b=>2')");
+    a.stop(StopMode.FAST);
+    assertThatThrownBy(() -> steps(a).activate(order, Optional.empty(), task()))
+        .hasMessageContaining("was started");
+    steps(a).undo(task());
+    a.startAsPrimary();
+
+    steps(a).prepare(order, task());
+    a.adopt();
+    steps(a).convert(order, stop(a), task());
+    steps(a).activate(order, Optional.empty(), task());
+    a.startAsPrimary();
+    assertThat(steps(a).afterwards(order, task()))
+        .containsExactly("run ALTER EXTENSION hstore UPDATE in database postgres");
+    spare.cloneFrom(a);
+    assertThat(spare.ask("SELECT reltuples FROM pg_class WHERE relname = 't'")).isEqualTo("2");
+  }
+
+  private TestNode node(String name, String... initdb) {
+    List<String> options = new ArrayList<>(List.of("--encoding=UTF8", "--locale=C", "--no-sync"));
+    options.addAll(List.of(initdb));
+    return harness
+        .node(name)
+        .with(config -> config.binDir(harness.folder().resolve("15/bin")).initdbOptions(options));
+  }
+
+  private Path directory(TestNode owner, String name) throws IOException {
+    return Files.setOwner(
+        Files.createDirectory(harness.folder().resolve(name)), Files.getOwner(owner.dataDir));
+  }
+
+  private static String archivingTo(Path archive) {
+    return """
+        {"postgresql": {"parameters": {"archive_mode": "on",
+          "archive_command": "cp %p DIR/%f", "restore_command": "cp DIR/%f %p"}}}
+        """
+        .replace("DIR", archive.toString());
+  }
+
+  private static Steps steps(TestNode node) {
+    return node.resource.upgradeSteps();
+  }
+
+  private static TestTask task() {
+    return new TestTask(Duration.ofMinutes(2));
+  }
+
+  private static Optional<Stage> stage(TestNode node) {
+    return UpgradeMark.of(node.look()).map(UpgradeMark::stage);
+  }
+
+  private static Lsn stop(TestNode primary) throws Exception {
+    primary.stop(StopMode.FAST);
+    return new Lsn(primary.look().position().orElseThrow().offset());
+  }
+
+  private static Path file(TestNode node, String table) throws SQLException {
+    return node.dataDir.resolve(node.ask("SELECT pg_relation_filepath('" + table + "')"));
+  }
+
+  private byte[] sent(TestNode primary) throws Exception {
+    ByteArrayOutputStream files = new ByteArrayOutputStream();
+    steps(primary).send(order, files, task());
+    return files.toByteArray();
+  }
+
+  private void receive(TestNode replica, byte[] files) throws Exception {
+    steps(replica).receive(order, new ByteArrayInputStream(files), task());
+  }
+
+  private static Map<Path, String> fingerprint(Path dataDir) throws IOException {
+    try (Stream<Path> all = Files.walk(dataDir, FileVisitOption.FOLLOW_LINKS)) {
+      return all.filter(path -> Files.isRegularFile(path) && !path.toString().contains("matriarch"))
+          .collect(
+              Collectors.toMap(
+                  path -> path,
+                  path -> path.toFile().length() + " " + path.toFile().lastModified()));
+    }
+  }
+
+  private void assertNothingIsLeft() throws IOException {
+    try (Stream<Path> all = Files.walk(harness.folder())) {
+      assertThat(all).noneMatch(path -> path.toString().contains("matriarch-upgrade"));
+    }
+  }
+}
