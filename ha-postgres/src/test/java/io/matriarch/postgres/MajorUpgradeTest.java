@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The steps of an upgrade from 15 to 18. {@code -Dupgrade.all=true} adds the slower cases. */
+/** The steps of an upgrade from 15 to 18. {@code -Dlong=true} adds the slower cases. */
 class MajorUpgradeTest {
   @RegisterExtension final PostgresHarness harness = new PostgresHarness();
 
@@ -159,7 +159,7 @@ class MajorUpgradeTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "upgrade.all", matches = "true")
+  @EnabledIfSystemProperty(named = "long", matches = "true")
   void reviewAndRehearsalNameWhatWouldFail() throws Exception {
     TestNode a = node("a").bootstrap();
     assertThat(steps(a).review(new Order(7, 17, "{}"), task()).refusals())
@@ -193,7 +193,7 @@ class MajorUpgradeTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "upgrade.all", matches = "true")
+  @EnabledIfSystemProperty(named = "long", matches = "true")
   void promotedPrimaryIsConvertedAgainAfterAnUndoAndTheSpareClonesIt() throws Exception {
     TestNode spare =
         node("spare", "--data-checksums", "--wal-segsize=4", "--allow-group-access").bootstrap();
@@ -226,7 +226,7 @@ class MajorUpgradeTest {
   }
 
   private TestNode node(String name, String... initdb) {
-    List<String> options = new ArrayList<>(List.of("--encoding=UTF8", "--locale=C", "--no-sync"));
+    List<String> options = new ArrayList<>(List.of("--encoding=UTF8", "--locale=C"));
     options.addAll(List.of(initdb));
     return harness
         .node(name)

@@ -50,8 +50,9 @@ import org.junit.jupiter.api.Timeout;
  * killed, each of which ends on the old version or is taken back. The last one is undisturbed.
  *
  * <p>{@code -Dupgrade.kills} is a regular expression for names such as {@code linking-spare-agent};
- * {@code .*} runs all 36. {@code -Dupgrade.tables}, {@code -Dupgrade.rows} and {@code
- * -Dupgrade.store} choose the data and the store.
+ * {@code .*} runs all 36, and {@code -Dupgrade.killsOnly=true} nothing else. {@code
+ * -Dupgrade.tables}, {@code -Dupgrade.rows} and {@code -Dupgrade.store} choose the data and the
+ * store.
  */
 @Timeout(value = 3, unit = TimeUnit.HOURS)
 class MajorUpgradeEndToEnd {
@@ -142,7 +143,9 @@ class MajorUpgradeEndToEnd {
         }
       }
     }
-    upgradeAndFailOver();
+    if (!Boolean.getBoolean("upgrade.killsOnly")) {
+      upgradeAndFailOver();
+    }
     passed = true;
   }
 
@@ -289,7 +292,18 @@ class MajorUpgradeEndToEnd {
               default -> run.spare().orElseThrow();
             });
     ProcessHandle agent = ProcessHandle.of(victim.agentPid()).orElseThrow();
-    Phase seen = await(run.id(), it -> it.phase().compareTo(kill.phase()) >= 0).phase();
+    Phase seen = Phase.STOPPING;
+    // Wait.until would back off, and miss the short phases.
+    for (long end = System.nanoTime() + SOON.toNanos(); seen.compareTo(kill.phase()) < 0; ) {
+      assertThat(end - System.nanoTime()).as("time left for %s", kill).isPositive();
+      Wait.pause(Duration.ofMillis(40));
+      seen =
+          progress(victim, "run")
+              .flatMap(UpgradeRun::decode)
+              .filter(it -> it.id() == run.id())
+              .map(UpgradeRun::phase)
+              .orElse(seen);
+    }
     if (kill.what().equals("machine")) {
       List<ProcessHandle> programs = agent.descendants().toList();
       agent.destroyForcibly();

@@ -4,5 +4,10 @@
  * <p>A node compares timeline histories and samples of WAL with the leader, since equal timeline
  * numbers prove nothing. {@code pg_rewind} runs only if the history files show the fork under
  * different numbers.
+ *
+ * <p>Pending WAL is archived first with {@code archive_command}, but not with an {@code
+ * archive_library}. A rewind that loses its connection is retried for 5 minutes, unless {@code
+ * pg_wal} is on its own file system. Checkpoints and syncs get twelve times {@code copy_patience},
+ * and the whole task gets seven days.
  */
 package io.matriarch.postgres.tasks.rewind;
