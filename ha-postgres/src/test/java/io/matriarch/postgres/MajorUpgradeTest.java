@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,7 +54,9 @@ class MajorUpgradeTest {
 
   @Test
   void replicaIsUpgradedInPlaceWithTablespaceAndExternalWal() throws Exception {
-    TestNode a = node("a", "--waldir=" + harness.folder().resolve("wal")).bootstrap();
+    Path volume = Files.createDirectory(harness.folder().resolve("volume"));
+    Files.setPosixFilePermissions(volume, PosixFilePermissions.fromString("rwxrwxrwx"));
+    TestNode a = node("a", "--waldir=" + volume.resolve("wal")).bootstrap();
     Path oldArchive = directory(a, "old-archive");
     Path space = directory(a, "space");
     order = new Order(7, 18, archivingTo(oldArchive));

@@ -51,6 +51,22 @@ class CommandRoutesTest {
   }
 
   @Test
+  void aWrongOrderForAMajorUpgradeChangesNothing() throws Exception {
+    for (String body :
+        List.of(
+            "{\"version\":18}",
+            "{\"action\":\"start\"}",
+            "{\"action\":\"start\",\"version\":18.6}",
+            "{\"action\":\"start\",\"version\":18,\"check\":true}",
+            "{\"action\":\"start\",\"version\":18,\"spare\":\"\"}")) {
+      assertThat(code("POST", "/ha/upgrade", body)).as(body).isEqualTo(400);
+    }
+    assertThat(code("POST", "/ha/upgrade", "{\"action\":\"back\"}")).isEqualTo(409);
+    assertThat(code("POST", "/ha/upgrade-files", "{\"run\":7}")).isEqualTo(409);
+    assertThat(node.commands).isEmpty();
+  }
+
+  @Test
   void aRevertIsAPatchThatLeavesThePauseAlone() throws Exception {
     String stored = "{\"ttl\":20,\"pause\":true,\"failsafe_mode\":true}";
     node.status = Statuses.primary().with(s -> s.config = stored).build();

@@ -1,0 +1,110 @@
+package io.matriarch.cli.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.upgrade.UpgradeRun;
+import io.matriarch.core.upgrade.UpgradeRun.Phase;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class UpgradeCommandTest {
+  private static final String GET = "GET /ha/upgrade";
+  private static final String POST = "POST /ha/upgrade";
+  private static final UpgradeRun OPEN =
+      UpgradeRun.begun(7, 15, 18, NodeName.of("pg0"), "1")
+          .withNewSystemId("2")
+          .withSpare(Optional.of(NodeName.of("pg2")))
+          .withPhase(Phase.OPEN)
+          .withAnalyzed(true);
+
+  private final RecordedMembers batman = new RecordedMembers();
+
+  @AfterEach
+  void close() {
+    batman.close();
+  }
+
+  @Test
+  void a_refusal_is_printed_and_an_earlier_upgrade_is_not_taken_for_this_one() {
+    Map<String, Object> rehearsal =
+        Map.of("id", 8, "state", "refused", "refusals", List.of("pg1: no room"));
+    batman
+        .api(0)
+        .answers(POST, 202, "8")
+        .answers(GET, 200, Json.compact(Map.of("rehearsal", rehearsal, "run", OPEN.encode())));
+
+    assertThat(run(1, "upgrade", "batman", "--new-version", "19", "--force").printed())
+        .endsWith("Refused: pg1: no room\n");
+  }
+
+  @Test
+  void nothing_starts_without_a_yes() {
+    batman
+        .api(0)
+        .answers(POST, 202, "8")
+        .answers(
+            GET, 200, "{\"rehearsal\":{\"id\":8,\"state\":\"passed\",\"estimate_seconds\":9}}");
+
+    assertThat(run(1, "upgrade", "batman", "--new-version", "18").printed())
+        .contains("about 9 s", "now? [y/N]");
+    assertThat(batman.api(0).requests()).noneMatch(request -> request.contains("start"));
+  }
+
+  @Test
+  void a_replica_that_is_cloned_is_named() {
+    batman
+        .api(0)
+        .answers(POST, 202, "7")
+        .answers(GET, 200, progress(OPEN.failedOn(NodeName.of("pg1"), "late")));
+
+    assertThat(run(0, "upgrade", "batman", "--new-version", "18", "--force").printed())
+        .contains("pg1 was not upgraded in place, and is cloned: late", "Success");
+  }
+
+  @Test
+  void an_abandoned_upgrade_is_a_failure() {
+    batman.api(0).answers(POST, 202, "7").answers(GET, 200, progress(OPEN.abandoned("no room")));
+
+    assertThat(run(1, "upgrade", "batman", "--new-version", "18", "--force").errors())
+        .contains("was abandoned: no room");
+  }
+
+  @Test
+  void going_back_tells_the_loss_and_asks() {
+    batman.api(0).answers(GET, 200, progress(OPEN));
+
+    assertThat(run(1, "upgrade", "batman", "--back").printed())
+        .contains("about 3.0 MB of WAL", "[y/N]");
+    assertThat(batman.api(0).requests()).containsOnly(GET);
+  }
+
+  @Test
+  void an_older_leader_is_named() {
+    batman.api(0).answers(POST, 501, "");
+
+    assertThat(run(1, "upgrade", "batman", "--new-version", "18").errors())
+        .contains("pg0 runs Patroni or an older agent");
+  }
+
+  @Test
+  void check_does_not_pass_for_a_dry_run_of_going_back() {
+    assertThat(run(1, "upgrade", "batman", "--back", "--check", "--force").errors())
+        .contains("need --new-version");
+    assertThat(batman.api(0).requests()).isEmpty();
+  }
+
+  private static String progress(UpgradeRun run) {
+    return Json.compact(Map.of("run", run.encode(), "bytes_since", 3 << 20));
+  }
+
+  private FakeTerminal run(int exit, String... arguments) {
+    FakeTerminal terminal = new FakeTerminal();
+    assertThat(batman.run(terminal, arguments)).as(terminal.shown()).isEqualTo(exit);
+    return terminal;
+  }
+}
