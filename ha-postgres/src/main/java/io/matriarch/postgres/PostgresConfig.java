@@ -117,7 +117,37 @@ public record PostgresConfig(
     }
   }
 
-  /** A configuration without {@code binDirTemplate}. */
+  /**
+   * A configuration without {@code binDirTemplate}.
+   *
+   * @param name as in the record
+   * @param scope as in the record
+   * @param dataDir as in the record
+   * @param binDir as in the record
+   * @param osUser as in the record
+   * @param listenAddresses as in the record
+   * @param port as in the record
+   * @param database as in the record
+   * @param superuser as in the record
+   * @param replication as in the record
+   * @param rewind as in the record
+   * @param passFile as in the record
+   * @param serverLog as in the record
+   * @param parameters as in the record
+   * @param pgHba as in the record
+   * @param recoveryConf as in the record
+   * @param useRewind as in the record
+   * @param ownPgCtlTimeout as in the record
+   * @param initdbOptions as in the record
+   * @param bootstrapPgHba as in the record
+   * @param files as in the record
+   * @param binNames as in the record
+   * @param krbsrvname as in the record
+   * @param access as in the record
+   * @param hooks as in the record
+   * @param copying as in the record
+   * @param newCluster as in the record
+   */
   public PostgresConfig(
       NodeName name,
       String scope,

@@ -16,13 +16,11 @@ import java.util.function.Predicate;
 /** Rehearses the loss of each site, or without sites of any members together. */
 record Losses(Observations seen, ClusterView view, List<PeerStatus> answers) {
   private static final int MEMBERS_FOR_TWO_LOSSES = 5;
-  private static final Optional<Boolean> YES = Optional.of(true);
-  private static final Optional<Boolean> NO = Optional.of(false);
 
   /** Empty unless the loss of the leader alone is survived: the verdict then says it all. */
   static List<Loss> of(Observations seen, Forecast forecast) {
     if (seen.leader().filter(MemberFacts::serverRuns).isEmpty()
-        || !forecast.survives().equals(YES)) {
+        || !forecast.survives().orElse(false)) {
       return List.of();
     }
     ClusterView view = seen.view().orElseThrow();
@@ -64,22 +62,28 @@ record Losses(Observations seen, ClusterView view, List<PeerStatus> answers) {
         onlySite
             .map(site -> " The loss of " + site + ", the only site, is not covered.")
             .orElse("");
-    return new Loss(Optional.empty(), count, YES, forecast.losesCommits(), Optional.empty(), text);
+    return new Loss(
+        Optional.empty(),
+        count,
+        Optional.of(true),
+        forecast.losesCommits(),
+        Optional.empty(),
+        text);
   }
 
   private Loss ofSite(String site, Succession.Loss loss) {
     Predicate<MemberFacts> lost = member -> loss.members().contains(member.name());
     Optional<Boolean> store = storeKeepsMajority(lost);
     Optional<Boolean> survives;
-    Optional<Boolean> losesCommits = NO;
+    Optional<Boolean> losesCommits = Optional.of(false);
     String outcome;
     if (loss.leaderLost()) {
       Observations rest = seen.without(lost.and(member -> !seen.leads(member)));
       Forecast forecast = new Forecast(rest, new Needs(rest));
       survives = forecast.survives().map(elects -> elects && loss.writesGoOn());
-      losesCommits = loss.keepsCommits() ? forecast.losesCommits() : YES;
+      losesCommits = loss.keepsCommits() ? forecast.losesCommits() : Optional.of(true);
       outcome = forecast.outcome();
-      if (forecast.survives().equals(YES) && !loss.writesGoOn()) {
+      if (forecast.survives().orElse(false) && !loss.writesGoOn()) {
         outcome = "a member takes over, but its commits wait for a synchronous standby";
       }
     } else if (waitsForOwnNames()) {
@@ -92,8 +96,8 @@ record Losses(Observations seen, ClusterView view, List<PeerStatus> answers) {
               + " goes on leading"
               + (loss.writesGoOn() ? "" : ", but its commits wait for a synchronous standby");
     }
-    if (store.equals(NO)) {
-      survives = NO;
+    if (!store.orElse(true)) {
+      survives = Optional.of(false);
       outcome = "the store is lost with it, so no member can take or renew the leader lock";
     }
     String text = "If %s is lost, %s.".formatted(site, outcome);
@@ -127,9 +131,9 @@ record Losses(Observations seen, ClusterView view, List<PeerStatus> answers) {
     long gone = count(servers, inside);
     long mayRemain = store.count() - store.silent().size() - gone;
     if (gone == servers.size() || 2 * mayRemain <= store.count()) {
-      return NO;
+      return Optional.of(false);
     }
-    return YES.filter(any -> 2 * count(servers, outside) > store.count());
+    return Optional.of(true).filter(any -> 2 * count(servers, outside) > store.count());
   }
 
   private List<String> machines(Predicate<MemberFacts> whose) {

@@ -52,24 +52,59 @@ public interface UpgradableResource extends ReplicatedResource {
    */
   interface Steps {
 
-    /** On every running member: what it lacks. Changes nothing. */
+    /**
+     * On every running member: what it lacks. Changes nothing.
+     *
+     * @param order which upgrade
+     * @param task for progress and cancellation
+     * @return its refusals and notes
+     * @throws ResourceException the step failed
+     * @throws TaskCancelled it was cancelled or interrupted
+     */
     Review review(Order order, TaskContext task) throws ResourceException, TaskCancelled;
 
-    /** On the running primary: converts a copy of the schema, and returns how long that took. */
+    /**
+     * On the running primary: converts a copy of the schema, and returns how long that took.
+     *
+     * @param order which upgrade
+     * @param task for progress and cancellation
+     * @return the time of the conversion alone
+     * @throws ResourceException the step failed
+     * @throws TaskCancelled it was cancelled or interrupted
+     */
     Duration rehearse(Order order, TaskContext task) throws ResourceException, TaskCancelled;
 
-    /** On the running primary: does what need not wait for the stop. Leaves {@code PREPARED}. */
+    /**
+     * On the running primary: does what need not wait for the stop. Leaves {@code PREPARED}.
+     *
+     * @param order which upgrade
+     * @param task for progress and cancellation
+     * @throws ResourceException the step failed
+     * @throws TaskCancelled it was cancelled or interrupted
+     */
     void prepare(Order order, TaskContext task) throws ResourceException, TaskCancelled;
 
     /**
      * On a replica: replays up to the position that the cleanly stopped primary reported, stops,
      * and proves that its data ends exactly there. Only then it leaves {@code HELD}.
+     *
+     * @param order which upgrade
+     * @param end where the primary stopped
+     * @param task for progress and cancellation
+     * @throws ResourceException the step failed
+     * @throws TaskCancelled it was cancelled or interrupted
      */
     void stopAt(Order order, Lsn end, TaskContext task) throws ResourceException, TaskCancelled;
 
     /**
      * On the primary, which must have stopped cleanly at {@code end}: makes the new copy beside the
      * old one. Writes {@code HELD} first, and {@code CONVERTED} once the new copy is durable.
+     *
+     * @param order which upgrade
+     * @param end where the primary stopped
+     * @param task for progress and cancellation
+     * @throws ResourceException the step failed
+     * @throws TaskCancelled it was cancelled or interrupted
      */
     void convert(Order order, Lsn end, TaskContext task) throws ResourceException, TaskCancelled;
 
@@ -77,6 +112,12 @@ public interface UpgradableResource extends ReplicatedResource {
      * On the primary, only while it is {@code CONVERTED} in this run: writes what a replica needs
      * for its new copy. Several calls may run at once. The way may be neither private nor
      * authenticated.
+     *
+     * @param order which upgrade
+     * @param to the way to the replica
+     * @param task for progress and cancellation
+     * @throws ResourceException the step failed
+     * @throws TaskCancelled it was cancelled or interrupted
      */
     void send(Order order, OutputStream to, TaskContext task)
         throws ResourceException, TaskCancelled;
@@ -85,6 +126,12 @@ public interface UpgradableResource extends ReplicatedResource {
      * On a {@code HELD} replica: makes the new copy from what {@link #send} wrote, and fails if
      * that was cut short. Leaves {@code CONVERTED} once the copy is durable. It must be able to
      * start and be promoted without ever seeing the primary.
+     *
+     * @param order which upgrade
+     * @param from what the primary sent
+     * @param task for progress and cancellation
+     * @throws ResourceException the step failed
+     * @throws TaskCancelled it was cancelled or interrupted
      */
     void receive(Order order, InputStream from, TaskContext task)
         throws ResourceException, TaskCancelled;
@@ -93,8 +140,12 @@ public interface UpgradableResource extends ReplicatedResource {
      * After the commit: puts the new copy in the place of the old one, in the same role, with no
      * epochs, and starts nothing. Writes {@code ACTIVATING} first and {@code ACTIVE} last.
      *
+     * @param order which upgrade
      * @param standbys whom commits wait for from the next start on, also after a restart of the
      *     agent; empty on a replica, and without synchronous replication
+     * @param task for progress and cancellation
+     * @throws ResourceException the step failed
+     * @throws TaskCancelled it was cancelled or interrupted
      */
     void activate(Order order, Optional<SyncStandbys> standbys, TaskContext task)
         throws ResourceException, TaskCancelled;
@@ -103,13 +154,31 @@ public interface UpgradableResource extends ReplicatedResource {
      * Before {@code ACTIVATING}: ends the programs that a conversion has left running, removes the
      * new copy, makes the old one usable, and removes the mark last. It neither starts nor stops
      * the resource, which may be running.
+     *
+     * @param task for progress and cancellation
+     * @throws ResourceException the step failed
+     * @throws TaskCancelled it was cancelled or interrupted
      */
     void undo(TaskContext task) throws ResourceException, TaskCancelled;
 
-    /** On the running new primary: makes statistics, and returns what is left to the operator. */
+    /**
+     * On the running new primary: makes statistics, and returns what is left to the operator.
+     *
+     * @param order which upgrade
+     * @param task for progress and cancellation
+     * @return a line for each thing
+     * @throws ResourceException the step failed
+     * @throws TaskCancelled it was cancelled or interrupted
+     */
     List<String> afterwards(Order order, TaskContext task) throws ResourceException, TaskCancelled;
 
-    /** When {@code ACTIVE}: removes the old copy, then the mark. The resource may be running. */
+    /**
+     * When {@code ACTIVE}: removes the old copy, then the mark. The resource may be running.
+     *
+     * @param task for progress and cancellation
+     * @throws ResourceException the step failed
+     * @throws TaskCancelled it was cancelled or interrupted
+     */
     void finish(TaskContext task) throws ResourceException, TaskCancelled;
   }
 }
