@@ -100,7 +100,11 @@ final class FaultCluster {
           Optional.of(kind.startAt(directory.resolve("store"), place.address(), place.prefix()));
     }
     for (int i = 1; i <= SIZE && kind.hasEnsemble(); i++) {
-      Place place = network.add((options.storeOnNodes() ? "node" : "store") + i);
+      Place place =
+          network.add(
+              options.sites().isPresent()
+                  ? options.sites().get().storeMachine(i)
+                  : (options.storeOnNodes() ? "node" : "store") + i);
       storePlaces.add(place);
       Path home = directory.resolve("store" + i);
       store.add(StoreServer.of(options.store(), i, place, home, options.tick(), network));
@@ -222,6 +226,7 @@ final class FaultCluster {
   List<Place> placesIn(String site) {
     return Stream.concat(members.stream().map(Member::place), storePlaces.stream())
         .filter(place -> siteOf(place).equals(site))
+        .distinct()
         .toList();
   }
 

@@ -74,7 +74,7 @@ final class SiteFaults {
   private static void losePrimary(FaultContext context, boolean withStoreLeader)
       throws InterruptedException {
     begin(context, withStoreLeader);
-    lose(context.cluster(), home(context));
+    cutPower(context.cluster(), context.primary());
     context.notePeerLease(survivor(context));
     context.requireAnotherPrimary();
   }
@@ -90,11 +90,11 @@ final class SiteFaults {
   private static void loseTwo(FaultContext context) throws IOException, InterruptedException {
     FaultCluster cluster = context.cluster();
     begin(context, false);
-    lose(cluster, home(context));
+    cutPower(cluster, context.primary());
     Member successor = context.awaitSuccessor();
     cluster.mend();
     awaitReady(cluster);
-    lose(cluster, cluster.siteOf(successor.place()));
+    cutPower(cluster, successor);
     context.requireWrites();
   }
 
@@ -208,6 +208,12 @@ final class SiteFaults {
     return cluster.replication() == Replication.QUORUM
         ? listed.equals(wanted)
         : !listed.isEmpty() && wanted.containsAll(listed);
+  }
+
+  /** The primary's site is lost, and its last WAL does not reach the local replicas either. */
+  private static void cutPower(FaultCluster cluster, Member primary) throws InterruptedException {
+    cluster.network().isolate(primary.place());
+    lose(cluster, cluster.siteOf(primary.place()));
   }
 
   private static void lose(FaultCluster cluster, String site) throws InterruptedException {

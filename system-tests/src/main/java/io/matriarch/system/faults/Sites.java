@@ -35,10 +35,16 @@ record Sites(String layout, Duration roundTrip) {
     return sites;
   }
 
-  /** The site of a machine such as node4 or store2. */
+  /** The site of a machine such as node4 or store3. */
   String of(Place place) {
     int number = Integer.parseInt(place.name().replaceAll("\\D", ""));
     return (place.name().startsWith("store") ? NAMES : ofMembers()).get(number - 1);
+  }
+
+  /** The machine of a server of the store, from one on: its site's first member, if it has any. */
+  String storeMachine(int number) {
+    int first = ofMembers().indexOf(NAMES.get(number - 1));
+    return first < 0 ? "store" + number : "node" + (first + 1);
   }
 
   boolean isLargest(String site) {
