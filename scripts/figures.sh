@@ -7,14 +7,18 @@ figures_seconds=830
 # figures [PATTERN]: writes target/verify/figures.md; with a pattern, only from the parts whose names match it.
 # It needs a built tree, etcd, Patroni, PgBouncer, HAProxy, the fault tools, and two versions of PostgreSQL.
 figures() {
-  local wanted=${1:-.} deadline=$((SECONDS + figures_seconds)) started=$SECONDS load beside
+  local wanted=${1:-.} deadline=$((SECONDS + figures_seconds)) started=$SECONDS load ours theirs
   rm -rf "$figures_folder" && mkdir -p "$figures_folder"
   : >"$figures_folder/failed"
   read -r load _ </proc/loadavg
   patroni_lane &
-  beside=$!
-  matriarch_lane
-  wait "$beside"
+  theirs=$!
+  matriarch_lane &
+  ours=$!
+  # A part ends with its lane.
+  trap 'kill "$ours" "$theirs" 2>/dev/null || true; exit 130' INT TERM
+  wait "$ours" "$theirs"
+  trap - INT TERM
   figures_page | tee "$figures_folder.md"
   say "written: $figures_folder.md"
   [ ! -s "$figures_folder/failed" ]
@@ -23,20 +27,20 @@ figures() {
 # The parts that need the processors come first, while Patroni's cluster is idle or has one writer.
 matriarch_lane() {
   local pages
-  figure matriarch-headline 130 headline matriarch
+  figure matriarch-headline 150 headline matriarch
   figure matriarch-clients 130 clients_bench --report "$figures_folder/clients.md"
-  figure matriarch-fast 130 timed_faults --fast-failover --only primary-vanishes --repeat 5
-  site_figures matriarch 100 --fast-failover --repeat 3
-  figure matriarch-sites-30ms 100 site_lost 2+2+1 quorum --fast-failover --repeat 2 --round-trip 30
+  figure matriarch-fast 110 timed_faults --fast-failover --only primary-vanishes --repeat 5
   for pages in 25 250; do
     figure "matriarch-upgrade-$pages" 80 bench_program UpgradeMain \
       "${MATRIARCH_UPGRADED_POSTGRES_BIN:-${MATRIARCH_POSTGRES_BIN:-}}" "${MATRIARCH_NEWEST_POSTGRES_BIN:-}" "$pages"
   done
   figure matriarch-silent 200 timed_faults --only primary-vanishes,standby-vanishes,disk-stalled
+  site_figures matriarch 100 --fast-failover --repeat 2
+  figure matriarch-sites-30ms 100 site_lost 2+2+1 quorum --fast-failover --repeat 2 --round-trip 30
 }
 
 patroni_lane() {
-  figure patroni-headline 220 headline patroni
+  figure patroni-headline 270 headline patroni
   figure patroni-silent 320 timed_faults --patroni --only primary-vanishes,standby-vanishes,disk-stalled
   site_figures patroni 170 --patroni
 }
@@ -66,8 +70,8 @@ figure() {
   if [ "$limit" -le 0 ]; then
     status=124
   else
-    java=${java:-java} timeout "$limit" bash -c '. scripts/lib.sh; . scripts/faults.sh; . scripts/figures.sh; "$@"' \
-      figures "${@:3}" >"$log" 2>&1 </dev/null || status=$?
+    java=${java:-java} setpriv --pdeathsig TERM timeout "$limit" \
+      bash -c '. scripts/lib.sh; . scripts/faults.sh; . scripts/figures.sh; "$@"' figures "${@:3}" >"$log" 2>&1 </dev/null || status=$?
   fi
   say "$1: $(minutes_seconds $((SECONDS - begun)))"
   # A fault that Patroni does not survive is a result.
