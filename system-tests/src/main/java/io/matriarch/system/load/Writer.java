@@ -56,7 +56,7 @@ public final class Writer implements AutoCloseable {
    * @param retry pause after each attempt that found no primary
    */
   public static Writer start(Database database, Duration retry) throws SQLException {
-    try (Connection connection = database.primary(NAME);
+    try (Connection connection = database.unhurried().primary(NAME);
         Statement statement = connection.createStatement()) {
       statement.execute(CREATE);
     }
