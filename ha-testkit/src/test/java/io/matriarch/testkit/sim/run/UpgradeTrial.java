@@ -52,6 +52,8 @@ final class UpgradeTrial implements Checker {
   private static final Duration LOOK = Duration.ofMillis(500);
   private static final Duration LONGEST_FAULT = Duration.ofSeconds(60);
   private static final Duration LONGEST_WAIT = Duration.ofMinutes(10);
+  private static final List<Phase> AIMED =
+      List.copyOf(EnumSet.range(Phase.STOPPING, Phase.RETURNING));
   private static final List<Fault> FAULTS =
       List.of(
           Fault.NODE_CRASH,
@@ -265,8 +267,8 @@ final class UpgradeTrial implements Checker {
     story.add(phase + " at " + world.now().toSeconds() + " s");
     // Odd seeds take turns to kill each member in each phase.
     long turn = world.seed() / 2;
-    if (world.seed() % 2 == 1 && turn % Phase.RETURNED.ordinal() == phase.ordinal()) {
-      int victim = (int) (turn / Phase.RETURNED.ordinal() % swarm.nodes());
+    if (world.seed() % 2 == 1 && AIMED.get((int) (turn % AIMED.size())) == phase) {
+      int victim = (int) (turn / AIMED.size() % swarm.nodes());
       strike(
           new PlannedFault(
               dice.spread(Duration.ofMillis(1), LOOK),
