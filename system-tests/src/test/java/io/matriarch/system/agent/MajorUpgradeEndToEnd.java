@@ -52,7 +52,7 @@ import org.junit.jupiter.api.Timeout;
  * <p>{@code -Dupgrade.kills} is a regular expression for names such as {@code linking-spare-agent};
  * {@code .*} runs all 36, and {@code -Dupgrade.killsOnly=true} nothing else. {@code
  * -Dupgrade.tables}, {@code -Dupgrade.rows} and {@code -Dupgrade.store} choose the data and the
- * store.
+ * store. {@code -Dupgrade.from} names the old programs.
  */
 @Timeout(value = 3, unit = TimeUnit.HOURS)
 class MajorUpgradeEndToEnd {
@@ -82,7 +82,10 @@ class MajorUpgradeEndToEnd {
   @BeforeEach
   void start() throws Exception {
     Optional<ServerPrograms> old =
-        RunningCluster.named("MATRIARCH_UPGRADED_POSTGRES_BIN").or(ServerPrograms::find);
+        Optional.ofNullable(System.getProperty("upgrade.from"))
+            .map(bin -> ServerPrograms.in(Path.of(bin)).orElseThrow())
+            .or(() -> RunningCluster.named("MATRIARCH_UPGRADED_POSTGRES_BIN"))
+            .or(ServerPrograms::find);
     newer = RunningCluster.named("MATRIARCH_NEWEST_POSTGRES_BIN").orElse(null);
     assumeTrue(
         newer != null && old.isPresent() && old.get().major() < newer.major(),
