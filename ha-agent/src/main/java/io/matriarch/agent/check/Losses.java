@@ -48,7 +48,7 @@ record Losses(Observations seen, ClusterView view, List<PeerStatus> answers) {
     String text =
         switch (count) {
           case 0 -> "The loss of one replica may stop the writes.";
-          case 1 -> "Any one member may fail, but not any two together.";
+          case 1 -> "Any one member may fail if the store keeps its majority, but not any two.";
           default ->
               "Any %s members may fail together, if the store keeps its majority.".formatted(count);
         };

@@ -217,7 +217,7 @@ class CheckTest {
                     .values()
                     .forEach(node -> node.knowsStoreOn("a", "b", "elsewhere"))),
         loss(
-            "Any one member may fail, but not any two together. Set synchronous_node_count to 2 to survive the loss of any two.",
+            "Any one member may fail if the store keeps its majority, but not any two. Set synchronous_node_count to 2 to survive the loss of any two.",
             c -> c.sites(new String[5]).synchronous("quorum", 3, "b,c,d,e")),
         loss(
             "Any 2 members may fail together, if the store keeps its majority.",

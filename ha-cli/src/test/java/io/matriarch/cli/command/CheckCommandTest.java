@@ -42,6 +42,7 @@ class CheckCommandTest {
                 + " - batman: a/b takes over. Findings: no-leash. | candidates=1 lag=16B",
             status + " no-leash: Two lines.",
             "  Mend it.",
+            "If n is lost, b takes over.",
             "Not checked: the store.");
   }
 
@@ -118,7 +119,9 @@ class CheckCommandTest {
         {"cluster": "batman", "status": "%1$s", "verdict": "a|b takes over.", "survives": true,
          "node": "pg%3$d", "leader": "pg1", "loses_commits": null,
          "members": [{"name": "c", "can_take_over": false, "reason": "is paused"}],
-         "candidates": ["a|b"], "lag_bytes": 16, "not_checked": ["the store"],
+         "candidates": ["a|b"], "lag_bytes": 16, "losses": [{"site": "n", "members": 1, "survives": true, "loses_commits": false,
+         "store_keeps_majority": null, "text": "If n is lost, b takes over."}],
+         "not_checked": ["the store"],
          "findings": [{"id": "%2$s", "status": "%1$s", "members": ["c"], "text": "Two\\nlines.", "remedy": "Mend it."}]}
         """
         .formatted(status, id, node);

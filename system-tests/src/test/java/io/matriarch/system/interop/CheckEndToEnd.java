@@ -134,7 +134,8 @@ class CheckEndToEnd {
         .contains("no acknowledged commit is lost");
     assertThat(printed.lines().skip(1))
         .isNotEmpty()
-        .allMatch(line -> line.startsWith("Not checked: "));
+        .anyMatch(line -> line.startsWith("Any "))
+        .allMatch(line -> line.startsWith("Not checked: ") || line.startsWith("Any "));
 
     etcd.get(0).destroyForcibly();
     Wait.until("a silent server", SOON, () -> findings().contains("store-server-silent"));
