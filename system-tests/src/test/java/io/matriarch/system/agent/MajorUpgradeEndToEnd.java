@@ -92,7 +92,7 @@ class MajorUpgradeEndToEnd {
         "no newer PostgreSQL in MATRIARCH_NEWEST_POSTGRES_BIN");
     StoreKind store =
         StoreKind.named(System.getProperty("upgrade.store", "zookeeper")).orElseThrow();
-    running = RunningCluster.prepare(new Timing(30, 2, 10), 3, store, old);
+    running = RunningCluster.prepare(new Timing(16, 2, 6), 3, store, old);
     cluster = running.cluster();
     database = cluster.database().unhurried();
     Path root = running.work().path();
