@@ -53,7 +53,8 @@ final class AskCommand implements Command {
       case "cancel-restart" -> new CancelRestart();
       case "cancel-reinitialize" -> new CancelReinitialize();
       case "reload" ->
-          new Reload(words.has("nofailover") ? new Tags(Map.of("nofailover", true)) : Tags.NONE);
+          new Reload(
+              words.after("reload").map(tag -> new Tags(Map.of(tag, true))).orElse(Tags.NONE));
       default -> throw new IllegalArgumentException(words.line());
     };
   }

@@ -107,7 +107,11 @@ final class RestartCommandHandler {
   /** It is answered when it is done. */
   private static void begin(Draft draft, long replyId, RestartConditions conditions) {
     order(draft, conditions, Optional.of(replyId));
-    MonoTime latest = draft.now.plus(limit(draft, conditions)).plus(LONGEST_WAIT.multipliedBy(3));
+    MonoTime latest =
+        draft
+            .now
+            .plus(TaskLimits.ofRestart(conditions.timeout(), draft.config))
+            .plus(LONGEST_WAIT.multipliedBy(3));
     draft.requests = draft.requests.with(replyId, new Pending.Restarting(latest));
   }
 
@@ -125,11 +129,6 @@ final class RestartCommandHandler {
     draft.requests =
         draft.requests.restart(
             Optional.of(new RestartOrder(conditions, replyId, draft.now, false)));
-  }
-
-  /** How long the restart may take. */
-  private static Duration limit(Draft draft, RestartConditions conditions) {
-    return conditions.timeout().orElse(draft.config.failover().primaryStartTimeout());
   }
 
   private static boolean fulfilled(Draft draft, RestartConditions conditions) {

@@ -47,7 +47,7 @@ final class TaskFold {
             task.id(),
             task.spec(),
             task.startedAt(),
-            task.deadline(),
+            deadline(draft, task, stage),
             plan ? task.stage() : stage.detail(),
             plan ? stage.detail() : task.plan(),
             task.pastNoReturn() || stage.kind() == TaskStage.Kind.POINT_OF_NO_RETURN,
@@ -62,6 +62,18 @@ final class TaskFold {
     }
     Duration limit = TaskLimits.of(task.spec(), draft.config, draft.election.isPresent());
     return next.advancedUntil(TaskSlot.Running.extended(limit, draft.now));
+  }
+
+  /**
+   * In a primary's restart, {@code primary_start_timeout} counts from the beginning of the start.
+   */
+  private static MonoTime deadline(Draft draft, TaskSlot.Running task, TaskStage stage) {
+    return stage.kind() == TaskStage.Kind.POINT_OF_NO_RETURN
+            && !task.pastNoReturn()
+            && task.spec() instanceof TaskSpec.Restart restart
+            && restart.timeout().isEmpty()
+        ? MonoTime.earlier(task.deadline(), draft.now.plus(TaskLimits.ofPrimaryStart(draft.config)))
+        : task.deadline();
   }
 
   private static void finish(Draft draft, TaskSlot.Running task, Outcome outcome) {

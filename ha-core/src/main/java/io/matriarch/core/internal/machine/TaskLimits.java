@@ -3,7 +3,9 @@ package io.matriarch.core.internal.machine;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.policy.TaskFacts;
+import io.matriarch.core.internal.state.LeaseTimes;
 import java.time.Duration;
+import java.util.Optional;
 
 /** How long each kind of task may take before it is ended, unless it reports progress. */
 final class TaskLimits {
@@ -17,14 +19,21 @@ final class TaskLimits {
 
   private TaskLimits() {}
 
+  static Duration ofPrimaryStart(ClusterConfig config) {
+    return LeaseTimes.longer(config.failover().primaryStartTimeout(), SHORTEST_START);
+  }
+
+  /** A short {@code primary_start_timeout} cuts neither the stop short nor a replica's start. */
+  static Duration ofRestart(Optional<Duration> timeout, ClusterConfig config) {
+    return timeout.orElse(LeaseTimes.longer(ofPrimaryStart(config), ORDERLY_STOP));
+  }
+
   static Duration of(TaskSpec spec, ClusterConfig config, boolean stateless) {
     if (spec instanceof TaskSpec.Start start) {
-      Duration given = config.failover().primaryStartTimeout();
-      Duration asPrimary = given.compareTo(SHORTEST_START) < 0 ? SHORTEST_START : given;
-      return start.makesPrimary() ? asPrimary : RECOVERING;
+      return start.makesPrimary() ? ofPrimaryStart(config) : RECOVERING;
     }
     if (spec instanceof TaskSpec.Restart restart) {
-      return restart.limit().compareTo(SHORTEST_START) < 0 ? SHORTEST_START : restart.limit();
+      return LeaseTimes.longer(ofRestart(restart.timeout(), config), SHORTEST_START);
     }
     if (spec instanceof TaskSpec.Stop) {
       return stateless ? config.timing().ttl() : ORDERLY_STOP;

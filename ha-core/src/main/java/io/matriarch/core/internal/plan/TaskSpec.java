@@ -73,9 +73,9 @@ public sealed interface TaskSpec {
   /**
    * Stop and start again as what it is.
    *
-   * @param limit how long it may take
+   * @param timeout the operator's limit for the stop and the start together
    */
-  record Restart(StartRequest request, Duration limit) implements TaskSpec {
+  record Restart(StartRequest request, Optional<Duration> timeout) implements TaskSpec {
     @Override
     public String label() {
       return "restart";

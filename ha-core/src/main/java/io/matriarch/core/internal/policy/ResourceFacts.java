@@ -108,7 +108,7 @@ public final class ResourceFacts implements FactFinder {
   public static boolean followsLeader(Situation s) {
     Optional<ResourceReport> report = s.report();
     if (s.state().settings().tags().nostream()) {
-      return s.source().isPresent() && report.isPresent();
+      return s.source().isPresent() && report.filter(r -> r.sourceAddress().isEmpty()).isPresent();
     }
     return s.source().isPresent()
         && s.upstream()

@@ -154,7 +154,9 @@ public final class TaskFacts implements FactFinder {
       return false;
     }
     if (task.spec() instanceof TaskSpec.Restart restart) {
-      return s.reached(task.startedAt().plus(LeaseTimes.longer(restart.limit(), SHORTEST_START)));
+      Duration limit =
+          restart.timeout().orElse(s.state().config().failover().primaryStartTimeout());
+      return s.reached(task.startedAt().plus(LeaseTimes.longer(limit, SHORTEST_START)));
     }
     return task.spec() instanceof TaskSpec.Start
         && s.reached(task.startedAt().plus(SHORTEST_START));

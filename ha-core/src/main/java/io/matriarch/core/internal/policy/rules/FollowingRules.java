@@ -14,6 +14,7 @@ import io.matriarch.core.internal.policy.Rule;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.resource.FollowRequest;
 import java.util.List;
+import java.util.Optional;
 
 /** 800: another node leads and the resource runs as a replica. */
 final class FollowingRules {
@@ -64,14 +65,7 @@ final class FollowingRules {
           row("800.40", "Reinitialize, and keep the old data until it is done")
               .when(Fact.DIVERGED)
               .then(RecoveryRules::rebuild),
-          row("800.50", "Follow the leader")
-              .unless(Fact.FOLLOWS_LEADER)
-              .then(
-                  s ->
-                      Plan.of(
-                          NONE,
-                          new Intent.Run(new TaskSpec.Follow(s.followRequest())),
-                          "following new leader (" + s.leaderName() + ")" + through(s))),
+          row("800.50", "Follow the leader").unless(Fact.FOLLOWS_LEADER).then(s -> follow(s, "")),
           row("800.55", "The leader is back: connect now, not when the server next tries")
               .when(Fact.SOURCE_RETURNED)
               .then(
@@ -101,6 +95,20 @@ final class FollowingRules {
                               + "), a secondary, and following a leader ("
                               + s.leaderName()
                               + ")")));
+
+  /** A member with the tag {@code nostream} follows the leader through the archive alone. */
+  static Plan follow(Situation s, String prefix) {
+    if (s.state().settings().tags().nostream()) {
+      return Plan.of(
+          NONE,
+          new Intent.Run(new TaskSpec.Detach(s.state().config().text(), Optional.empty())),
+          prefix + "ending the stream: I have the tag nostream");
+    }
+    return Plan.of(
+        NONE,
+        new Intent.Run(new TaskSpec.Follow(s.followRequest())),
+        prefix + "following new leader (" + s.leaderName() + ")" + through(s));
+  }
 
   static Plan inFailsafe(Situation s) {
     ReplicationSource leader = Upstream.inFailsafe(s).orElseThrow();

@@ -75,16 +75,15 @@ final class OrderRules {
     boolean stuck = s.report().filter(ResourceReport::restartNeeded).isPresent();
     return Plan.of(
         KEEP,
-        new Intent.Run(new TaskSpec.Restart(start, limit(s))),
+        new Intent.Run(new TaskSpec.Restart(start, timeout(s))),
         stuck ? "restarting, since it gets no further as it runs" : "restarting as requested");
   }
 
-  private static Duration limit(Situation s) {
+  private static Optional<Duration> timeout(Situation s) {
     return s.state()
         .requests()
         .restart()
         .map(RestartOrder::conditions)
-        .flatMap(conditions -> conditions.timeout())
-        .orElse(s.state().config().failover().primaryStartTimeout());
+        .flatMap(conditions -> conditions.timeout());
   }
 }

@@ -140,12 +140,7 @@ final class PauseRules {
           row("900.55", "Follow the present leader")
               .when(Fact.SOURCE_KNOWN, Fact.RUNNING, Fact.DIVERGENCE_KNOWN)
               .unless(Fact.PRIMARY, Fact.FOLLOWS_LEADER, Fact.DIVERGED, Fact.REALIGN_FAILED)
-              .then(
-                  s ->
-                      Plan.of(
-                          NONE,
-                          new Intent.Run(new TaskSpec.Follow(s.followRequest())),
-                          "PAUSE: following new leader (" + s.leaderName() + ")")),
+              .then(s -> FollowingRules.follow(s, "PAUSE: ")),
           row("900.90", "Nothing to do")
               .then(
                   s ->
