@@ -16,6 +16,8 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
 
 /** Runs seeds from the command line; see {@link SimOptions}. */
 public final class SimMain {
@@ -57,10 +59,16 @@ public final class SimMain {
   private static int campaign(SimOptions options) throws IOException {
     Report report =
         new Campaign(HaMachine::standard, options.threads(), options.failures())
-            .run(options.firstSeed(), options.endSeed(), options.budget());
+            .withElectionEvery(4)
+            .run(options.firstSeed(), options.endSeed(), options.budget(), System.out::println);
     System.out.print(report.text() + "\n" + report.pairs() + "\n");
     CaseKeeper keeper = new CaseKeeper(options.cases(), HaMachine::standard);
+    // Shrinking takes a minute, so only the first finding of each invariant gets it.
+    Set<String> shown = new HashSet<>();
     for (RunResult failed : report.failed()) {
+      if (!shown.add(failed.violation().orElseThrow().invariant())) {
+        continue;
+      }
       System.out.print(Report.failure(aloud(failed.seed()), options.lines(SOME_LINES)));
       tellOf(keeper.keep(failed));
     }
@@ -68,6 +76,9 @@ public final class SimMain {
       System.out.print(Report.trace(aloud(options.firstSeed()), options.lines(0)));
     }
     for (ElectionRun.Result failed : report.failedElections()) {
+      if (!shown.add("election " + failed.violation().orElseThrow().invariant())) {
+        continue;
+      }
       ElectionRun.Result again = ElectionRun.aloud(failed.seed(), HaMachine.standard());
       System.out.print(Report.failure(again, options.lines(SOME_LINES)));
       tellOf(keeper.keep(failed));

@@ -21,7 +21,7 @@ final class SimOptions {
   private long endSeed = Long.MAX_VALUE;
   private Duration budget = NO_END;
   private int threads = Runtime.getRuntime().availableProcessors();
-  private int failures = 1;
+  private int failures = 100;
   private int wantedLines = -1;
   private Path cases = Path.of("target", "simulator");
   private Optional<Path> replayed = Optional.empty();

@@ -32,7 +32,9 @@ class ElectionSimTest {
   /** {@code -Drounds.seeds=N} tries more. */
   @Test
   void idleElectionsKeepAllPromisesUnderAllTroubles() {
-    for (long seed = 1; seed <= Long.getLong("rounds.seeds", 30); seed++) {
+    for (long seed = 1;
+        seed <= Long.getLong("rounds.seeds", Boolean.getBoolean("long") ? 30 : 10);
+        seed++) {
       assertThat(
               ElectionRun.withRounds(seed, ElectionSwarm.of(seed), HaMachine.standard())
                   .violation())

@@ -32,17 +32,19 @@ class OnlySwitchoversTest {
           Fault.REINITIALIZE,
           Fault.SECOND_THOUGHTS);
 
+  private static final int SEEDS = Boolean.getBoolean("long") ? 25 : 10;
+
   @Test
   void nothingThatWasAcknowledgedIsLost() {
     long moves = 0;
-    for (long seed = 1; seed <= 25; seed++) {
+    for (long seed = 1; seed <= SEEDS; seed++) {
       RunResult run = SeedRun.of(seed, swarm(seed), HaMachine.standard());
 
       assertThat(run.violation()).as("seed %d", seed).isEmpty();
       assertThat(run.lost()).as("commits that seed %d lost", seed).isZero();
       moves += run.trace().stream().filter(line -> line.text().startsWith("PROMOTED ")).count();
     }
-    assertThat(moves).as("switchovers that came about").isGreaterThan(40);
+    assertThat(moves).as("switchovers that came about").isGreaterThan(SEEDS * 8 / 5);
   }
 
   private static Swarm swarm(long seed) {

@@ -38,7 +38,15 @@ class SimSmokeTest {
     assertThat(report.failedElections().stream().map(SimSmokeTest::story).toList()).isEmpty();
     assertThat(report.clusters().runs()).isEqualTo(SEEDS);
     assertThat(report.clusterHours()).isPositive();
-    assertThat(List.of(Invariant.S20, Invariant.S21, Invariant.S22, Invariant.L2, Invariant.L6))
+    assertThat(
+            List.of(
+                Invariant.S20,
+                Invariant.S21,
+                Invariant.S22,
+                Invariant.S23,
+                Invariant.L8,
+                Invariant.L2,
+                Invariant.L6))
         .allMatch(invariant -> report.counts().armedSeconds(invariant) > 0);
     assertThat(report.elections().elections()).isPositive();
   }

@@ -27,6 +27,9 @@ public interface Checker {
   /** The node's host is about to fail. */
   default void crashing(SimNode node) {}
 
+  /** The site is about to fail or to be cut off. */
+  default void losingSite(String site) {}
+
   /** An agent began to run, or goes on after a pause. */
   default void awake(SimNode node) {}
 

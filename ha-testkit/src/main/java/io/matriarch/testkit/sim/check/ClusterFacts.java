@@ -18,7 +18,6 @@ import io.matriarch.testkit.sim.postgres.CopyTools;
 import io.matriarch.testkit.sim.postgres.SimPostgres;
 import io.matriarch.testkit.sim.store.SimStore;
 import io.matriarch.testkit.sim.world.World;
-import io.matriarch.testkit.store.StoreFlavour;
 import io.matriarch.testkit.store.StoreImage;
 import io.matriarch.testkit.store.StoreKeys;
 import java.time.Duration;
@@ -91,9 +90,8 @@ public final class ClusterFacts implements Checker {
     return nodes.stream().flatMap(node -> node.status().stream()).map(PeerStatus::of).toList();
   }
 
-  /** A read can miss the last writes, which is a fault of the store. */
-  boolean readsLag() {
-    return store.flavour() == StoreFlavour.OBSERVED;
+  long missedRequests() {
+    return store.missedRequests();
   }
 
   private String text(String key) {
@@ -167,6 +165,10 @@ public final class ClusterFacts implements Checker {
   /** The node has been a listed member with a running agent and server for that long. */
   boolean answers(SimNode node, Duration span) {
     return world.nanos() - silentAt[node.index()] >= span.toNanos();
+  }
+
+  boolean reachesStore(SimNode node) {
+    return store.reachableFrom(node.index());
   }
 
   /** The link between both has been whole for that long. */

@@ -5,10 +5,18 @@ import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.peer.PeerStatus;
 import java.util.List;
+import java.util.Map;
 
 /** What {@code check} asks. A planted machine that implements this interface is asked instead. */
-@FunctionalInterface
 public interface Forecaster {
   /** As {@link Succession#of}. */
-  Succession forecast(ClusterView view, ClusterConfig config, List<PeerStatus> answers);
+  default Succession forecast(ClusterView view, ClusterConfig config, List<PeerStatus> answers) {
+    return Succession.of(view, config, answers);
+  }
+
+  /** As {@link Succession#ofSites}. */
+  default Map<String, Succession.Loss> ofSites(
+      ClusterView view, ClusterConfig config, List<PeerStatus> answers) {
+    return Succession.ofSites(view, config, answers);
+  }
 }

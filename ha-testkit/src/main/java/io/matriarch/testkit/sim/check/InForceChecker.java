@@ -1,6 +1,7 @@
 package io.matriarch.testkit.sim.check;
 
 import io.matriarch.core.api.FastFailover;
+import io.matriarch.core.api.Succession;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.model.Term;
@@ -20,6 +21,14 @@ public final class InForceChecker implements Checker {
   private static final Set<Fault> NOTICED =
       EnumSet.of(
           Fault.NODE_CRASH,
+          Fault.SITE_LOST,
+          Fault.SITE_CUT_OFF,
+          Fault.SITE_SWITCHOVER,
+          Fault.CROSS_SITE_CHANGED,
+          Fault.SYNC_COUNT_CHANGED,
+          Fault.CLONEFROM,
+          Fault.NOLOADBALANCE,
+          Fault.SYNC_PRIORITY,
           Fault.AGENT_CRASH,
           Fault.SERVER_CRASH,
           Fault.SHUTDOWN,
@@ -50,6 +59,9 @@ public final class InForceChecker implements Checker {
   private ClusterConfig config = ClusterConfig.DEFAULT;
   private long secondsLeft = -1;
 
+  /** After the loss of a site, whether {@code check} had promised a fast failover from it. */
+  private Optional<Boolean> promised = Optional.empty();
+
   public InForceChecker(
       Findings findings,
       ClusterFacts facts,
@@ -69,6 +81,15 @@ public final class InForceChecker implements Checker {
   }
 
   @Override
+  public void losingSite(String site) {
+    Succession.Loss said =
+        inForceSeconds > 0
+            ? Succession.ofSites(facts.view(), facts.config(), facts.statuses()).get(site)
+            : null;
+    promised = Optional.of(said != null && said.leaderLost() && said.fastFailover());
+  }
+
+  @Override
   public void secondPassed() {
     long changed = unrest.changes() - changes;
     changes += changed;
@@ -82,7 +103,9 @@ public final class InForceChecker implements Checker {
       findings.second(Invariant.L5, ready);
     }
     if (changed > 0) {
-      boolean armed = ready && changed == 1 && leader.filter(this::hasVanished).isPresent();
+      boolean armed =
+          ready && changed == 1 && promised.orElse(leader.filter(this::hasVanished).isPresent());
+      promised = Optional.empty();
       secondsLeft =
           armed ? PROMISED_LENGTHS * config.failover().peerLease().orElseThrow().toSeconds() : -1;
     } else if (secondsLeft >= 0 && secondsLeft-- == 0) {

@@ -33,6 +33,19 @@ public final class LivenessChecker implements Checker {
           Fault.ROLLING_RESTART,
           Fault.MEMBER_REPLACED,
           Fault.NODE_CRASH,
+          Fault.SITE_CUT_OFF,
+          Fault.CUT_OFF,
+          Fault.STORE_CUT,
+          Fault.STORE_OUTAGE,
+          Fault.AGENT_CRASH,
+          Fault.AGENT_PAUSE,
+          Fault.WRONG_ADDRESS,
+          Fault.LATE_LEASH,
+          Fault.SECOND_THOUGHTS,
+          Fault.SITE_LOST,
+          Fault.SITE_ISOLATED,
+          Fault.SITE_SWITCHOVER,
+          Fault.CROSS_SITE_CHANGED,
           Fault.SERVER_CRASH,
           Fault.FROZEN_SERVER,
           Fault.SHUTDOWN,
@@ -149,7 +162,7 @@ public final class LivenessChecker implements Checker {
   }
 
   private boolean fit(SimNode node) {
-    if (!facts.answers(node, SECOND) || !mayLead(node) || !failsafeAllows(node)) {
+    if (!hears(node, node) || !mayLead(node) || !failsafeAllows(node)) {
       return false;
     }
     Wal own = node.server().wal().orElseThrow();
@@ -229,7 +242,9 @@ public final class LivenessChecker implements Checker {
   }
 
   private boolean hears(SimNode node, SimNode other) {
-    return facts.answers(other, SECOND) && facts.linked(node, other, SECOND);
+    return facts.answers(other, SECOND)
+        && facts.reachesStore(other)
+        && facts.linked(node, other, SECOND);
   }
 
   static boolean proves(Sync sync, Wal fetched, Stream<SimNode> heard) {

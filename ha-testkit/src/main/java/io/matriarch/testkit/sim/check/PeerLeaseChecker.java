@@ -2,6 +2,7 @@ package io.matriarch.testkit.sim.check;
 
 import io.matriarch.core.model.Term;
 import io.matriarch.testkit.sim.fault.Fault;
+import io.matriarch.testkit.sim.node.Agent;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.node.SimSuspender;
 import io.matriarch.testkit.sim.world.World;
@@ -28,11 +29,16 @@ public final class PeerLeaseChecker implements Checker {
               Fault.WATCHDOG_DEAF,
               Fault.DATA_AWAY,
               Fault.CUT_OFF,
+              Fault.SITE_CUT_OFF,
               Fault.DEAF,
               Fault.STORE_CUT,
               Fault.STORE_OUTAGE,
               Fault.SLOW_STORE,
               Fault.LOST_ANSWERS));
+
+  /** Whether one of the others still troubles a node can be seen on the node and its links. */
+  private static final Set<Fault> VISIBLE =
+      EnumSet.complementOf(EnumSet.of(Fault.WATCHDOG_DEAF, Fault.SLOW_STORE, Fault.LOST_ANSWERS));
 
   private static final int SECONDS = 5;
 
@@ -43,6 +49,7 @@ public final class PeerLeaseChecker implements Checker {
   private final long[] replacedInstance;
   private final long[] excusedUntil;
   private final int[] suspendedFor;
+  private final int[] soundFor;
 
   public PeerLeaseChecker(World world, Findings findings, ClusterFacts facts, RecentFaults unrest) {
     this.world = world;
@@ -52,6 +59,7 @@ public final class PeerLeaseChecker implements Checker {
     this.replacedInstance = new long[facts.nodes().size()];
     this.excusedUntil = new long[facts.nodes().size()];
     this.suspendedFor = new int[facts.nodes().size()];
+    this.soundFor = new int[facts.nodes().size()];
   }
 
   @Override
@@ -94,11 +102,20 @@ public final class PeerLeaseChecker implements Checker {
   public void secondPassed() {
     for (SimNode node : facts.nodes()) {
       boolean needless = node.server().suspended() && unrest.onlyOf(HARMLESS);
+      boolean sound =
+          node.server().suspended()
+              && unrest.onlyOf(VISIBLE)
+              && node.agent().filter(Agent::running).isPresent()
+              && node.server().accessible()
+              && facts.reachesStore(node);
       if (node.server().suspended()) {
-        findings.second(Invariant.L4, needless);
+        findings.second(Invariant.L4, needless || sound);
       }
+      soundFor[node.index()] = sound ? soundFor[node.index()] + 1 : 0;
+      // A call from before the end of a fault may first have to time out.
+      long afterFault = SECONDS + 2 * facts.config().timing().retryTimeout().toSeconds();
       suspendedFor[node.index()] = needless ? suspendedFor[node.index()] + 1 : 0;
-      if (suspendedFor[node.index()] > SECONDS) {
+      if (suspendedFor[node.index()] > SECONDS || soundFor[node.index()] > afterFault) {
         findings.violated(Invariant.L4, node + " stays suspended without cause");
       }
     }

@@ -41,6 +41,9 @@ public final class ProofChecker implements Checker {
       return;
     }
     for (TaskEffect.Start start : Orders.of(step, TaskEffect.Start.class)) {
+      if (start.spec() instanceof TaskSpec.Promote && !sync.leader().equals(node.name().value())) {
+        findings.violated(Invariant.S19, node + " is promoted, and the store says " + sync);
+      }
       if (start.spec() instanceof TaskSpec.Reinitialize
           && node.server().hasWholeCopy()
           && SyncChecker.isTheListedCopy(node, sync)) {
@@ -93,6 +96,13 @@ public final class ProofChecker implements Checker {
                             !member.tags().nosync()
                                 && !member.tags().nostream()
                                 && member.tags().replicatefrom().isEmpty())
+                    .filter(
+                        member ->
+                            step.next()
+                                .config()
+                                .synchronous()
+                                .crossSite()
+                                .admits(step.next().settings().site(), member.site()))
                     .map(MemberRecord::name)
                     .anyMatch(name -> seen.confirmed().containsKey(name.value())));
   }

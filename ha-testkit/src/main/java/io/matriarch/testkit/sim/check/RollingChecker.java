@@ -1,10 +1,5 @@
 package io.matriarch.testkit.sim.check;
 
-import io.matriarch.core.api.Succession;
-import io.matriarch.core.internal.effect.TaskEffect;
-import io.matriarch.core.internal.event.Event;
-import io.matriarch.core.internal.machine.Step;
-import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.rolling.Run;
 import io.matriarch.testkit.sim.fault.Fault;
 import io.matriarch.testkit.sim.node.SimNode;
@@ -38,10 +33,10 @@ public final class RollingChecker implements Checker {
   private final RecentFaults unrest;
   private List<Long> instances = List.of();
   private Optional<Wal> lastCommit = Optional.empty();
+  private long missedRequests;
   private boolean running;
   private boolean calm;
   private boolean onlyLag;
-  private boolean timedOut;
 
   public RollingChecker(Findings findings, ClusterFacts facts, RecentFaults unrest) {
     this.findings = findings;
@@ -58,7 +53,8 @@ public final class RollingChecker implements Checker {
               && facts.nodes().stream()
                   .allMatch(node -> facts.answers(node, Duration.ofSeconds(5)));
       onlyLag = calm;
-      timedOut = false;
+      missedRequests = facts.missedRequests();
+
       lastCommit = Optional.empty();
     }
     running = run.state() == Run.State.RUNNING;
@@ -67,27 +63,11 @@ public final class RollingChecker implements Checker {
       succeeded();
     } else if (!running
         && calm
-        && !facts.readsLag()
-        && !hasOneStandbyInStrictMode()
-        && !findings.excuses(Invariant.S22, Exemption.RESTART_TIMED_OUT, timedOut)) {
+        && missedRequests == facts.missedRequests()
+        && !hasOneStandbyInStrictMode()) {
+
       findings.violated(
           Invariant.S22, "the rolling restart fails without a fault: " + run.message());
-    }
-  }
-
-  @Override
-  public void stepped(SimNode node, Event event, Step step) {
-    if (running && Orders.include(step, TaskEffect.Cancel.class)) {
-      Duration limit = facts.config().failover().primaryStartTimeout();
-      timedOut |=
-          step.next()
-              .tasks()
-              .running()
-              .filter(
-                  task ->
-                      task.spec() instanceof TaskSpec.Restart
-                          && node.clock().now().hasReached(task.startedAt().plus(limit)))
-              .isPresent();
     }
   }
 
@@ -110,17 +90,41 @@ public final class RollingChecker implements Checker {
             node ->
                 !node.tags().nosync()
                     && !node.tags().nostream()
-                    && node.tags().replicatefrom().isEmpty());
+                    && node.tags().replicatefrom().isEmpty())
+        .filter(
+            node ->
+                facts
+                    .config()
+                    .synchronous()
+                    .crossSite()
+                    .admits(facts.leader().flatMap(SimNode::site), node.site()));
+  }
+
+  /** A replica that may lead streams, and enough listed copies run to elect it. */
+  private boolean hasCandidate() {
+    List<SimNode> replicas =
+        facts.nodes().stream()
+            .filter(node -> !facts.holdsLock(node) && node.server().phase() == ServerPhase.RUNNING)
+            .toList();
+    return replicas.stream()
+            .anyMatch(node -> node.server().streaming() && !node.tags().nofailover())
+        && (!facts.synchronous()
+            || facts
+                .sync()
+                .filter(
+                    sync ->
+                        replicas.stream()
+                                .filter(node -> SyncChecker.isTheListedCopy(node, sync))
+                                .count()
+                            > sync.quorum())
+                .isPresent());
   }
 
   private void succeeded() {
-    if (unrest.onlyOf(CALM) && plainReplicas().anyMatch(node -> !node.tags().nofailover())) {
-      Succession next = Succession.of(facts.view(), facts.config(), facts.statuses());
-      if (next.winners().isEmpty()) {
-        findings.violated(
-            Invariant.S22,
-            "the rolling restart leaves no member that can take over: " + next.objections());
-      }
+    if (unrest.onlyOf(CALM)
+        && plainReplicas().anyMatch(node -> !node.tags().nofailover())
+        && !hasCandidate()) {
+      findings.violated(Invariant.S22, "the rolling restart leaves no member that can take over");
     }
     for (SimNode node : facts.nodes()) {
       if (calm && node.server().instance() == instances.get(node.index())) {

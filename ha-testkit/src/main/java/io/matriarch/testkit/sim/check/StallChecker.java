@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.check;
 
+import io.matriarch.testkit.sim.node.Agent;
 import io.matriarch.testkit.sim.node.SimNode;
 import java.time.Duration;
 import java.util.Optional;
@@ -36,8 +37,33 @@ public final class StallChecker implements Checker {
     }
   }
 
-  /** Every other node is gone, or streams and keeps up. */
   private boolean waitsInVain(SimNode leader) {
+    return facts.reachesStore(leader)
+        && leader.agent().filter(Agent::running).isPresent()
+        && (tooFewAreLeft(leader) || allOthersKeepUp(leader));
+  }
+
+  /** The standbys that it waits for and still reaches cannot confirm a commit. */
+  private boolean tooFewAreLeft(SimNode leader) {
+    return !leader.server().halted()
+        && leader
+            .server()
+            .standbys()
+            .filter(
+                order ->
+                    facts.nodes().stream()
+                            .filter(
+                                other ->
+                                    order.names().contains(other.name().value())
+                                        && other.up()
+                                        && facts.linked(leader, other, Duration.ofSeconds(1)))
+                            .count()
+                        < order.count())
+            .isPresent();
+  }
+
+  /** Every other node is gone, or streams and keeps up. */
+  private boolean allOthersKeepUp(SimNode leader) {
     return facts.nodes().stream()
         .filter(other -> other.index() != leader.index() && other.up())
         .allMatch(

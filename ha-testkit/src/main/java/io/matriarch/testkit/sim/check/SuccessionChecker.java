@@ -20,7 +20,7 @@ import java.util.Set;
  */
 public final class SuccessionChecker implements Checker {
   /** These may last through the quiet time, or have ended just before it. */
-  private static final Set<Fault> STEADY =
+  static final Set<Fault> STEADY =
       Fault.tagsAnd(
           Fault.NODE_CRASH,
           Fault.SERVER_CRASH,
@@ -37,6 +37,9 @@ public final class SuccessionChecker implements Checker {
           Fault.REINITIALIZE,
           Fault.SYNC_MODE_CHANGED,
           Fault.SYNC_COUNT_CHANGED,
+          Fault.SITE_LOST,
+          Fault.SITE_SWITCHOVER,
+          Fault.CROSS_SITE_CHANGED,
           Fault.PAUSE);
 
   private static final Duration QUIET = Duration.ofSeconds(15);
@@ -114,17 +117,21 @@ public final class SuccessionChecker implements Checker {
   }
 
   private boolean isSettled(SimNode node) {
-    return facts.answers(node, QUIET)
-        && node.agent()
-            .map(Agent::state)
-            .filter(
-                state ->
-                    state.tasks().running().isEmpty()
-                        && !state.requests().shutdownRequested()
-                        && state.requests().restart().isEmpty()
-                        && state.requests().scheduledRestart().isEmpty()
-                        && state.requests().rebuild().isEmpty())
-            .isPresent();
+    return facts.answers(node, QUIET) && isIdle(node);
+  }
+
+  /** Its agent has no task, and was asked for none. */
+  static boolean isIdle(SimNode node) {
+    return node.agent()
+        .map(Agent::state)
+        .filter(
+            state ->
+                state.tasks().running().isEmpty()
+                    && !state.requests().shutdownRequested()
+                    && state.requests().restart().isEmpty()
+                    && state.requests().scheduledRestart().isEmpty()
+                    && state.requests().rebuild().isEmpty())
+        .isPresent();
   }
 
   private Loss ask(SimNode leader) {
@@ -195,7 +202,7 @@ public final class SuccessionChecker implements Checker {
     return Optional.empty();
   }
 
-  private static boolean saysTheSame(StoreImage one, StoreImage other) {
+  static boolean saysTheSame(StoreImage one, StoreImage other) {
     return one.status().equals(other.status()) && one.documents().equals(other.documents());
   }
 }

@@ -1,18 +1,24 @@
 package io.matriarch.testkit.sim.check;
 
+import io.matriarch.core.internal.effect.Effect;
 import io.matriarch.core.internal.effect.LeaseEffect;
+import io.matriarch.core.internal.effect.ResourceEffect;
+import io.matriarch.core.internal.effect.TaskEffect;
 import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.event.PeerEvent;
 import io.matriarch.core.internal.machine.Step;
+import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.peer.PeerStatus;
+import io.matriarch.testkit.sim.fault.Fault;
 import io.matriarch.testkit.sim.node.SimNode;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -23,16 +29,32 @@ import java.util.TreeMap;
  * successor, it is that one.
  */
 public final class SwitchoverChecker implements Checker {
-  private static final Set<String> HANDED_OVER = Set.of("150.20", "200.02", "500.01");
 
   /** A round of questions, and how long its answers are used. */
   private static final Duration FRESH = Situation.LONGEST_SURVEY_LIFE.plusSeconds(3);
 
+  private static final Set<Fault> NO_REASON_TO_GIVE_UP =
+      Fault.tagsAnd(
+          Fault.SWITCHOVER,
+          Fault.SITE_SWITCHOVER,
+          Fault.ROLLING_RESTART,
+          Fault.STALLED_STREAM,
+          Fault.SLOW_STREAM,
+          Fault.SLOW_FLUSH,
+          Fault.SLOW_REPLAY,
+          Fault.PARTITION,
+          Fault.NODE_CRASH);
+
   private final Findings findings;
+  private final RecentFaults unrest;
   private final Answers answers = new Answers();
   private final Map<Integer, Position> ends = new TreeMap<>();
 
-  public SwitchoverChecker(Findings findings) {
+  /** By node, the process of the primary that was last stopped for a switchover. */
+  private final Map<Integer, Long> stoppedToHandOver = new TreeMap<>();
+
+  public SwitchoverChecker(Findings findings, RecentFaults unrest) {
+    this.unrest = unrest;
     this.findings = findings;
   }
 
@@ -41,6 +63,7 @@ public final class SwitchoverChecker implements Checker {
   public void awake(SimNode node) {
     if (node.agent().filter(agent -> agent.state().decision().isEmpty()).isPresent()) {
       answers.forget(node);
+      stoppedToHandOver.remove(node.index());
     }
   }
 
@@ -51,15 +74,37 @@ public final class SwitchoverChecker implements Checker {
     }
     // What was written stays what a successor must have, should the data be lost meanwhile.
     node.server().wal().ifPresent(wal -> ends.put(node.index(), wal.position()));
-    boolean hands =
-        Orders.include(step, LeaseEffect.Release.class)
-            && step.next()
-                .decision()
-                .filter(made -> HANDED_OVER.contains(made.rule().id()))
-                .isPresent();
-    if (hands && successor(node, step).isEmpty()) {
+    for (Effect effect : step.effects()) {
+      if (effect instanceof TaskEffect.Start start
+          && start.spec() instanceof TaskSpec.Stop stop
+          && stop.handingOver()) {
+        stoppedToHandOver.put(node.index(), node.server().instance());
+      } else if (effect instanceof TaskEffect.Start || effect instanceof ResourceEffect.Fence) {
+        stoppedToHandOver.remove(node.index());
+      }
+    }
+    if (Orders.include(step, LeaseEffect.Release.class)
+        && handsOver(node, step)
+        && successor(node, step).isEmpty()) {
       findings.violated(Invariant.S11, node + " hands the lead over to nobody who has everything");
     }
+  }
+
+  /**
+   * The node says so; or it gives the lock up after a clean stop for a switchover, and has no other
+   * reason.
+   */
+  private boolean handsOver(SimNode node, Step step) {
+    boolean stopped =
+        Objects.equals(stoppedToHandOver.remove(node.index()), node.server().instance())
+            && node.server().shutDown();
+    return (stopped
+            && unrest.onlyOf(NO_REASON_TO_GIVE_UP)
+            && !step.next().requests().shutdownRequested())
+        || step.next()
+            .decision()
+            .filter(made -> made.plan().reason().contains("handed over"))
+            .isPresent();
   }
 
   /** Answers to a later round may have come before it, and tell of a later time. */

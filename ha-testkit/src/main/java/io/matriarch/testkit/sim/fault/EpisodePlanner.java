@@ -53,9 +53,9 @@ final class EpisodePlanner {
           Fault.SYNC_COUNT_CHANGED);
   private static final List<Fault> CHANGES_OF_SITES =
       List.of(
-          Fault.SITE_LOST,
-          Fault.SITE_LOST,
-          Fault.SITE_PROMOTED,
+          Fault.CLUSTER_LOST,
+          Fault.CLUSTER_LOST,
+          Fault.CLUSTER_PROMOTED,
           Fault.REMOTE_FAILOVER,
           Fault.REMOTE_CUT);
   static final List<Fault> BLOWS =
@@ -159,7 +159,7 @@ final class EpisodePlanner {
     }
     return switch (fault) {
       case SWITCHOVER -> Moment.SWITCHOVER;
-      case DISK_RESTORED, SERVER_CRASH, SITE_LOST -> Moment.REJOIN;
+      case DISK_RESTORED, SERVER_CRASH, CLUSTER_LOST -> Moment.REJOIN;
       default -> dice.chance(0.7) ? Moment.SET_CHANGE : Moment.REJOIN;
     };
   }

@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.fault;
 
+import io.matriarch.core.config.SynchronousReplication.CrossSite;
 import io.matriarch.testkit.sim.net.SimNetwork;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.RemoteSite;
@@ -253,14 +254,14 @@ public enum Fault {
       180,
       (field, node) -> field.changeSynchronousCount(true),
       (field, node) -> field.changeSynchronousCount(false)),
-  /** The site is lost and the remote one promoted; at the end an operator demotes the cluster. */
-  SITE_LOST(
+  /** All hosts fail and the remote site is promoted; at the end an operator demotes the cluster. */
+  CLUSTER_LOST(
       30,
       180,
-      (field, node) -> Operator.loseSite(field),
+      (field, node) -> Operator.loseCluster(field),
       (field, node) -> Operator.demoteCluster(field)),
   /** An operator promotes the standby cluster. */
-  SITE_PROMOTED(
+  CLUSTER_PROMOTED(
       1, 1, (field, node) -> field.configure("standby_cluster", Optional.empty()), Fault::nothing),
   /** The remote site fails over and loses WAL. */
   REMOTE_FAILOVER(1, 1, (field, node) -> field.remote().failOver(), Fault::nothing),
@@ -343,7 +344,42 @@ public enum Fault {
       "replicatefrom", (field, node) -> field.nodes().get(field.next(node)).name().value()),
   CLONEFROM("clonefrom", (field, node) -> true),
   NOSTREAM("nostream", (field, node) -> true),
-  NOLOADBALANCE("noloadbalance", (field, node) -> true);
+  NOLOADBALANCE("noloadbalance", (field, node) -> true),
+  /** All hosts of the node's site fail. */
+  SITE_LOST(
+      3,
+      120,
+      (field, node) -> {
+        field.losingSite(node);
+        field.siteOf(node).forEach(SimNode::crash);
+      },
+      (field, node) -> field.siteOf(node).forEach(SimNode::boot)),
+  /** The hosts of the node's site reach only each other. */
+  SITE_CUT_OFF(
+      1,
+      120,
+      (field, node) -> {
+        field.losingSite(node);
+        field.cutSite(node, true, true);
+      },
+      (field, node) -> field.cutSite(node, true, false)),
+  /** The hosts of the node's site reach each other and the store. */
+  SITE_ISOLATED(
+      1,
+      120,
+      (field, node) -> field.cutSite(node, false, true),
+      (field, node) -> field.cutSite(node, false, false)),
+  /** An operator asks for a switchover to the node's site. */
+  SITE_SWITCHOVER(1, 1, Operator::switchOverToSite, Fault::nothing),
+  /** An operator changes {@code synchronous_cross_site}; the node chooses the value. */
+  CROSS_SITE_CHANGED(
+      10,
+      120,
+      (field, node) ->
+          field.configure(
+              "synchronous_cross_site",
+              Optional.of("\"" + CrossSite.values()[1 + node.index()].text() + "\"")),
+      (field, node) -> field.configure("synchronous_cross_site", Optional.empty()));
 
   private final Duration least;
   private final Duration most;
@@ -380,9 +416,9 @@ public enum Fault {
   private static void nothing(FaultTargets field, SimNode node) {}
 
   /** Whether it concerns the remote site, so that the nodes must be able to follow one. */
-  public boolean ofSites() {
-    return this == SITE_LOST
-        || this == SITE_PROMOTED
+  public boolean ofRemoteCluster() {
+    return this == CLUSTER_LOST
+        || this == CLUSTER_PROMOTED
         || this == REMOTE_FAILOVER
         || this == REMOTE_CUT;
   }

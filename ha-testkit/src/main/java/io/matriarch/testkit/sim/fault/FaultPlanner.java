@@ -21,7 +21,7 @@ public final class FaultPlanner {
     for (Fault fault : Fault.values()) {
       Dice dice = Dice.of(seed, fault.name(), "plan");
       if (!dice.chance(KIND_IS_OFF)
-          && !fault.ofSites()
+          && !fault.ofRemoteCluster()
           && !fault.ofFastFailover()
           && !fault.ofOperations()) {
         deal(fault, dice, nodes, span, plan);

@@ -29,6 +29,9 @@ public interface FaultTargets {
   /** The node's host fails. */
   void crash(SimNode node);
 
+  /** The node's site is about to fail or to be cut off. */
+  void losingSite(SimNode node);
+
   /** Asks the node's agent to begin a rolling restart. */
   void beginRollingRestart(SimNode node);
 
@@ -83,6 +86,28 @@ public interface FaultTargets {
         network().cut(node.index(), other);
       } else if (other != node.index()) {
         network().heal(node.index(), other);
+      }
+    }
+    store().linksChanged();
+  }
+
+  /** The nodes of this node's site; itself alone if it has none. */
+  default List<SimNode> siteOf(SimNode node) {
+    return node.site().isEmpty()
+        ? List.of(node)
+        : nodes().stream().filter(other -> other.site().equals(node.site())).toList();
+  }
+
+  /** Cuts the links that leave the node's site, or heals them. */
+  default void cutSite(SimNode node, boolean fromStore, boolean begin) {
+    List<Integer> site = siteOf(node).stream().map(SimNode::index).toList();
+    for (int inside : site) {
+      for (int other = fromStore ? SimNetwork.STORE : 0; other < nodes().size(); other++) {
+        if (!site.contains(other) && begin) {
+          network().cut(inside, other);
+        } else if (!site.contains(other)) {
+          network().heal(inside, other);
+        }
       }
     }
     store().linksChanged();

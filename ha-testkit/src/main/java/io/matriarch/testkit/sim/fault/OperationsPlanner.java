@@ -29,12 +29,21 @@ final class OperationsPlanner {
           Fault.SLOW_REPLAY,
           Fault.SYNC_COUNT_CHANGED);
 
+  private static final List<Fault> LOSSES = List.of(Fault.SITE_LOST, Fault.SITE_CUT_OFF);
+  private static final List<Fault> AMONG_SITES =
+      List.of(
+          Fault.SITE_SWITCHOVER,
+          Fault.SITE_SWITCHOVER,
+          Fault.CROSS_SITE_CHANGED,
+          Fault.SITE_ISOLATED);
+
   private static final Duration UNTIL_HEALED = Duration.ofMinutes(20);
   private static final double LONG_RUN_ROLLS = 0.2;
 
   private final Dice dice;
   private final int nodes;
   private final Duration ttl;
+  private final boolean sites;
   private final List<PlannedFault> plan = new ArrayList<>();
   private Duration quietFrom = Duration.ZERO;
 
@@ -42,6 +51,7 @@ final class OperationsPlanner {
     this.dice = Dice.of(seed, "operations", "plan");
     this.nodes = swarm.nodes();
     this.ttl = swarm.ttl();
+    this.sites = !swarm.sites().equals(Sites.NONE);
   }
 
   /** The same cluster with such a plan in place of its own. */
@@ -54,6 +64,21 @@ final class OperationsPlanner {
       planner.change();
     }
     Duration end = planner.loseLeader().plusSeconds(1);
+    return swarm.with(swarm.nodes(), end, planner.sorted());
+  }
+
+  /** A short run whose blows also strike sites, and which ends with the loss of one. */
+  static Swarm runWithSites(long seed, Swarm swarm) {
+    OperationsPlanner planner = new OperationsPlanner(seed, swarm);
+    if (planner.dice.chance(0.4)) {
+      planner.tag();
+    }
+    if (planner.dice.chance(0.15)) {
+      planner.roll();
+    } else {
+      planner.change();
+    }
+    Duration end = planner.loseSite().plusSeconds(1);
     return swarm.with(swarm.nodes(), end, planner.sorted());
   }
 
@@ -107,10 +132,13 @@ final class OperationsPlanner {
           dice.chance(0.15)
               ? Fault.MEMBER_REPLACED
               : dice.pick(dice.chance(0.2) ? TAGS : EpisodePlanner.CHANGES);
+      if (sites && dice.chance(0.4)) {
+        change = dice.pick(AMONG_SITES);
+      }
       add(at, change, anyNode(), Moment.ANY);
       blow(
           at,
-          change == Fault.SWITCHOVER
+          change == Fault.SWITCHOVER || (change == Fault.SITE_SWITCHOVER && dice.chance(0.5))
               ? Moment.SWITCHOVER
               : dice.pick(List.of(Moment.SET_CHANGE, Moment.REJOIN)));
       at = at.plus(dice.seconds(10, 25));
@@ -120,7 +148,7 @@ final class OperationsPlanner {
   private void blow(Duration at, Moment during) {
     add(
         at,
-        dice.pick(EpisodePlanner.BLOWS),
+        dice.pick(sites && dice.chance(0.6) ? LOSSES : EpisodePlanner.BLOWS),
         dice.chance(0.7) ? PlannedFault.LEADER : aReplica(),
         during);
   }
@@ -137,6 +165,25 @@ final class OperationsPlanner {
     }
     Duration at = quietFrom.plus(ttl).plus(dice.seconds(0, 10));
     plan.add(new PlannedFault(at, UNTIL_HEALED, Fault.NODE_CRASH, PlannedFault.LEADER));
+    return at;
+  }
+
+  private Duration loseSite() {
+    for (int left = dice.number(0, 2); left > 0; left--) {
+      plan.add(
+          new PlannedFault(
+              quietFrom.plusSeconds(10),
+              UNTIL_HEALED,
+              dice.pick(dice.chance(0.3) ? EpisodePlanner.LAGS : CONDITIONS),
+              aReplica()));
+    }
+    Duration at = quietFrom.plus(ttl).plus(dice.seconds(0, 10));
+    plan.add(
+        new PlannedFault(
+            at,
+            UNTIL_HEALED,
+            dice.pick(LOSSES),
+            dice.chance(0.7) ? PlannedFault.LEADER : aReplica()));
     return at;
   }
 

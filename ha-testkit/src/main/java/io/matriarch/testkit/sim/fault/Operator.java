@@ -44,6 +44,16 @@ final class Operator {
     node.ask(new Command.Move(Command.Move.Kind.SWITCHOVER, leader, candidate, at));
   }
 
+  static void switchOverToSite(FaultTargets field, SimNode node) {
+    node.ask(
+        new Command.Move(
+            Command.Move.Kind.SWITCHOVER,
+            field.leader().map(SimNode::name),
+            Optional.empty(),
+            Optional.empty(),
+            node.site()));
+  }
+
   static void restartLater(SimNode node) {
     node.ask(new Command.Restart(RestartConditions.NONE, Optional.of(soon(node))));
   }
@@ -125,7 +135,7 @@ final class Operator {
   }
 
   /** All hosts fail, the remote site is promoted, and the hosts come back by themselves. */
-  static void loseSite(FaultTargets field) {
+  static void loseCluster(FaultTargets field) {
     Optional<SimPostgres> followed =
         field
             .leader()

@@ -32,6 +32,7 @@ import java.util.stream.Collectors;
  * @param fastFailoverScale of the times of fast failover; 0: it is off, and never switched on
  * @param disturbance how long faults come
  * @param faults the faults
+ * @param sites where the nodes stand
  */
 public record Swarm(
     int nodes,
@@ -52,7 +53,8 @@ public record Swarm(
     int largestCommit,
     int fastFailoverScale,
     Duration disturbance,
-    List<PlannedFault> faults) {
+    List<PlannedFault> faults,
+    Sites sites) {
   private static final double USUAL_DRIFT = 0.0002;
   private static final double WORST_DRIFT = 0.019;
 
@@ -65,8 +67,57 @@ public record Swarm(
   /** The share of independent faults that is kept. With all of them a peer lease is seldom made. */
   private static final double BESIDE_FAST_FAILOVER = 0.4;
 
+  private static final double WITH_SITES = 0.25;
+
+  /** One without sites. */
+  public Swarm(
+      int nodes,
+      StoreFlavour flavour,
+      boolean guarded,
+      Duration ttl,
+      Duration loopWait,
+      Duration retryTimeout,
+      long maximumLag,
+      boolean timelinesChecked,
+      boolean failsafe,
+      Replication replication,
+      boolean rewinds,
+      Duration primaryStartTimeout,
+      double drift,
+      double slowShare,
+      Duration writeEvery,
+      int largestCommit,
+      int fastFailoverScale,
+      Duration disturbance,
+      List<PlannedFault> faults) {
+    this(
+        nodes,
+        flavour,
+        guarded,
+        ttl,
+        loopWait,
+        retryTimeout,
+        maximumLag,
+        timelinesChecked,
+        failsafe,
+        replication,
+        rewinds,
+        primaryStartTimeout,
+        drift,
+        slowShare,
+        writeEvery,
+        largestCommit,
+        fastFailoverScale,
+        disturbance,
+        faults,
+        Sites.NONE);
+  }
+
   public static Swarm of(long seed) {
     Swarm drawn = of(seed, WITH_FAST_FAILOVER);
+    if (Dice.of(seed, "swarm", "sites").chance(WITH_SITES)) {
+      return drawn.losingSites(seed);
+    }
     return Dice.of(seed, "swarm", "short").chance(SHORT)
         ? OperationsPlanner.shortRun(seed, drawn)
         : OperationsPlanner.longRun(seed, drawn);
@@ -75,6 +126,38 @@ public record Swarm(
   /** The short run that the seed could draw, without fast failover. */
   public static Swarm ofOperations(long seed) {
     return OperationsPlanner.shortRun(seed, withoutFastFailover(seed));
+  }
+
+  /** The run with sites that the seed could draw, without fast failover. */
+  public static Swarm ofSites(long seed) {
+    return withoutFastFailover(seed).losingSites(seed);
+  }
+
+  private Swarm losingSites(long seed) {
+    Sites drawn = Sites.draw(Dice.of(seed, "swarm", "layout"));
+    return OperationsPlanner.runWithSites(
+        seed,
+        new Swarm(
+            drawn.layout().length(),
+            flavour,
+            guarded,
+            ttl,
+            loopWait,
+            retryTimeout,
+            maximumLag,
+            timelinesChecked,
+            failsafe,
+            replication(seed, true),
+            rewinds,
+            primaryStartTimeout,
+            drift,
+            slowShare,
+            writeEvery,
+            largestCommit,
+            fastFailoverScale,
+            disturbance,
+            faults,
+            drawn));
   }
 
   /** The long run that the seed could draw, without fast failover and rolling restarts. */
@@ -156,7 +239,8 @@ public record Swarm(
         largestCommit,
         fastFailoverScale,
         otherDisturbance,
-        List.copyOf(otherFaults));
+        List.copyOf(otherFaults),
+        sites);
   }
 
   /** Changes after which fewer things are out of the ordinary. */
@@ -187,7 +271,8 @@ public record Swarm(
         largestCommit,
         fastFailoverScale,
         disturbance,
-        faults);
+        faults,
+        sites);
   }
 
   private static Duration seconds(long seconds) {
@@ -215,7 +300,8 @@ public record Swarm(
         largestCommit,
         fastFailoverScale,
         disturbance,
-        faults);
+        faults,
+        sites);
   }
 
   /** While somebody has it doubled, as long as the store keeps it. */
@@ -225,9 +311,10 @@ public record Swarm(
 
   /** In one line, without the faults. */
   public String summary() {
-    return "%d nodes, %s store, %s, drift %.4f, disturbed for %d s, %d faults, %s"
+    return "%d nodes%s, %s store, %s, drift %.4f, disturbed for %d s, %d faults, %s"
         .formatted(
             nodes,
+            sites.equals(Sites.NONE) ? "" : " in the sites " + sites.layout(),
             flavour,
             guarded ? "guarded" : "unguarded",
             drift,
@@ -257,6 +344,9 @@ public record Swarm(
     keys.put("failsafe_mode", failsafe);
     keys.put("primary_start_timeout", primaryStartTimeout.toSeconds());
     keys.putAll(replication.keys());
+    if (!sites.equals(Sites.NONE)) {
+      keys.put("synchronous_cross_site", "\"" + sites.rule().text() + "\"");
+    }
     if (fastFailoverScale > 0) {
       keys.put("fast_failover", true);
       keys.put("fast_failover_scale", fastFailoverScale);

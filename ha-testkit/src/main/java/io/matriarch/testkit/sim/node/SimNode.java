@@ -105,6 +105,10 @@ public final class SimNode {
     return NodeName.of(server.name());
   }
 
+  public Optional<String> site() {
+    return around.settings().apply(name()).site();
+  }
+
   public SimClock clock() {
     return clock;
   }
@@ -236,7 +240,8 @@ public final class SimNode {
         settings.apiUrl(),
         tags,
         settings.bootstrapConfig(),
-        processes > 1);
+        processes > 1,
+        settings.site());
   }
 
   private Lanes lanes(Agent owner, AgentProcess process, StoreClient connection) {

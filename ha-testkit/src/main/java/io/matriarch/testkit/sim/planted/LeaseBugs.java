@@ -48,11 +48,11 @@ final class LeaseBugs {
             "E1",
             "E4"),
         // The task itself refuses it, and the next: what is left is a cluster without a primary.
-        PlantedBug.inCluster(
+        PlantedBug.inOperations(
             "a promotion makes its own permit",
             () -> promotingWith(now -> new Permit.BootstrapPermit(hourAfter(now))),
             "L1"),
-        PlantedBug.inCluster(
+        PlantedBug.inOperations(
             "a promotion shows a permit of a lease that is not held",
             () -> promotingWith(now -> new Permit.LeasePermit(new Term(1), hourAfter(now))),
             "L1"));

@@ -26,6 +26,8 @@ public record PlantedBug(
     CLUSTER,
     /** The same in short runs with tags, rolling restarts and a quiet time. */
     OPERATIONS,
+    /** The same with sites that are lost. */
+    SITES,
     /** Elections without data. */
     ELECTION
   }
@@ -46,6 +48,10 @@ public record PlantedBug(
 
   static PlantedBug inOperations(String title, Supplier<HaMachine> machine, String... invariants) {
     return new PlantedBug(title, Arena.OPERATIONS, Set.of(invariants), machine);
+  }
+
+  static PlantedBug amongSites(String title, Supplier<HaMachine> machine, String... invariants) {
+    return new PlantedBug(title, Arena.SITES, Set.of(invariants), machine);
   }
 
   static PlantedBug inElection(String title, Supplier<HaMachine> machine, String... invariants) {

@@ -8,6 +8,7 @@ import io.matriarch.testkit.sim.run.SeedRun;
 import io.matriarch.testkit.sim.run.StartupScenario;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.LongUnaryOperator;
 
 /**
  * Looks for a planted bug from the first seed on, one after another. These bugs need no fast
@@ -41,6 +42,18 @@ public final class PlantedHunt {
 
   /** Tries the seeds from the first to the last, both included. */
   public static Outcome hunt(PlantedBug bug, long first, long last) {
+    return hunt(bug, first, last, seed -> seed);
+  }
+
+  /**
+   * Tries one seed, and then its cluster and faults under the timing of the following seeds. A
+   * change of the product shifts the timing, but the same faults mostly show the bug again.
+   */
+  public static Outcome huntLike(PlantedBug bug, long known, int tries) {
+    return hunt(bug, known, known + tries - 1, seed -> known);
+  }
+
+  private static Outcome hunt(PlantedBug bug, long first, long last, LongUnaryOperator planOf) {
     Duration simulated = Duration.ZERO;
     Optional<Violation> violation = Optional.empty();
     long seed = first - 1;
@@ -48,13 +61,16 @@ public final class PlantedHunt {
     while (!new Outcome(bug, violation, seed, simulated).found() && seed < last) {
       seed++;
       if (bug.arena() != PlantedBug.Arena.ELECTION) {
+        long plan = planOf.applyAsLong(seed);
         RunResult run =
             SeedRun.hunting(
                 seed,
-                bug.arena() == PlantedBug.Arena.OPERATIONS
-                    ? Swarm.ofOperations(seed)
-                    : Swarm.withoutFastFailover(seed),
-                StartupScenario.of(seed),
+                switch (bug.arena()) {
+                  case OPERATIONS -> Swarm.ofOperations(plan);
+                  case SITES -> Swarm.ofSites(plan);
+                  default -> Swarm.withoutFastFailover(plan);
+                },
+                StartupScenario.of(plan),
                 bug.machine().get(),
                 bug.invariants());
         simulated = simulated.plus(run.simulated());

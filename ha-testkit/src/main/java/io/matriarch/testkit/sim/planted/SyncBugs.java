@@ -100,7 +100,7 @@ final class SyncBugs {
   }
 
   private static PlantedBug bug(String title, Supplier<HaMachine> machine) {
-    return PlantedBug.inCluster(title, machine, "S13", "S14", "S16", "L1", "L2");
+    return PlantedBug.inCluster(title, machine, "S13", "S14", "S16", "S19", "L1", "L2");
   }
 
   private static FactFinder without(FactSet gone, FactFinder honest) {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -16,6 +17,8 @@ import java.util.function.Supplier;
  * time, until enough of them failed, the seeds end or the time is over. Worlds share nothing.
  */
 public final class Campaign {
+  private static final Duration PROGRESS = Duration.ofMinutes(5);
+
   private final Supplier<HaMachine> machine;
   private final int threads;
   private final int mostFailures;
@@ -43,6 +46,14 @@ public final class Campaign {
   }
 
   public Report run(long firstSeed, long endSeed, Duration budget) {
+    return run(firstSeed, endSeed, budget, line -> {});
+  }
+
+  /**
+   * @param progress is told of each finding at once, and of the totals every five minutes
+   */
+  public Report run(long firstSeed, long endSeed, Duration budget, Consumer<String> progress) {
+    AtomicLong told = new AtomicLong();
     long begun = System.nanoTime();
     AtomicLong next = new AtomicLong(firstSeed);
     AtomicInteger failures = new AtomicInteger();
@@ -68,6 +79,17 @@ public final class Campaign {
             synchronized (clusters) {
               clusters.add(result, Duration.ofNanos(between - before));
               election.ifPresent(e -> held.add(e, Duration.ofNanos(after - between)));
+              result.violation().ifPresent(found -> progress.accept("seed " + seed + ": " + found));
+              election
+                  .flatMap(ElectionRun.Result::violation)
+                  .ifPresent(found -> progress.accept("election of seed " + seed + ": " + found));
+              Duration took = Duration.ofNanos(System.nanoTime() - begun);
+              if (told.getAndSet(took.dividedBy(PROGRESS)) < took.dividedBy(PROGRESS)) {
+                progress.accept(
+                    "after %d min: %d seeds, %d faults, %d findings"
+                        .formatted(
+                            took.toMinutes(), clusters.runs(), clusters.faults(), failures.get()));
+              }
             }
           }
         };

@@ -1,6 +1,5 @@
 package io.matriarch.testkit.sim.run;
 
-import io.matriarch.core.api.Succession;
 import io.matriarch.core.internal.machine.HaMachine;
 import io.matriarch.testkit.sim.check.AgreementChecker;
 import io.matriarch.testkit.sim.check.ClaimChecker;
@@ -25,6 +24,7 @@ import io.matriarch.testkit.sim.check.RecentFaults;
 import io.matriarch.testkit.sim.check.RollingChecker;
 import io.matriarch.testkit.sim.check.RowCoverage;
 import io.matriarch.testkit.sim.check.SingleWriterChecker;
+import io.matriarch.testkit.sim.check.SiteChecker;
 import io.matriarch.testkit.sim.check.Stalemates;
 import io.matriarch.testkit.sim.check.StallChecker;
 import io.matriarch.testkit.sim.check.StepChecker;
@@ -64,6 +64,7 @@ public final class SeedRun {
   private final RowCoverage rows;
   private final Stalemates stalemates;
   private final SuccessionChecker succession;
+  private final SiteChecker sites;
 
   private SeedRun(
       long seed, Swarm swarm, StartupScenario beginning, HaMachine machine, boolean aloud) {
@@ -90,12 +91,9 @@ public final class SeedRun {
     Claims claims = new Claims(facts);
     SyncChecker commits = new SyncChecker(findings, facts, claims);
     this.stalemates = new Stalemates(facts, commits);
-    this.succession =
-        new SuccessionChecker(
-            findings,
-            facts,
-            unrest,
-            machine instanceof Forecaster planted ? planted : Succession::of);
+    Forecaster check = machine instanceof Forecaster planted ? planted : new Forecaster() {};
+    this.succession = new SuccessionChecker(findings, facts, unrest, check);
+    this.sites = new SiteChecker(findings, facts, unrest, check);
     List.of(
             facts,
             claims,
@@ -114,12 +112,13 @@ public final class SeedRun {
             new ProofChecker(findings, facts, commits),
             new StrictChecker(findings, facts),
             succession,
+            sites,
             new RollingChecker(findings, facts, unrest),
             new PlannedStopChecker(findings, facts, claims),
             new StallChecker(findings, facts, unrest),
             new LivenessChecker(findings, facts, commits, unrest),
             new AgreementChecker(findings, cluster.nodes()),
-            new SwitchoverChecker(findings),
+            new SwitchoverChecker(findings, unrest),
             new ClaimChecker(findings),
             new CommandChecker(findings),
             new StepChecker(world, findings))
@@ -174,7 +173,7 @@ public final class SeedRun {
       faults.begin(swarm.faults());
       world.runUntil(world.now().plus(swarm.disturbance()));
     }
-    while (!world.halted() && succession.waits()) {
+    while (!world.halted() && (succession.waits() || sites.waits())) {
       world.runUntil(world.now().plus(LOOK));
     }
     note("HEAL ALL");

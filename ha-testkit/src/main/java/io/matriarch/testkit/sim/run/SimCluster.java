@@ -97,7 +97,7 @@ public final class SimCluster implements FaultTargets {
     for (int index = 0; index < swarm.nodes(); index++) {
       nodes.add(node(world, index, around, announcer));
     }
-    if (swarm.faults().stream().anyMatch(planned -> planned.fault().ofSites())) {
+    if (swarm.faults().stream().anyMatch(planned -> planned.fault().ofRemoteCluster())) {
       followOtherClusters();
     }
     this.rolling =
@@ -140,7 +140,8 @@ public final class SimCluster implements FaultTargets {
         "http://" + name + ":8008/patroni",
         Tags.NONE,
         Optional.of(swarm.clusterConfig()),
-        false);
+        false,
+        swarm.sites().of(node(name).orElseThrow().index()));
   }
 
   /** Without this, {@code standby_cluster} is a mode that the nodes cannot carry out. */
@@ -211,6 +212,11 @@ public final class SimCluster implements FaultTargets {
   public void crash(SimNode node) {
     checkers.forEach(checker -> checker.crashing(node));
     node.crash();
+  }
+
+  @Override
+  public void losingSite(SimNode node) {
+    node.site().ifPresent(site -> checkers.forEach(checker -> checker.losingSite(site)));
   }
 
   @Override

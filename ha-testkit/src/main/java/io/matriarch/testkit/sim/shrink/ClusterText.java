@@ -4,6 +4,7 @@ import io.matriarch.testkit.sim.fault.Fault;
 import io.matriarch.testkit.sim.fault.Moment;
 import io.matriarch.testkit.sim.fault.PlannedFault;
 import io.matriarch.testkit.sim.fault.Replication;
+import io.matriarch.testkit.sim.fault.Sites;
 import io.matriarch.testkit.sim.fault.Swarm;
 import io.matriarch.testkit.sim.run.StartupScenario;
 import io.matriarch.testkit.store.StoreFlavour;
@@ -21,6 +22,9 @@ final class ClusterText {
     settings.put("seed", written.seed());
     settings.put("beginning", written.beginning());
     settings.put("nodes", swarm.nodes());
+    if (!swarm.sites().equals(Sites.NONE)) {
+      settings.put("sites", swarm.sites());
+    }
     settings.put("store", swarm.flavour());
     settings.put("guarded", swarm.guarded());
     settings.put("ttl", CaseText.time(swarm.ttl()));
@@ -81,7 +85,8 @@ final class ClusterText {
                         Fault.valueOf(kind),
                         node,
                         during.map(Moment::valueOf).orElse(Moment.ANY)),
-                Fault.AGENT_PAUSE));
+                Fault.AGENT_PAUSE),
+            settings.has("sites") ? settings.get("sites", Sites::parse) : Sites.NONE);
     return new SimCase(
         settings.get("seed", Long::parseLong),
         settings.get("beginning", StartupScenario::valueOf),

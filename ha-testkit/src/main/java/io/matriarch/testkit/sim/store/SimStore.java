@@ -30,6 +30,7 @@ public final class SimStore {
   private final SimNetwork network;
   private final LeaderObserver observer;
   private final StoreKeys keys;
+  private long missedRequests;
   private final Latency latency;
   private final Dice dice;
   private final boolean extendsLeasesAfterOutage;
@@ -174,11 +175,21 @@ public final class SimStore {
       return keys.image();
     }
     long asOf = world.nanos() - dice.between(Duration.ZERO, LONGEST_LAG).toNanos();
-    return past.stream()
-        .filter(old -> old.until() > asOf)
-        .findFirst()
-        .map(Past::image)
-        .orElse(keys.image());
+    StoreImage read =
+        past.stream()
+            .filter(old -> old.until() > asOf)
+            .findFirst()
+            .map(Past::image)
+            .orElse(keys.image());
+    if (!read.document(StoreKeys.FAILOVER).equals(keys.image().document(StoreKeys.FAILOVER))) {
+      missedRequests++;
+    }
+    return read;
+  }
+
+  /** How many reads have missed a write of the failover key, which no real store may do. */
+  public long missedRequests() {
+    return missedRequests;
   }
 
   /** What a client that acts now may have read. */

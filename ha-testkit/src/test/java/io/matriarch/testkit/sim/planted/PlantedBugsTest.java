@@ -23,6 +23,8 @@ class PlantedBugsTest {
   /** The rarest bugs show in one of some hundred seeds. */
   private static final long SEEDS = 2000;
 
+  private static final int TIMINGS = 12;
+
   /** These need a rare order of faults, and have their bugs in {@code PeerLeaseMutationTest}. */
   private static final List<String> OF_FAST_FAILOVER = List.of("S18", "L4", "L5");
 
@@ -65,7 +67,7 @@ class PlantedBugsTest {
             .findFirst()
             .orElseThrow()
             .breaking(known.invariant());
-    PlantedHunt.Outcome outcome = PlantedHunt.hunt(bug, known.seed(), known.seed());
+    PlantedHunt.Outcome outcome = PlantedHunt.huntLike(bug, known.seed(), TIMINGS);
     if (!outcome.found()) {
       outcome = PlantedHunt.hunt(bug, SEEDS);
       LOG.warn("write seed {} into planted-bugs.txt for {}", outcome.seed(), known);

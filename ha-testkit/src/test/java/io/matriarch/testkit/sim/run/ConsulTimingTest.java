@@ -23,7 +23,7 @@ class ConsulTimingTest {
   void clustersKeepTheirInvariantsWithHalfTheGuarantee() {
     LongStream.iterate(1, seed -> seed + 1)
         .filter(seed -> Swarm.of(seed).flavour() == StoreFlavour.EXACT)
-        .limit(15)
+        .limit(Boolean.getBoolean("long") ? 15 : 5)
         .forEach(
             seed ->
                 assertThat(SeedRun.quietly(seed, new OnConsul()).violation())

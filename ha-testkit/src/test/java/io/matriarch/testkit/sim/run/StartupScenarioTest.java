@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("slow")
 class StartupScenarioTest {
   /** Every long run draws these beginnings too, so only rows that are missing get more seeds. */
-  private static final int FEWEST_SEEDS = 5;
+  private static final int FEWEST_SEEDS = Boolean.getBoolean("long") ? 5 : 2;
 
   private static final int MOST_SEEDS = 80;
 

@@ -27,12 +27,13 @@ class ShrinkerTest {
 
   private static final PlantedBug BUG = bug("a definite loss");
   private static final PlantedBug ELECTION_BUG = bug("a loss is not accepted");
+  private static final RunResult FAILED = failed();
 
   @TempDir Path folder;
 
   @Test
   void aHandfulOfFaultsIsLeftAndStillFails() throws IOException {
-    RunResult failed = failed();
+    RunResult failed = FAILED;
 
     Path file = new CaseKeeper(folder, BUG.machine()).keep(failed);
 
@@ -67,7 +68,7 @@ class ShrinkerTest {
   void itEndsAfterItsRuns() {
     Shrinker<SimCase> hurried = ClusterSteps.shrinker(BUG.machine(), 3);
 
-    hurried.shrink(SimCase.of(failed().seed()));
+    hurried.shrink(SimCase.of(FAILED.seed()));
 
     assertThat(hurried.runs()).isLessThanOrEqualTo(3);
   }
