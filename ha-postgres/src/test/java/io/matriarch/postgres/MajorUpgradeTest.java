@@ -33,7 +33,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The steps of an upgrade from 15 to 18. {@code -Dlong=true} adds the slower cases. */
@@ -92,6 +91,11 @@ class MajorUpgradeTest {
         .hasMessageContaining("not stopped cleanly");
     b.startFollowing(a);
     steps(b).stopAt(order, end, task());
+    assertThat(steps(b).review(order, task()).refusals()).isEmpty();
+    assertThat(steps(b).review(new Order(7, 15, archivingTo(space)), task()).refusals())
+        .as("a spare does not go back into another archive")
+        .asString()
+        .contains("archive_command has changed", "restore_command has changed");
 
     Map<Path, String> before = fingerprint(a.dataDir);
     steps(a).convert(order, end, task());
@@ -162,7 +166,6 @@ class MajorUpgradeTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "long", matches = "true")
   void reviewAndRehearsalNameWhatWouldFail() throws Exception {
     TestNode a = node("a").bootstrap();
     assertThat(steps(a).review(new Order(7, 17, "{}"), task()).refusals())
@@ -196,7 +199,6 @@ class MajorUpgradeTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "long", matches = "true")
   void promotedPrimaryIsConvertedAgainAfterAnUndoAndTheSpareClonesIt() throws Exception {
     TestNode spare =
         node("spare", "--data-checksums", "--wal-segsize=4", "--allow-group-access").bootstrap();

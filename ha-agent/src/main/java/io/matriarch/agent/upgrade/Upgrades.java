@@ -9,6 +9,7 @@ import io.matriarch.core.api.CommandResult.Outcome;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
@@ -165,7 +166,27 @@ public final class Upgrades implements AutoCloseable {
 
   /** Returns to the old version. Blocks for a few calls to the store and to the spare. */
   public CommandResult back() {
-    return change(view -> UpgradeChange.back(view, markOfSpare(view)));
+    return change(
+        view -> {
+          UpgradeChange change = UpgradeChange.back(view, markOfSpare(view));
+          List<String> objections =
+              UpgradeRun.of(view)
+                  .filter(run -> run.isNewInForce() && change instanceof UpgradeChange.To)
+                  .map(run -> objectionsOfSpare(view, run))
+                  .orElse(List.of());
+          return objections.isEmpty() ? change : new UpgradeChange.Refused(objections);
+        });
+  }
+
+  private List<String> objectionsOfSpare(ClusterView view, UpgradeRun run) {
+    MemberRecord spare = run.spare().flatMap(view::member).orElseThrow();
+    Peers.Request question =
+        Peers.Request.post(REVIEW_ROUTE, Json.compact(Map.of("version", run.from())), MEMBER_CALL);
+    return Json.asArray(peers.call(spare, question).join().document().get("refusals"))
+        .orElse(List.of("it gives no review; try again"))
+        .stream()
+        .map(line -> spare.name() + ": " + line)
+        .toList();
   }
 
   private Optional<UpgradeMark> markOfSpare(ClusterView view) {
@@ -188,8 +209,15 @@ public final class Upgrades implements AutoCloseable {
               .flatMap(UpgradeMark::of)
               .filter(mark -> mark.stage() != UpgradeMark.Stage.PREPARED)
               .isPresent();
+      boolean goingBack =
+          node.status()
+              .get()
+              .view()
+              .flatMap(UpgradeRun::of)
+              .filter(run -> run.keepsSpare(node.status().get().name()) && run.from() == version)
+              .isPresent();
       review =
-          leftOver
+          leftOver && !goingBack
               ? refusal("it has yet to remove what the last upgrade has left; see its log")
               : steps().review(order(0, version), new SideTask(ticker, REVIEW));
     } catch (ResourceException | TaskCancelled e) {

@@ -129,9 +129,6 @@ final class UpgradeCommand implements Runnable {
               .findFirst()
               .orElse("");
       session.terminal().line("Going back loses every write on the new version" + amount + ".");
-      session
-          .terminal()
-          .line("If you have changed the archive's commands since, change them back first.");
       confirm("Go back to the old version?");
       Outcomes.require(client.takeUpgradeBack());
       shown.addAll(last.notes().stream().map(UpgradeCommand::note).toList());

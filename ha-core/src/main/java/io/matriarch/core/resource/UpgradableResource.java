@@ -53,7 +53,8 @@ public interface UpgradableResource extends ReplicatedResource {
   interface Steps {
 
     /**
-     * On every running member: what it lacks. Changes nothing.
+     * On every running member: what it lacks. On the {@code HELD} spare: why it must not lead
+     * again. Changes nothing.
      *
      * @param order which upgrade
      * @param task for progress and cancellation

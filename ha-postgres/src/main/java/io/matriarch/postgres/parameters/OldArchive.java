@@ -64,6 +64,17 @@ public final class OldArchive {
     data.write(own(), String.join("\n", lines));
   }
 
+  /** The parameters whose commands are not those that were noted for this version. */
+  public List<String> changed(EffectiveSettings settings, int major) throws IOException {
+    Set<String> noted = known();
+    return reaching(settings)
+        .filter(each -> !noted.contains(major + " " + digest(each.getValue())))
+        .map(Map.Entry::getKey)
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
   /** Withholds the noted commands from now on, also from clones. */
   public void close(DataDirectory data) throws IOException {
     data.writeSynced(dataDir.resolve(IN_DATA), String.join("\n", known()));

@@ -38,7 +38,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * Runs the procedures of {@code docs/operation.md} as the page prints them, on one synchronous
@@ -188,7 +187,6 @@ class ProceduresEndToEnd {
 
   @Test
   @Order(4)
-  @EnabledIfSystemProperty(named = "long", matches = "true")
   void aMajorUpgradeByHandKeepsDataAndConfiguration() throws Exception {
     Optional<ServerPrograms> newest = RunningCluster.named("MATRIARCH_NEWEST_POSTGRES_BIN");
     assumeTrue(newest.isPresent(), "no PostgreSQL 18 in MATRIARCH_NEWEST_POSTGRES_BIN");

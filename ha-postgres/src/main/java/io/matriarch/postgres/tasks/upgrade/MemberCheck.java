@@ -44,6 +44,9 @@ final class MemberCheck {
   /** Copying more than this makes the stop noticeably longer than the rehearsal. */
   private static final long MUCH_BYTES = 1L << 30;
 
+  private static final long HEAP_BYTES_PER_RELATION = 2048;
+  private static final long OTHER_HEAP_BYTES = 24L << 20;
+
   private static final String OBSTACLES =
       """
       SELECT format('database %I allows no connections; allow them, or drop it', datname)
@@ -92,7 +95,9 @@ final class MemberCheck {
       refusals.add(e.getMessage());
     }
     directories();
-    room();
+    if (fitsTheHeap()) {
+      room();
+    }
     archiveSettings();
     if (!instance.data().hasStandbySignal()) {
       refusals.addAll(catalogs.ask(OBSTACLES));
@@ -242,6 +247,25 @@ final class MemberCheck {
           .filter(name -> name.startsWith("PG_" + version + "_"))
           .forEach(name -> refusals.add(place.resolve(name) + " is in the way; move it elsewhere"));
     }
+  }
+
+  /** The agent holds the paths of all files, once for each replica that fetches them. */
+  private boolean fitsTheHeap() throws SQLException {
+    long relations =
+        catalogs
+            .askEverywhere(
+                "SELECT count(*) || ' ' || current_database() FROM pg_class WHERE relfilenode <> 0")
+            .stream()
+            .mapToLong(row -> Long.parseLong(row.split(" ", 2)[0]))
+            .sum();
+    long bytes = OTHER_HEAP_BYTES + relations * HEAP_BYTES_PER_RELATION;
+    if (bytes > Runtime.getRuntime().maxMemory()) {
+      refusals.add(
+          "%s tables and indexes are too many for the agent's heap; restart it with MATRIARCH_JAVA_OPTS=-Xmx%sm"
+              .formatted(relations, (2 * bytes) >> 20));
+      return false;
+    }
+    return true;
   }
 
   /** The catalogs are there twice more, and their restore writes as much WAL. */

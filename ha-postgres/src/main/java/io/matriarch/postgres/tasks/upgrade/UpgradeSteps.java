@@ -20,6 +20,7 @@ import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.os.Poll;
 import io.matriarch.postgres.os.ServerPrograms;
+import io.matriarch.postgres.parameters.EffectiveSettings;
 import io.matriarch.postgres.parameters.OldArchive;
 import io.matriarch.postgres.parameters.StandbyNames;
 import io.matriarch.postgres.tasks.data.Directories;
@@ -121,7 +122,24 @@ public final class UpgradeSteps implements UpgradableResource.Steps {
 
   @Override
   public Review review(Order order, TaskContext task) throws ResourceException, TaskCancelled {
-    return call(work -> new MemberCheck(instance, work, order.version()).run(memberSlots.get()));
+    return call(
+        work ->
+            marks.isAt(Stage.HELD)
+                ? new Review(againstGoingBack(order), List.of())
+                : new MemberCheck(instance, work, order.version()).run(memberSlots.get()));
+  }
+
+  /** The old version would mix its WAL into the new archive, and leave a gap in its own. */
+  private List<String> againstGoingBack(Order order)
+      throws IOException, ResourceException, InterruptedException {
+    return oldArchive
+        .changed(EffectiveSettings.merge(instance.config(), order.clusterConfig()), major())
+        .stream()
+        .map(
+            name ->
+                name
+                    + " has changed since the upgrade, so the old version would use the new archive; change it back first")
+        .toList();
   }
 
   @Override

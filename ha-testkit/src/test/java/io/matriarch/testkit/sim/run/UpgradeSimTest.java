@@ -28,7 +28,6 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * Major upgrades under seeded faults. {@code -Dupgrade.seeds=N} runs more seeds, and {@code
@@ -104,7 +103,6 @@ class UpgradeSimTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "long", matches = "true")
   void aWriteWithoutComparisonIsFound() {
     assertFound(
         "went backwards|without a fault|committed and abandoned",
