@@ -127,6 +127,18 @@ class PageShapesEndToEnd {
   }
 
   @Test
+  void membersAreGroupedBySite() throws Exception {
+    for (int i = 2; i <= 5; i++) {
+      replica("pg-0" + i, 0, Map.of(), Map.of("site", i % 2 == 0 ? "south" : "<i>west</i>"));
+    }
+    open("pg-01", Role.PRIMARY, "{}", true);
+    browser.await("#headline", "all 4 replicas follow");
+    assertThat(browser.text(".site b")).isEqualTo("No site|<i>west</i>|south");
+    assertThat(browser.text(".site .chip")).isEqualTo("pg-01 leads|pg-03|pg-05|pg-02|pg-04");
+    fits("sites");
+  }
+
+  @Test
   void aStandbyClusterWithLongNamesAndPatroni() throws Exception {
     String name = "orders-production-eu-central-1-postgresql-standby-";
     replica(name + 1, 0, Map.of(), Map.of("version", "4.0.6"));
