@@ -83,6 +83,14 @@ public final class LeaderChanges {
           && moments.stream().noneMatch(moment -> moment.member().equals(teller));
     }
 
+    /** This change names no former leader, and the account's former leader came only after it. */
+    boolean precedes(Change account, List<Change> all) {
+      return from.isEmpty()
+          && !account.from.isEmpty()
+          && all.stream()
+              .anyMatch(other -> other.start.isAfter(start) && other.to.equals(account.from));
+    }
+
     void join(Change account) {
       account.moments.forEach(this::add);
       claims.putAll(account.claims);
@@ -213,7 +221,7 @@ public final class LeaderChanges {
     List<Change> changes = new ArrayList<>();
     for (Change account : accounts) {
       changes.stream()
-          .filter(change -> change.takes(account))
+          .filter(change -> change.takes(account) && !change.precedes(account, changes))
           .reduce((earlier, later) -> later)
           .ifPresentOrElse(change -> change.join(account), () -> changes.add(account));
     }

@@ -107,6 +107,39 @@ class OutageTimeTest {
     assertThat(countdown.left(mono(601))).isEmpty();
   }
 
+  @Test
+  void aReturnToTheFirstLeaderIsNoPartOfTheBootstrap() {
+    told.put(
+        A,
+        LeaderChanges.told(
+            A,
+            List.of(
+                entry(0, Phase.CLAIM, null, null),
+                entry(0, Phase.LEASE_WON, A, null),
+                entry(1, Phase.WRITABLE, null, null),
+                entry(10, Phase.LEASE_RELEASED, null, null),
+                entry(11, Phase.LEADER_SEEN, B, null),
+                entry(21, Phase.CLAIM, null, null),
+                entry(21, Phase.LEASE_WON, A, null),
+                entry(22, Phase.WRITABLE, null, null))));
+    told.put(
+        B,
+        LeaderChanges.told(
+            B,
+            List.of(
+                entry(5, Phase.LEADER_SEEN, A, null),
+                entry(11, Phase.CLAIM, null, null),
+                entry(11, Phase.LEASE_WON, B, null),
+                entry(20, Phase.LEASE_RELEASED, null, null),
+                entry(23, Phase.LEADER_SEEN, A, null))));
+    String history =
+        Json.compact(List.of(List.of(2, 1000, "switchover", ZERO.plusSeconds(22).toString(), "a")));
+
+    assertThat(LeaderChanges.merged(told, Optional.of(history), ClusterConfig.DEFAULT))
+        .extracting(one -> one.get("from") + ">" + one.get("to") + ":" + one.get("cause"))
+        .containsExactly("b>a:switchover", "a>b:", ">a:");
+  }
+
   private void takeOver(Predecessor former) {
     told.put(
         B,
