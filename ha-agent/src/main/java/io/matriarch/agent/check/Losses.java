@@ -129,11 +129,14 @@ record Losses(Observations seen, ClusterView view, List<PeerStatus> answers) {
       return Optional.empty();
     }
     long gone = count(servers, inside);
-    long mayRemain = store.count() - store.silent().size() - gone;
+    // Observers, learners and proxies have no vote, and it is not known which servers those are.
+    long voteless = Math.max(0, servers.size() + store.silent().size() - store.count());
+    long mayRemain = store.count() + voteless - store.silent().size() - gone;
     if (gone == servers.size() || 2 * mayRemain <= store.count()) {
       return Optional.of(false);
     }
-    return Optional.of(true).filter(any -> 2 * count(servers, outside) > store.count());
+    return Optional.of(true)
+        .filter(any -> 2 * (count(servers, outside) - voteless) > store.count());
   }
 
   private List<String> machines(Predicate<MemberFacts> whose) {

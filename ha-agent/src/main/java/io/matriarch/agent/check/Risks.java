@@ -10,6 +10,7 @@ import io.matriarch.agent.client.Assessment.Finding;
 import io.matriarch.agent.client.Assessment.Loss;
 import io.matriarch.agent.client.Assessment.Status;
 import io.matriarch.core.api.FastFailover;
+import io.matriarch.core.config.SynchronousReplication.CrossSite;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.store.StoreServers;
@@ -233,7 +234,11 @@ final class Risks {
           "The loss of the site %s would stop the writes.".formatted(site),
           "Keep enough replicas streaming in other sites. In a synchronous mode, set synchronous_cross_site to prefer_remote.");
     }
-    boolean used = seen.members().stream().anyMatch(m -> m.published().site().isPresent());
+    CrossSite rule = seen.config().synchronous().crossSite();
+    boolean demanded =
+        seen.synchronous() && (rule == CrossSite.REMOTE_ONLY || rule == CrossSite.LOCAL_ONLY);
+    boolean used =
+        demanded || seen.members().stream().anyMatch(m -> m.published().site().isPresent());
     members(
         "site-missing",
         WARNING,

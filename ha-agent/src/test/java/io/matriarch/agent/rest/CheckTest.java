@@ -201,6 +201,19 @@ class CheckTest {
     return Stream.of(
         row("", c -> c.sites(five).synchronous("on", 0, "b")),
         row("", c -> c.sites("n", "n", "n")),
+        row(
+            "WARNING site-missing [a, b, c]",
+            c ->
+                c.synchronous("on", 0, "b").keys.config =
+                    "{\"synchronous_mode\": true, \"synchronous_cross_site\": \"remote_only\"}"),
+        // Two of the five servers have no vote, and may be the two in s.
+        loss(
+            "If s is lost, a goes on leading. Whether the store keeps its majority is not known.",
+            c ->
+                c.sites(five)
+                    .nodes
+                    .values()
+                    .forEach(node -> node.knowsStoreOn("a", "b", "c", "d", "e"))),
         row("WARNING site-missing [c]", c -> c.sites("n", "s")),
         row("WARNING store-in-one-site []", c -> c.sites("n", "s", "s")),
         row("WARNING site-not-covered []", c -> c.sites(five).synchronous("on", 0, "d")),
