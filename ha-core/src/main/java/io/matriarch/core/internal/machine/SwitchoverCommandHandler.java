@@ -109,7 +109,12 @@ final class SwitchoverCommandHandler {
     boolean widensSet =
         ours.isPresent()
             && FailoverRequests.widensSet(draft.config, ours.get().site(), request(moving));
-    Optional<CommandResult> refusal = SwitchoverRefusals.in(view.get(), judged, widensSet);
+    Optional<CommandResult> refusal =
+        SwitchoverRefusals.in(view.get(), judged, widensSet)
+            .or(
+                () ->
+                    SwitchoverRefusals.withoutStandby(
+                        view.get(), judged, draft.config.synchronous()));
     if (refusal.isPresent()) {
       draft.reply(replyId, refusal.get());
       return;

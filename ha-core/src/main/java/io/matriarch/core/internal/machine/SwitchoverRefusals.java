@@ -3,9 +3,11 @@ package io.matriarch.core.internal.machine;
 import io.matriarch.core.api.Command.Move;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.CommandResult.Outcome;
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.internal.election.SwitchoverPreflight;
 import io.matriarch.core.internal.state.Pending.Moving;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.wire.FailoverCodec;
@@ -13,6 +15,7 @@ import io.matriarch.core.wire.SyncCodec;
 import io.matriarch.core.wire.Timestamps;
 import java.time.Instant;
 import java.time.OffsetDateTime;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -112,6 +115,34 @@ final class SwitchoverRefusals {
           action(moving) + " is not possible: cluster does not have members except leader");
     }
     return Optional.empty();
+  }
+
+  /** Refuses a switchover after which the sites would let no commit be acknowledged. */
+  static Optional<CommandResult> withoutStandby(
+      ClusterView view, Moving moving, SynchronousReplication wanted) {
+    List<MemberRecord> candidates =
+        SwitchoverPreflight.candidates(view, moving.oldLeader(), moving.move());
+    if (!moving.switchover()
+        || !wanted.strict()
+        || candidates.isEmpty()
+        || !candidates.stream().allMatch(next -> sitesBarAllStandbys(view, next, wanted))) {
+      return Optional.empty();
+    }
+    return failed(
+        "switchover is not possible: in strict mode with synchronous_cross_site %s, no member could confirm the commits of %s; change that setting first"
+            .formatted(wanted.crossSite().text(), candidates.get(0).name()));
+  }
+
+  private static boolean sitesBarAllStandbys(
+      ClusterView view, MemberRecord next, SynchronousReplication wanted) {
+    List<MemberRecord> others =
+        view.members().values().stream()
+            .filter(member -> !member.name().equals(next.name()))
+            .filter(member -> !member.tags().nosync() && !member.tags().nostream())
+            .toList();
+    return !others.isEmpty()
+        && others.stream()
+            .noneMatch(member -> wanted.crossSite().admits(next.site(), member.site()));
   }
 
   /** A request stands in the store. */
