@@ -45,6 +45,9 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
    */
   static final Duration GRACE = Duration.ofSeconds(5);
 
+  /** The same for a replica in another site: it needs dozens of round trips to begin its stream. */
+  private static final Duration REMOTE_GRACE = Duration.ofSeconds(10);
+
   /**
    * @param streams it streams, or else is expected to
    * @param confirmed up to where it has confirmed
@@ -90,7 +93,7 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
       boolean streams = seen.confirmed().containsKey(name);
       boolean expected =
           isThere(s, member)
-              && (opening || inGrace(s) && awaited.contains(name) && mayFollow(s, member));
+              && (opening || inGrace(s, name) && awaited.contains(name) && mayFollow(s, member));
       expected |= awaited.contains(name) && UpgradeStanding.awaitsFirstStream(s, member.name());
       if (mayConfirm(s, member) && (streams && !opening || expected)) {
         long confirmed = seen.confirmed().getOrDefault(name, 0L);
@@ -262,7 +265,24 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
 
   /** A promotion was a moment ago. */
   static boolean inGrace(Situation s) {
-    return s.state().sync().openedAt().filter(since -> !s.reached(since.plus(GRACE))).isPresent();
+    return openedWithin(s, GRACE);
+  }
+
+  /** This replica may still be on its way to the new primary. */
+  static boolean inGrace(Situation s, String replica) {
+    return inGrace(s) || (openedWithin(s, REMOTE_GRACE) && isRemote(s, replica));
+  }
+
+  private static boolean isRemote(Situation s, String replica) {
+    return s.site().isPresent()
+        && s.view().stream()
+            .flatMap(view -> view.members().values().stream())
+            .filter(member -> member.name().value().equalsIgnoreCase(replica))
+            .anyMatch(member -> member.site().isPresent() && !member.site().equals(s.site()));
+  }
+
+  private static boolean openedWithin(Situation s, Duration time) {
+    return s.state().sync().openedAt().filter(since -> !s.reached(since.plus(time))).isPresent();
   }
 
   /** A member that is on the new timeline before it streams has it from another promotion. */

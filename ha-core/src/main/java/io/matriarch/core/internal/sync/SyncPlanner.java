@@ -169,7 +169,8 @@ public final class SyncPlanner {
             .filter(
                 seen ->
                     awaited(seen).names().stream()
-                        .filter(name -> seen.confirmed().containsKey(name) || Standbys.inGrace(s))
+                        .filter(
+                            name -> seen.confirmed().containsKey(name) || Standbys.inGrace(s, name))
                         .anyMatch(name -> !s.state().sync().reachedMark(name, seen)))
             .isPresent();
   }

@@ -72,8 +72,19 @@ class StandbysTest {
     Standbys first = Standbys.of(new Situation(opened, s.now()), seen);
     assertThat(first.active()).containsExactly("c");
     assertThat(first.misplaced()).containsExactly("b");
-    assertThat(Standbys.of(new Situation(opened, s.now().plus(Standbys.GRACE)), seen).active())
+    assertThat(
+            Standbys.of(new Situation(opened, s.now().plus(Duration.ofSeconds(10))), seen).active())
         .containsExactly("b");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"NS, 9, b", "NS, 10, -", "NN, 4, b", "NNS, 5, -", "N-, 5, -", "-S, 5, -", "--, 5, -"})
+  void aRemoteReplicaGetsLongerToAttach(String sites, int seconds, String active) {
+    Layout layout = layout(sites, "any", 1);
+    Situation s = layout.seenBy("a");
+    NodeState opened = s.state().withSync(s.state().sync().withOpenedAt(Optional.of(s.now())));
+    Situation later = new Situation(opened, s.now().plus(Duration.ofSeconds(seconds)));
+    assertThat(Layout.text(Standbys.of(later, seen(layout, "b", "-")).active())).isEqualTo(active);
   }
 
   private static Layout layout(String sites, String rule, int count) {
