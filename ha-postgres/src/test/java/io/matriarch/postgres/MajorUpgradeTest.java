@@ -80,6 +80,14 @@ class MajorUpgradeTest {
         .asString()
         .contains("archive");
     assertThat(steps(b).review(order, task()).refusals()).isEmpty();
+    b.sql("ALTER SYSTEM SET recovery_min_apply_delay = '1h'");
+    b.sql("SELECT pg_reload_conf(), pg_wal_replay_pause()");
+    await().until(() -> b.ask("SHOW recovery_min_apply_delay").equals("1h"));
+    assertThat(steps(b).review(order, task()).refusals())
+        .asString()
+        .contains("replay is paused", "recovery_min_apply_delay is 1h");
+    b.sql("ALTER SYSTEM RESET recovery_min_apply_delay");
+    b.sql("SELECT pg_reload_conf(), pg_wal_replay_resume()");
     steps(a).prepare(order, task());
     a.sql("CREATE TABLE late AS SELECT 1 AS n");
     Path table = file(b, "t");
@@ -228,6 +236,25 @@ class MajorUpgradeTest {
         .containsExactly("run ALTER EXTENSION hstore UPDATE in database postgres");
     spare.cloneFrom(a);
     assertThat(spare.ask("SELECT reltuples FROM pg_class WHERE relname = 't'")).isEqualTo("2");
+  }
+
+  @Test
+  void walThatTheArchiveLacksIsNotGivenUp() throws Exception {
+    order = new Order(7, 18, archivingTo(harness.folder().resolve("away")));
+    TestNode a = node("a").bootstrap();
+    a.cluster = order.clusterConfig();
+    a.stop(StopMode.FAST);
+    a.startAsPrimary();
+    steps(a).prepare(order, task());
+    a.sql("CREATE TABLE t (); SELECT pg_switch_wal()");
+    await()
+        .atMost(Duration.ofSeconds(90))
+        .until(() -> !a.ask("SELECT failed_count FROM pg_stat_archiver").equals("0"));
+
+    String complaint = "WAL from 000000010000000000000001 on is not archived";
+    assertThat(steps(a).review(order, task()).refusals()).asString().contains(complaint);
+    Lsn end = stop(a);
+    assertThatThrownBy(() -> steps(a).convert(order, end, task())).hasMessageContaining(complaint);
   }
 
   private TestNode node(String name, String... initdb) {

@@ -50,6 +50,11 @@ record Catalogs(Instance instance) {
     return ask("SHOW " + name).get(0);
   }
 
+  /** Whether finished WAL files are given to an {@code archive_command}. */
+  boolean archives() throws SQLException {
+    return !setting("archive_mode").equals("off") && !setting("archive_command").isBlank();
+  }
+
   /** The paths of the relations that {@code pg_upgrade} takes over without reading them. */
   Set<String> tables() throws SQLException {
     return askEverywhere(

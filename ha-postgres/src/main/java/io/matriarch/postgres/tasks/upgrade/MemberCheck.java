@@ -59,6 +59,24 @@ final class MemberCheck {
         FROM (SELECT gid FROM pg_prepared_xacts LIMIT 3) AS prepared
       """;
 
+  /** The statistics miss a command that hangs or is not found, so a long wait counts too. */
+  private static final String OVERDUE_WAL =
+      """
+      SELECT min(replace(name, '.ready', '')) FROM pg_ls_archive_statusdir(), pg_stat_archiver
+       WHERE name = last_failed_wal || '.ready'
+          OR name LIKE '%.ready' AND modification < now() - interval '1 minute'
+      """;
+
+  /** Clients would wait for a replica that does not reach the primary's last checkpoint. */
+  private static final String HELD_REPLAY =
+      """
+      SELECT 'replay is paused; call pg_wal_replay_resume(), or stop its agent'
+       WHERE pg_is_wal_replay_paused()
+      UNION ALL
+      SELECT format('recovery_min_apply_delay is %s; remove it for the upgrade, or stop its agent', delay)
+        FROM current_setting('recovery_min_apply_delay') AS delay WHERE delay <> '0'
+      """;
+
   private static final String LOSSES =
       """
       SELECT format('logical slot %s will be lost with the changes that its consumer has not read', slot_name)
@@ -99,8 +117,13 @@ final class MemberCheck {
       room();
     }
     archiveSettings();
-    if (!instance.data().hasStandbySignal()) {
+    if (instance.data().hasStandbySignal()) {
+      refusals.addAll(catalogs.ask(HELD_REPLAY));
+    } else {
       refusals.addAll(catalogs.ask(OBSTACLES));
+      if (catalogs.archives()) {
+        catalogs.ask(OVERDUE_WAL).forEach(file -> refusals.add(notArchived(file)));
+      }
       notes.addAll(catalogs.ask(LOSSES));
       archiveNote(instance).ifPresent(notes::add);
     }
@@ -118,6 +141,11 @@ final class MemberCheck {
       }
     }
     return new UpgradableResource.Review(refusals, notes);
+  }
+
+  static String notArchived(String file) {
+    return "WAL from %s on is not archived, and the upgrade would remove it; let archive_command catch up first"
+        .formatted(file);
   }
 
   static Optional<String> archiveNote(Instance instance) throws SQLException {

@@ -13,6 +13,7 @@ import io.matriarch.core.resource.UpgradableResource.Order;
 import io.matriarch.core.resource.UpgradableResource.Review;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.resource.UpgradeMark.Stage;
+import io.matriarch.postgres.archive.ArchiveCommand;
 import io.matriarch.postgres.control.ControlFile;
 import io.matriarch.postgres.control.ControlFileReader;
 import io.matriarch.postgres.control.DataPlace;
@@ -60,6 +61,7 @@ public final class UpgradeSteps implements UpgradableResource.Steps {
 
   private static final String INITDB = "initdb";
   private static final String SETTINGS = "settings";
+  private static final String ARCHIVES = "archives";
   private static final String TABLES = "tables";
   private static final String OLD_CONTROL = "old_control";
 
@@ -166,6 +168,7 @@ public final class UpgradeSteps implements UpgradableResource.Steps {
           work.write(ROLE, List.of(catalogs.firstRole()));
           work.write(INITDB, catalogs.initdbOptions(order.version()));
           work.write(SETTINGS, catalogs.settings());
+          work.write(ARCHIVES, List.of(Boolean.toString(catalogs.archives())));
           initdb(work, order, task);
           // Last, since a table that is made after this is copied.
           work.write(TABLES, catalogs.tables());
@@ -268,12 +271,21 @@ public final class UpgradeSteps implements UpgradableResource.Steps {
             throw new ResourceException("the preparation of the upgrade was cut short");
           }
           ControlFile control = requireStoppedAt(end, false);
+          requireArchived(work);
           marks.write(order.run(), Stage.HELD, "");
           oldArchive.remember(instance.configure(order.clusterConfig()), major(), instance.data());
           work.write(OLD_CONTROL, oldControl(work));
           convert(work, order, control, task);
           converted(work, order);
         });
+  }
+
+  /** A stop is clean even if archiving fails, and the old WAL is removed with the old copy. */
+  private void requireArchived(Workspace work) throws IOException, ResourceException {
+    List<Path> waiting = ArchiveCommand.ready(instance);
+    if (!waiting.isEmpty() && work.read(ARCHIVES).contains("true")) {
+      throw new ResourceException(MemberCheck.notArchived(waiting.get(0).getFileName().toString()));
+    }
   }
 
   private void convert(Workspace work, Order order, ControlFile control, TaskContext task)
