@@ -125,7 +125,10 @@ record Losses(Observations seen, ClusterView view, List<PeerStatus> answers) {
             .min(Comparator.comparing(known -> known.size() - count(known, inside)))
             .orElse(List.of());
     StoreServers store = seen.store().orElse(StoreServers.UNTOLD);
-    if (store.count() == 0 || servers.isEmpty() || !Collections.disjoint(inside, outside)) {
+    if (store.count() == 0
+        || servers.isEmpty()
+        || inside.isEmpty()
+        || !Collections.disjoint(inside, outside)) {
       return Optional.empty();
     }
     long gone = count(servers, inside);

@@ -220,6 +220,9 @@ class CheckTest {
         row("WARNING site-not-covered []", c -> c.sites(five).synchronous("quorum", 3, "b,c,d,e")),
         loss("If n is lost, b" + NO_LOSS, c -> c.sites(five).synchronous("on", 0, "b")),
         loss("If s is lost, a goes on leading.", c -> c.sites(five).synchronous("on", 0, "b")),
+        loss(
+            "If w is lost, a goes on leading. Whether the store keeps its majority is not known.",
+            c -> c.sites("n", "s", "w").c.silent()),
         loss("If n is lost, b or c takes over" + ASYNC, c -> c.sites("n", "s", "w")),
         loss(
             "If s is lost, a goes on leading, but its commits wait for a synchronous standby. Whether the store keeps its majority is not known.",

@@ -239,7 +239,7 @@ public record UpgradeRun(
           case OPEN ->
               spare.isEmpty() || !analyzed
                   ? "starts the servers, and makes statistics."
-                  : "keeps %s stopped on %s as the way back, until matriarchctl upgrade --finish."
+                  : "is in force, and keeps %s stopped on %s as the way back, until matriarchctl upgrade --finish."
                       .formatted(kept, from);
           case RETURNING -> "is being taken back, and waits for " + kept + " to lead.";
           case RETURNED -> "was taken back.";

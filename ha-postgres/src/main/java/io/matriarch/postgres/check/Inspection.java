@@ -76,6 +76,8 @@ public final class Inspection {
              THEN EXISTS (SELECT FROM pg_ls_archive_statusdir()
                            WHERE name LIKE '%.ready'
                              AND (last_failed_time > COALESCE(last_archived_time, '-infinity')
+                                  OR concat(current_setting('archive_command'),
+                                            current_setting('archive_library', true)) = ''
                                   OR GREATEST(modification, last_archived_time)
                                      < now() - interval '5 minutes'))
              ELSE false END
