@@ -131,7 +131,6 @@ final class UpgradeCommand implements Runnable {
       session.terminal().line("Going back loses every write on the new version" + amount + ".");
       confirm("Go back to the old version?");
       Outcomes.require(client.takeUpgradeBack());
-      shown.addAll(last.notes().stream().map(UpgradeCommand::note).toList());
       follow(client, last.id(), Set.of(State.RETURNED, State.ABANDONED));
     } else {
       session.terminal().line(last.message());
@@ -160,9 +159,11 @@ final class UpgradeCommand implements Runnable {
   }
 
   private void show(MajorUpgrade upgrade) {
-    upgrade.notes().forEach(line -> once(note(line)));
+    // Notes and estimate are about the way forward.
+    upgrade.notes().stream().filter(any -> !back).forEach(line -> once(note(line)));
     upgrade
         .estimate()
+        .filter(any -> !back)
         .ifPresent(
             time ->
                 once(
