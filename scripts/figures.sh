@@ -2,7 +2,7 @@
 # Two clusters run at once: one lane of parts measures Matriarch, and the other Patroni.
 
 figures_folder=target/verify/figures
-figures_seconds=830
+figures_seconds=1140
 
 # figures [PATTERN]: writes target/verify/figures.md; with a pattern, only from the parts whose names match it.
 # It needs a built tree, etcd, Patroni, PgBouncer, HAProxy, the fault tools, and two versions of PostgreSQL.
@@ -37,12 +37,23 @@ matriarch_lane() {
   figure matriarch-silent 200 timed_faults --only primary-vanishes,standby-vanishes,disk-stalled
   site_figures matriarch 100 --fast-failover --repeat 2
   figure matriarch-sites-30ms 100 site_lost 2+2+1 quorum --fast-failover --repeat 2 --round-trip 30
+  store_figures matriarch --fast-failover
 }
 
 patroni_lane() {
   figure patroni-headline 270 headline patroni
   figure patroni-silent 320 timed_faults --patroni --only primary-vanishes,standby-vanishes,disk-stalled
   site_figures patroni 170 --patroni
+  store_figures patroni --patroni
+}
+
+# store_figures AGENT OPTION
+store_figures() {
+  local zookeeper=(--dcs zookeeper --tick 500) apart=(--store apart --only primary-vanishes-twice)
+  figure "$1-etcd-nodes" 120 timed_faults "$2" --only store-leader-vanishes-too
+  figure "$1-zookeeper-nodes" 180 timed_faults "$2" "${zookeeper[@]}" --only primary-vanishes,store-leader-vanishes-too
+  figure "$1-etcd-apart" 180 timed_faults "$2" "${apart[@]}"
+  figure "$1-zookeeper-apart" 180 timed_faults "$2" "${zookeeper[@]}" "${apart[@]}"
 }
 
 # site_figures AGENT SECONDS OPTIONS...
@@ -152,11 +163,17 @@ a renewal of the lease, which is the worst moment. Cells are the time without wr
 
 ## Fast failover
 
-The same cluster with \`fast_failover\`, which Patroni lacks. The primary's server of etcd is a follower.
+The same cluster with \`fast_failover\`, which Patroni lacks. The primary's machine vanishes, and cells are the time without writes.
+The first row is the layout of [the install guide](install.md). ZooKeeper has a tick of 500 ms.
 
-| Fault | Time without writes |
-| --- | --- |
-| The primary's machine vanishes | $(silence matriarch-fast primary-vanishes) |
+| The store's servers | What is lost | Matriarch | Patroni |
+| --- | --- | --- | --- |
+| etcd on the nodes | the primary and a follower of the store | $(silence matriarch-fast primary-vanishes) | as above |
+| | the primary and the store's leader | $(both etcd-nodes store-leader-vanishes-too) |
+| ZooKeeper on the nodes | the primary and a follower of the store | $(both zookeeper-nodes primary-vanishes) |
+| | the primary and the store's leader | $(both zookeeper-nodes store-leader-vanishes-too) |
+| etcd on other machines | the primary, and 5 s later the next one | $(both etcd-apart primary-vanishes-twice) |
+| ZooKeeper on other machines | the primary, and 5 s later the next one | $(both zookeeper-apart primary-vanishes-twice) |
 
 ## Sites
 
