@@ -313,10 +313,6 @@ run_programs() (
 
 # What users get, used as they use it.
 consumer_outside_of_the_build() {
-  if [ -z "$long" ]; then
-    left_to_long "Spring Boot ${spring_boots[*]:1:2}" "the oldest and the newest version run"
-    spring_boots=("${spring_boots[0]}" "${spring_boots[-1]}")
-  fi
   step "publication of $(published_libraries | wc -l) libraries from a git URL" \
     quietly "$logs/publish.log" "Publishing to $published" publish || return 0
   step "each has its licence, version, sources and documentation" check_publication || true
