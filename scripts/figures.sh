@@ -1,66 +1,63 @@
 # The timings of docs/measurements.md, from one run. To be sourced after lib.sh.
-# Two clusters run at once: one lane of parts measures Matriarch, and the other Patroni.
 
 figures_folder=target/verify/figures
-figures_seconds=1140
+figure_seconds=600
 
 # figures [PATTERN]: writes target/verify/figures.md; with a pattern, only from the parts whose names match it.
 # It needs a built tree, etcd, Patroni, PgBouncer, HAProxy, the fault tools, and two versions of PostgreSQL.
 figures() {
-  local wanted=${1:-.} deadline=$((SECONDS + figures_seconds)) started=$SECONDS load ours theirs
+  local wanted=${1:-.} started=$SECONDS load
   rm -rf "$figures_folder" && mkdir -p "$figures_folder"
   : >"$figures_folder/failed"
   read -r load _ </proc/loadavg
-  patroni_lane &
-  theirs=$!
-  matriarch_lane &
-  ours=$!
-  # A part ends with its lane.
-  trap 'kill "$ours" "$theirs" 2>/dev/null || true; exit 130' INT TERM
-  wait "$ours" "$theirs"
+  # A part ends with the shell that started it.
+  trap 'kill $(jobs -p) 2>/dev/null || true; exit 130' INT TERM
+  short_figures &
+  wait
+  # Patroni waits for a lease in each of these faults, so two of its clusters can share the machine.
+  { silent_figures patroni --patroni && site_figures patroni --patroni; } &
+  store_figures patroni --patroni &
+  wait
   trap - INT TERM
   figures_page | tee "$figures_folder.md"
   say "written: $figures_folder.md"
   [ ! -s "$figures_folder/failed" ]
 }
 
-# The parts that need the processors come first, while Patroni's cluster is idle or has one writer.
-matriarch_lane() {
+# One cluster at a time: a second one would prolong these times.
+short_figures() {
   local pages
-  figure matriarch-headline 150 headline matriarch
-  figure matriarch-clients 130 clients_bench --report "$figures_folder/clients.md"
-  figure matriarch-fast 110 timed_faults --fast-failover --only primary-vanishes --repeat 5
+  figure matriarch-headline headline matriarch
+  figure matriarch-clients clients_bench --report "$figures_folder/clients.md"
   for pages in 25 250; do
-    figure "matriarch-upgrade-$pages" 80 bench_program UpgradeMain \
+    figure "matriarch-upgrade-$pages" bench_program UpgradeMain \
       "${MATRIARCH_UPGRADED_POSTGRES_BIN:-${MATRIARCH_POSTGRES_BIN:-}}" "${MATRIARCH_NEWEST_POSTGRES_BIN:-}" "$pages"
   done
-  figure matriarch-silent 200 timed_faults --only primary-vanishes,standby-vanishes,disk-stalled
-  site_figures matriarch 100 --fast-failover --repeat 2
-  figure matriarch-sites-30ms 100 site_lost 2+2+1 quorum --fast-failover --repeat 2 --round-trip 30
+  site_figures matriarch --fast-failover --repeat 2
+  figure matriarch-sites-30ms site_lost 2+2+1 quorum --fast-failover --repeat 2 --round-trip 30
+  figure matriarch-fast timed_faults --fast-failover --only primary-vanishes --repeat 5
   store_figures matriarch --fast-failover
+  silent_figures matriarch
+  figure patroni-headline headline patroni
 }
 
-patroni_lane() {
-  figure patroni-headline 270 headline patroni
-  figure patroni-silent 320 timed_faults --patroni --only primary-vanishes,standby-vanishes,disk-stalled
-  site_figures patroni 170 --patroni
-  store_figures patroni --patroni
-}
+# silent_figures AGENT [OPTION]
+silent_figures() { figure "$1-silent" timed_faults "${@:2}" --only primary-vanishes,standby-vanishes,disk-stalled; }
 
 # store_figures AGENT OPTION
 store_figures() {
   local zookeeper=(--dcs zookeeper --tick 500) apart=(--store apart --only primary-vanishes-twice)
-  figure "$1-etcd-nodes" 120 timed_faults "$2" --only store-leader-vanishes-too
-  figure "$1-zookeeper-nodes" 180 timed_faults "$2" "${zookeeper[@]}" --only primary-vanishes,store-leader-vanishes-too
-  figure "$1-etcd-apart" 180 timed_faults "$2" "${apart[@]}"
-  figure "$1-zookeeper-apart" 180 timed_faults "$2" "${zookeeper[@]}" "${apart[@]}"
+  figure "$1-etcd-nodes" timed_faults "$2" --only store-leader-vanishes-too
+  figure "$1-zookeeper-nodes" timed_faults "$2" "${zookeeper[@]}" --only primary-vanishes,store-leader-vanishes-too
+  figure "$1-etcd-apart" timed_faults "$2" "${apart[@]}"
+  figure "$1-zookeeper-apart" timed_faults "$2" "${zookeeper[@]}" "${apart[@]}"
 }
 
-# site_figures AGENT SECONDS OPTIONS...
+# site_figures AGENT OPTIONS...
 site_figures() {
-  figure "$1-sites-2+2+1" "$2" site_lost 2+2+1 quorum "${@:3}"
-  figure "$1-sites-1+1+1" "$2" site_lost 1+1+1 on "${@:3}"
-  figure "$1-sites-2+2" "$2" site_lost 2+2 on "${@:3}"
+  figure "$1-sites-2+2+1" site_lost 2+2+1 quorum "${@:2}"
+  figure "$1-sites-1+1+1" site_lost 1+1+1 on "${@:2}"
+  figure "$1-sites-2+2" site_lost 2+2 on "${@:2}"
 }
 
 bench_program() {
@@ -72,18 +69,13 @@ headline() { bench_program BenchMain --short --dcs etcd --headline "$1" --report
 timed_faults() { faults --dcs etcd --ttl 30 --replication on "$@"; }
 site_lost() { timed_faults --only primary-site-lost --sites "$1" --replication "${@:2}"; }
 
-# figure NAME SECONDS COMMAND...: runs one part. Its log keeps the trials that ended before a failure or the deadline.
+# figure NAME COMMAND...: runs one part. Its log keeps the trials that ended before a failure or the deadline.
 figure() {
-  local log=$figures_folder/$1.log begun=$SECONDS limit=$((deadline - SECONDS)) status=0
+  local log=$figures_folder/$1.log begun=$SECONDS status=0
   : >"$log"
   [[ $1 =~ $wanted ]] || return 0
-  [ "$limit" -le "$2" ] || limit=$2
-  if [ "$limit" -le 0 ]; then
-    status=124
-  else
-    java=${java:-java} setpriv --pdeathsig TERM timeout "$limit" \
-      bash -c '. scripts/lib.sh; . scripts/faults.sh; . scripts/figures.sh; "$@"' figures "${@:3}" >"$log" 2>&1 </dev/null || status=$?
-  fi
+  java=${java:-java} setpriv --pdeathsig TERM timeout "$figure_seconds" \
+    bash -c '. scripts/lib.sh; . scripts/faults.sh; . scripts/figures.sh; "$@"' figures "${@:2}" >"$log" 2>&1 </dev/null || status=$?
   say "$1: $(minutes_seconds $((SECONDS - begun)))"
   # A fault that Patroni does not survive is a result.
   if [[ $1 == patroni-* && $status == 1 ]] && grep -q '^failed: ' "$log" && ! grep -q 'no outcome' "$log"; then status=0; fi
@@ -138,7 +130,8 @@ figures_page() {
   cat <<TEXT
 \`./verify --figures\` made these tables on $(date -u +%F) at commit $(git describe --always --dirty --exclude '*' 2>/dev/null || say unknown), in $(minutes_seconds $((SECONDS - started))) minutes.
 The machine: $(logged '^[0-9]* cores, .*PostgreSQL [0-9.]*'). Its load average was $load at the start.
-One cluster of Matriarch and one of $(logged 'Patroni [0-9][0-9.]*') ran at a time, on $(logged 'etcd [0-9][0-9.]*'), with the default \`ttl\` of 30.
+Matriarch and $(logged 'Patroni [0-9][0-9.]*') ran on $(logged 'etcd [0-9][0-9.]*'), with the default \`ttl\` of 30.
+Each cluster had the machine to itself, except that Patroni's silent faults and lost sites ran two at a time.
 A cell with several trials gives their median, and the worst in parentheses. "Over 60 s" means that writes went on only when the fault was ended.
 
 ## Beside Patroni
