@@ -33,6 +33,17 @@ final class Heartbeats {
     String unfit = "";
     boolean barred;
     List<String> unreached = List.of();
+    private String lastText = "";
+    private Optional<PeerMessage> lastAnswer = Optional.empty();
+
+    /** A voter mostly repeats its last answer, five times a second. */
+    Optional<PeerMessage> read(String text) {
+      if (!text.equals(lastText)) {
+        lastText = text;
+        lastAnswer = PeerMessage.parse(text);
+      }
+      return lastAnswer;
+    }
   }
 
   Heartbeats(long firstNumber, List<PeerLeaseEffect> effects) {
@@ -115,7 +126,7 @@ final class Heartbeats {
     if (peer == null || !question.lease().equals(id())) {
       return;
     }
-    Optional<PeerMessage> answer = PeerMessage.parse(text).filter(it -> it.lease().equals(id()));
+    Optional<PeerMessage> answer = peer.read(text).filter(it -> it.lease().equals(id()));
     if (answer.isEmpty()) {
       String words = text.matches("[\\w ]{1,40}") ? " (" + text + ")" : "";
       peer.objection =

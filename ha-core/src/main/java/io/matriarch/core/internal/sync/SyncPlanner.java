@@ -113,7 +113,7 @@ public final class SyncPlanner {
     if (!listed.equals(s.sync().get()) || EpochPlanner.isOutdated(s, listed)) {
       return Optional.of(change(s, Optional.of(listed), listed));
     }
-    if (!documentIsCertain(s) && (write != null || !primary)) {
+    if ((write != null || !primary) && !documentIsCertain(s)) {
       return Optional.of(put(s, s.sync()));
     }
     // Also without a change: a resource that goes by a setting of its own is told not to.
