@@ -4,65 +4,54 @@ import static io.matriarch.testkit.sim.Calm.ofLeader;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.internal.machine.HaMachine;
-import io.matriarch.core.internal.machine.LeaseManager;
-import io.matriarch.core.internal.peerlease.PeerLeaseEffect;
-import io.matriarch.core.internal.peerlease.PeerLeases;
-import io.matriarch.core.internal.peerlease.PeerMessage;
-import io.matriarch.core.internal.peerlease.PeerMessage.Kind;
-import io.matriarch.core.internal.policy.rules.HaPolicy;
-import io.matriarch.core.internal.state.LeaseState;
-import io.matriarch.core.internal.state.NodeState;
-import io.matriarch.core.model.MonoTime;
-import io.matriarch.core.store.WriteResult;
+import io.matriarch.testkit.sim.Mutant.Edit;
 import io.matriarch.testkit.sim.check.Violation;
 import io.matriarch.testkit.sim.fault.Fault;
 import io.matriarch.testkit.sim.fault.Moment;
 import io.matriarch.testkit.sim.fault.PlannedFault;
 import io.matriarch.testkit.sim.fault.Replication;
 import io.matriarch.testkit.sim.fault.Swarm;
-import io.matriarch.testkit.sim.node.PeerLeaseWiring;
-import io.matriarch.testkit.sim.node.SimSuspender;
 import io.matriarch.testkit.sim.planted.PlantedBugs;
-import io.matriarch.testkit.sim.run.SeedRun;
 import io.matriarch.testkit.sim.run.StartupScenario;
-import io.matriarch.testkit.store.StoreKeys;
+import io.matriarch.testkit.sim.shrink.SimCase;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
-import java.util.function.BiPredicate;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Each rule of fast failover is needed, and the simulator sees it broken. The bugs are planted in
- * the wiring. Most need a rare order of faults, so each comes with its own.
+ * Each rule of fast failover is needed, and the simulator sees it broken. The bugs are planted in a
+ * copy of the product's source. Most need a rare order of faults, so each comes with its own.
  */
 class PeerLeaseMutationTest {
+  private static final Logger LOG = LoggerFactory.getLogger(PeerLeaseMutationTest.class);
   private static final int NEXT = PlannedFault.afterLeader(1);
   private static final int SEEDS = 100;
+  private static Mutant mutant;
 
   private record Mutation(
-      String title,
-      int firstSeed,
-      Swarm swarm,
-      Supplier<HaMachine> machine,
-      Set<String> invariants) {
+      String title, int firstSeed, Swarm swarm, List<Edit> edits, Set<String> invariants) {
     @Override
     public String toString() {
       return title;
     }
   }
 
-  private abstract static class Miswired extends HaMachine implements PeerLeaseWiring {
-    Miswired() {
-      super(HaPolicy.standard(), new LeaseManager());
-    }
+  @BeforeAll
+  static void plant(@TempDir Path folder) throws IOException {
+    mutant = Mutant.compile(mutations().map(Mutation::edits).toList(), folder);
   }
 
   static Stream<Mutation> mutations() {
@@ -70,25 +59,26 @@ class PeerLeaseMutationTest {
     PlannedFault noStore = ofLeader(Fault.STORE_CUT, 0, 30);
     PlannedFault isolated = ofLeader(Fault.ISOLATION, 0, 5);
     PlannedFault slowStore = ofLeader(Fault.SLOW_STORE, 0, 10);
+    List<Edit> anyOutcomeFrees =
+        List.of(new Edit("Holder", "writing = false;", "@ applied |= BUG;"));
     return Stream.of(
         twoWriters(
             "one promise too few",
             1,
             3,
             0,
-            () -> agreeing((question, answer) -> question.kind() == Kind.TAKE_OVER),
+            List.of(new Edit("TakeOverAttempt", "promised.size()", "@ + (BUG ? 1 : 0)")),
             noStore,
             ofLeader(Fault.PARTITION, 0, 5)),
         twoWriters(
-            "a voter grants for a session that it has forgotten",
-            19,
+            "a voter grants for a session that it has forgotten", 46,
             2,
             0,
-            () ->
-                agreeing(
-                    (question, answer) ->
-                        question.kind() != Kind.TAKE_OVER
-                            && question.session() != answer.session()),
+            List.of(
+                new Edit(
+                    "Voter",
+                    "!question.lease().equals(lease) || question.session() != session",
+                    "!BUG && (@)")),
             noStore,
             isolated,
             Calm.of(NEXT, Fault.AGENT_CRASH, 1.9, 1)),
@@ -97,15 +87,14 @@ class PeerLeaseMutationTest {
             1,
             2,
             0,
-            () -> agreeing((question, answer) -> question.session() == answer.session()),
+            List.of(new Edit("Voter", "promised |= free", "@ && !BUG")),
             noStore,
             isolated),
         twoWriters(
-            "a grant counts from its arrival",
-            4,
+            "a grant counts from its arrival", 8,
             3,
             0.2,
-            CountsFromArrival::new,
+            List.of(new Edit("Heartbeats", "send.sentAt()", "(BUG ? now : @)")),
             ofLeader(Fault.AGENT_PAUSE, 0, 4),
             ofLeader(Fault.CUT_OFF, 0.4, 8)),
         twoWriters(
@@ -113,7 +102,7 @@ class PeerLeaseMutationTest {
             1,
             2,
             0,
-            ForgetsWaiver::new,
+            List.of(new Edit("Voter", "question.kind() == Kind.WAIVER", "!BUG && @")),
             noStore,
             ofLeader(Fault.ISOLATION, 22, 8)),
         twoWriters(
@@ -121,7 +110,12 @@ class PeerLeaseMutationTest {
             20,
             2,
             0,
-            SkipsFirstOrder::new,
+            List.of(
+                new Edit("Holder", "!confirmed.isFinite()", "!BUG && @"),
+                new Edit(
+                    "Holder",
+                    "order(s);",
+                    "if (!BUG || PeerLeases.document(s).filter(it -> it.voters().isEmpty()).isEmpty() && s.view().isPresent() || confirmed.isFinite()) @")),
             Calm.of(NEXT, Fault.OLDER_AGENT, 0, 1),
             new PlannedFault(
                 ofLeader(Fault.CUT_OFF, 1, 0).at(),
@@ -134,7 +128,9 @@ class PeerLeaseMutationTest {
             1,
             3,
             0,
-            IgnoresNames::new,
+            List.of(
+                new Edit("PeerMessage", "equals(NONE)", "BUG || @"),
+                new Edit("Voter", "replicates ?", "BUG || @")),
             Calm.of(NEXT, Fault.WRONG_ADDRESS, -8, 40),
             ofLeader(Fault.CUT_OFF, 8, 15)),
         new Mutation(
@@ -146,14 +142,13 @@ class PeerLeaseMutationTest {
                 false,
                 0,
                 List.of(Calm.of(NEXT, Fault.STORE_CUT, 0, 45), ofLeader(Fault.NODE_CRASH, 25, 15))),
-            IgnoresNames::new,
+            List.of(new Edit("Voter", "!node.store().reachable()", "!BUG && @")),
             Set.of("L5")),
         twoWriters(
-            "an unknown outcome frees the leader",
-            1,
+            "an unknown outcome frees the leader", 10,
             2,
             0,
-            () -> succeeding(Optional::isEmpty),
+            anyOutcomeFrees,
             ofLeader(Fault.ISOLATION, 0, 15),
             new PlannedFault(
                 cutOff.at(),
@@ -161,49 +156,48 @@ class PeerLeaseMutationTest {
                 Fault.STORE_CUT,
                 PlannedFault.LEADER,
                 Moment.PEER_LEASE)),
-        twoWriters(
-            "a conflict frees the leader",
-            37,
-            2,
-            0,
-            () -> succeeding(Optional::isPresent),
-            slowStore,
-            isolated),
+        twoWriters("a conflict frees the leader", 77, 2, 0, anyOutcomeFrees, slowStore, isolated),
         new Mutation(
             "the store's lease delays the suspension",
             1,
             Calm.fast(2, Replication.ASYNC, false, 0, List.of(cutOff)),
-            SuspendsWithTheLease::new,
+            List.of(
+                new Edit(
+                    "Holder",
+                    "MonoTime instant = suspendAt();",
+                    "@ if (BUG && s.lease().isPresent()) instant = MonoTime.later(instant, s.lease().get().times().validUntil());")),
             Set.of("S18")),
         twoWriters(
             "a restarted agent resumes its server",
             1,
             2,
             0,
-            ResumesAtStart::new,
+            List.of(
+                new Edit(
+                    "Holder",
+                    "if (!suspendAt.equals(MonoTime.MAX))",
+                    "if (BUG) ordered = suspendAt; else @")),
             cutOff,
             ofLeader(Fault.AGENT_CRASH, 0, 3)),
         twoWriters(
-            "a take-over ignores the document's version",
-            6,
+            "the store ignores the document's version", 14,
             2,
             0,
-            IgnoresVersion::new,
+            List.of(
+                new Edit(
+                    "PeerLeaseLane",
+                    "it.version()",
+                    "BUG ? keys.image().document(StoreKeys.PEER_LEASE).get().version() : @")),
             slowStore,
             isolated),
         new Mutation(
             "a suspended server is never resumed",
             1,
             Calm.fast(2, Replication.ASYNC, false, 0, List.of(ofLeader(Fault.ISOLATION, 0, 15))),
-            NeverFreesTheLeash::new,
-            Set.of("L4")),
-        new Mutation(
-            "a replica votes while it streams",
-            4,
-            Calm.fast(
-                3, Replication.QUORUM, false, 0, List.of(ofLeader(Fault.MACHINE_PAUSE, 0, 2))),
-            PeerLeaseMutationTest::votesWhileStreaming,
-            Set.of("S13")));
+            List.of(
+                new Edit(
+                    "Holder", "ordering = true;", "if (BUG && !instant.isFinite()) return; @")),
+            Set.of("L4")));
   }
 
   /**
@@ -213,23 +207,30 @@ class PeerLeaseMutationTest {
   @ParameterizedTest
   @MethodSource("mutations")
   void isFoundWhereTheHonestCodeHolds(Mutation bug) {
-    OptionalLong found =
+    assertFound(bug, run -> mutant.broken(bug.edits(), run));
+  }
+
+  @Test
+  void aReplicaThatVotesWhileItStreamsIsFound() {
+    Swarm frozen =
+        Calm.fast(3, Replication.QUORUM, false, 0, List.of(ofLeader(Fault.MACHINE_PAUSE, 0, 2)));
+    assertFound(
+        new Mutation("a replica votes while it streams", 8, frozen, List.of(), Set.of("S13")),
+        run -> run.quietly(votesWhileStreaming()).violation().map(Violation::invariant).orElse(""));
+  }
+
+  private static void assertFound(Mutation bug, Function<SimCase, String> broken) {
+    Optional<SimCase> found =
         LongStream.range(bug.firstSeed(), bug.firstSeed() + SEEDS)
-            .filter(
-                seed ->
-                    broken(seed, bug, bug.machine().get())
-                        .filter(bug.invariants()::contains)
-                        .isPresent())
+            .mapToObj(seed -> new SimCase(seed, StartupScenario.SMOOTH, bug.swarm()))
+            .filter(run -> bug.invariants().contains(broken.apply(run)))
             .findFirst();
 
     assertThat(found).isPresent();
-    assertThat(broken(found.getAsLong(), bug, HaMachine.standard())).isEmpty();
-  }
-
-  private static Optional<String> broken(long seed, Mutation bug, HaMachine machine) {
-    return SeedRun.quietly(seed, bug.swarm(), StartupScenario.SMOOTH, machine)
-        .violation()
-        .map(Violation::invariant);
+    assertThat(found.get().quietly(HaMachine.standard()).violation()).isEmpty();
+    if (found.get().seed() != bug.firstSeed()) {
+      LOG.warn("begin at seed {} for: {}", found.get().seed(), bug);
+    }
   }
 
   private static Mutation twoWriters(
@@ -237,114 +238,14 @@ class PeerLeaseMutationTest {
       int firstSeed,
       int nodes,
       double slowShare,
-      Supplier<HaMachine> machine,
+      List<Edit> edits,
       PlannedFault... faults) {
     return new Mutation(
         title,
         firstSeed,
         Calm.fast(nodes, Replication.ASYNC, false, slowShare, List.of(faults)),
-        machine,
+        edits,
         Set.of("S1", "S18"));
-  }
-
-  private static HaMachine agreeing(BiPredicate<PeerMessage, PeerMessage> wrongly) {
-    return new Miswired() {
-      @Override
-      public PeerMessage answer(
-          PeerLeases voter, PeerMessage question, NodeState state, MonoTime now) {
-        PeerMessage answer = voter.answer(question, state, now);
-        return wrongly.test(question, answer)
-            ? new PeerMessage(Kind.YES, answer.lease(), answer.session(), answer.length())
-            : answer;
-      }
-    };
-  }
-
-  private static HaMachine succeeding(Predicate<Optional<WriteResult>> wrongly) {
-    return new Miswired() {
-      @Override
-      public boolean applied(Optional<WriteResult> result) {
-        return HONEST.applied(result) || wrongly.test(result);
-      }
-    };
-  }
-
-  private static final class CountsFromArrival extends Miswired {
-    @Override
-    public PeerLeaseEffect.Send answered(PeerLeaseEffect.Send send, MonoTime now) {
-      return new PeerLeaseEffect.Send(send.member(), send.message(), now, send.timeout());
-    }
-  }
-
-  private static final class ForgetsWaiver extends Miswired {
-    @Override
-    public PeerMessage answer(
-        PeerLeases voter, PeerMessage question, NodeState state, MonoTime now) {
-      Kind kind = question.kind() == Kind.WAIVER ? Kind.HEARTBEAT : question.kind();
-      return voter.answer(
-          new PeerMessage(
-              kind, question.lease(), question.session(), question.length(), question.names(), ""),
-          state,
-          now);
-    }
-  }
-
-  /** Hears and answers as an older agent does: without names, and always fit. */
-  private static final class IgnoresNames extends Miswired {
-    @Override
-    public PeerMessage answer(
-        PeerLeases voter, PeerMessage question, NodeState state, MonoTime now) {
-      return bare(voter.answer(bare(question), state, now));
-    }
-
-    private static PeerMessage bare(PeerMessage message) {
-      return new PeerMessage(message.kind(), message.lease(), message.session(), message.length());
-    }
-  }
-
-  private static final class SkipsFirstOrder extends Miswired {
-    @Override
-    public void order(SimSuspender suspender, MonoTime instant, NodeState state) {
-      if (!state.store().documents().peerLease().orElseThrow().voters().isEmpty()
-          || !suspender.order().equals(MonoTime.MAX)) {
-        suspender.suspendAt(instant);
-      }
-    }
-  }
-
-  private static final class SuspendsWithTheLease extends Miswired {
-    @Override
-    public void order(SimSuspender suspender, MonoTime instant, NodeState state) {
-      suspender.suspendAt(
-          state.lease() instanceof LeaseState.Held held
-              ? MonoTime.later(instant, held.times().validUntil())
-              : instant);
-    }
-  }
-
-  private static final class NeverFreesTheLeash extends Miswired {
-    @Override
-    public void order(SimSuspender suspender, MonoTime instant, NodeState state) {
-      if (instant.isFinite()) {
-        suspender.suspendAt(instant);
-      }
-    }
-  }
-
-  private static final class ResumesAtStart extends Miswired {
-    @Override
-    public MonoTime inherited(SimSuspender suspender) {
-      suspender.suspendAt(MonoTime.MAX);
-      return MonoTime.MAX;
-    }
-  }
-
-  private static final class IgnoresVersion extends Miswired {
-    @Override
-    public WriteResult takeOver(StoreKeys keys, PeerLeaseEffect.TakeOver write) {
-      return keys.takeOver(
-          keys.image().document(StoreKeys.PEER_LEASE).orElseThrow().version(), write.text());
-    }
   }
 
   /** No replica ends its stream: each takes its epoch for closed. */

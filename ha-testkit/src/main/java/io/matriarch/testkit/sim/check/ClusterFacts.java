@@ -90,8 +90,15 @@ public final class ClusterFacts implements Checker {
     return nodes.stream().flatMap(node -> node.status().stream()).map(PeerStatus::of).toList();
   }
 
-  long missedRequests() {
-    return store.missedRequests();
+  /** The manual's rule for the sites of standbys, apart from the product's code for it. */
+  static boolean mayBeStandby(
+      ClusterConfig config, Optional<String> primarySite, Optional<String> site) {
+    return primarySite.isEmpty()
+        || switch (config.synchronous().crossSite()) {
+          case LOCAL_ONLY -> site.equals(primarySite);
+          case REMOTE_ONLY -> site.isPresent() && !site.equals(primarySite);
+          case ANY, PREFER_LOCAL, PREFER_REMOTE, BALANCED -> true;
+        };
   }
 
   private String text(String key) {

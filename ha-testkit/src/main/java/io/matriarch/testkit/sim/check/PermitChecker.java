@@ -9,7 +9,6 @@ import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.state.Creation;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.LeaseTimes;
-import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.resource.ResourceReport.DataState;
 import io.matriarch.core.store.LeaseResult;
@@ -32,6 +31,9 @@ public final class PermitChecker implements Checker {
 
   /** What comes about by itself has to be seen first, and a look may take that long. */
   private static final Duration LONGEST_LOOK = Duration.ofSeconds(3);
+
+  /** As the manual says. The product's constant would let the exemption grow unseen. */
+  private static final Duration ADOPTION = Duration.ofSeconds(5);
 
   private final Findings findings;
   private final boolean guarded;
@@ -87,7 +89,7 @@ public final class PermitChecker implements Checker {
     MonoTime now = node.clock().now();
     boolean fresh = node.agent().filter(agent -> agent.state().decision().isEmpty()).isPresent();
     boolean trusting = fresh && !guarded;
-    MonoTime adoption = trusting ? now.plus(NodeState.ADOPTION_WINDOW) : old.adoption();
+    MonoTime adoption = trusting ? now.plus(ADOPTION) : old.adoption();
     rights.put(
         node.index(), new Right(old.lease(), adoption, old.creation(), old.unlimited(), now));
   }
@@ -142,9 +144,7 @@ public final class PermitChecker implements Checker {
   private static Right limited(Right old, SimNode node, Event event, Step step) {
     boolean unlimited = step.next().config().paused();
     MonoTime adoption =
-        old.unlimited() && !unlimited
-            ? node.clock().now().plus(NodeState.ADOPTION_WINDOW)
-            : old.adoption();
+        old.unlimited() && !unlimited ? node.clock().now().plus(ADOPTION) : old.adoption();
     return new Right(
         old.lease(), adoption, creation(old.creation(), event, step), unlimited, old.awakeSince());
   }

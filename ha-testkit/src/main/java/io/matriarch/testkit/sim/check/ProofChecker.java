@@ -98,11 +98,8 @@ public final class ProofChecker implements Checker {
                                 && member.tags().replicatefrom().isEmpty())
                     .filter(
                         member ->
-                            step.next()
-                                .config()
-                                .synchronous()
-                                .crossSite()
-                                .admits(step.next().settings().site(), member.site()))
+                            ClusterFacts.mayBeStandby(
+                                step.next().config(), step.next().settings().site(), member.site()))
                     .map(MemberRecord::name)
                     .anyMatch(name -> seen.confirmed().containsKey(name.value())));
   }

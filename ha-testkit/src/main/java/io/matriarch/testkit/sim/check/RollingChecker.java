@@ -33,7 +33,7 @@ public final class RollingChecker implements Checker {
   private final RecentFaults unrest;
   private List<Long> instances = List.of();
   private Optional<Wal> lastCommit = Optional.empty();
-  private long missedRequests;
+
   private boolean running;
   private boolean calm;
   private boolean onlyLag;
@@ -53,7 +53,6 @@ public final class RollingChecker implements Checker {
               && facts.nodes().stream()
                   .allMatch(node -> facts.answers(node, Duration.ofSeconds(5)));
       onlyLag = calm;
-      missedRequests = facts.missedRequests();
 
       lastCommit = Optional.empty();
     }
@@ -61,10 +60,7 @@ public final class RollingChecker implements Checker {
     noticeFaults();
     if (run.state() == Run.State.DONE) {
       succeeded();
-    } else if (!running
-        && calm
-        && missedRequests == facts.missedRequests()
-        && !hasOneStandbyInStrictMode()) {
+    } else if (!running && calm && !hasOneStandbyInStrictMode()) {
 
       findings.violated(
           Invariant.S22, "the rolling restart fails without a fault: " + run.message());
@@ -93,11 +89,8 @@ public final class RollingChecker implements Checker {
                     && node.tags().replicatefrom().isEmpty())
         .filter(
             node ->
-                facts
-                    .config()
-                    .synchronous()
-                    .crossSite()
-                    .admits(facts.leader().flatMap(SimNode::site), node.site()));
+                ClusterFacts.mayBeStandby(
+                    facts.config(), facts.leader().flatMap(SimNode::site), node.site()));
   }
 
   /** A replica that may lead streams, and enough listed copies run to elect it. */

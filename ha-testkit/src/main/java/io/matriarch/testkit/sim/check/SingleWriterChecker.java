@@ -111,7 +111,10 @@ public final class SingleWriterChecker implements Checker {
       inherited.add(node.index());
     }
     if (!guarded) {
-      excuse(node, Exemption.ADOPTION, AFTER_SLEEP);
+      // An agent that was only frozen knows when its lease has ended, and adopts nothing.
+      boolean thawed =
+          node.agent().filter(agent -> agent.state().decision().isPresent()).isPresent();
+      excuse(node, thawed ? Exemption.NO_LEASH : Exemption.ADOPTION, AFTER_SLEEP);
     }
   }
 

@@ -32,7 +32,7 @@ public final class SyncChecker implements Checker {
   private final Map<Integer, List<Wal>> electedWithout = new TreeMap<>();
 
   /** Primaries that were replaced by hand, or under a restored document, with their processes. */
-  private final Map<Integer, Long> overruled = new TreeMap<>();
+  private final Map<Integer, Overruled> overruled = new TreeMap<>();
 
   private String systemId = "";
   private boolean inForce;
@@ -46,6 +46,8 @@ public final class SyncChecker implements Checker {
       return commit.isPrefixOf(had) && !has(node, commit);
     }
   }
+
+  private record Overruled(long instance, Exemption exemption) {}
 
   public SyncChecker(Findings findings, ClusterFacts facts, Claims claims) {
     this.findings = findings;
@@ -77,13 +79,20 @@ public final class SyncChecker implements Checker {
     systemId = node.server().systemId();
     // A primary from before the mode was switched on may never have heard of it.
     boolean told = node.server().standbys().isPresent() || leads(node, facts);
-    if (inForce && told && overruled.getOrDefault(node.index(), -1L) != node.server().instance()) {
+    if (inForce && told && !isOverruled(node)) {
       if (!complete(node)) {
         judgeLeader(node);
       }
       promised.add(commit);
       facts.nodes().stream().filter(other -> other.server().writable()).forEach(this::writable);
     }
+  }
+
+  private boolean isOverruled(SimNode node) {
+    Overruled was = overruled.get(node.index());
+    return was != null
+        && findings.excuses(
+            Invariant.S13, was.exemption(), was.instance() == node.server().instance());
   }
 
   private boolean carriesTheModeOut(SimNode node) {
@@ -220,9 +229,11 @@ public final class SyncChecker implements Checker {
   }
 
   private void overruleAllBut(SimNode leader) {
+    Exemption why =
+        claims.byHand(leader) ? Exemption.FAILOVER_BY_HAND : Exemption.UNNOTICED_RESTORE;
     facts.nodes().stream()
         .filter(node -> node.server().onTheWayToWritable())
-        .forEach(node -> overruled.put(node.index(), node.server().instance()));
+        .forEach(node -> overruled.put(node.index(), new Overruled(node.server().instance(), why)));
     overruled.remove(leader.index());
   }
 

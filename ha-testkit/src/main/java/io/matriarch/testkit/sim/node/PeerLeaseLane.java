@@ -37,7 +37,7 @@ final class PeerLeaseLane {
   private final World world;
   private final StoreClient store;
   private final SimThread thread;
-  private final PeerLeaseWiring wiring;
+
   private final Dice dice;
   private final Latency latency;
   private final PeerLeases leases;
@@ -53,8 +53,7 @@ final class PeerLeaseLane {
     this.world = around.world();
     this.store = store;
     this.thread = agent.process().thread();
-    this.wiring =
-        around.machine() instanceof PeerLeaseWiring planted ? planted : PeerLeaseWiring.HONEST;
+
     this.dice = world.dice(store.session(), "peer lease");
     this.latency = new Latency(dice, around.latency().slowShare());
     this.leases =
@@ -62,7 +61,7 @@ final class PeerLeaseLane {
             (long) dice.number(0, 1 << 30) << 32,
             true,
             Optional.of("there is no leash").filter(any -> node.suspender().isEmpty()));
-    node.suspender().map(wiring::inherited).ifPresent(leases::inherit);
+    node.suspender().map(SimSuspender::order).ifPresent(leases::inherit);
   }
 
   /** Before a step of the machine: a process that has slept learns first that it is suspended. */
@@ -120,12 +119,12 @@ final class PeerLeaseLane {
               store.isFull() && !givesUp(put)
                   ? WriteResult.CONFLICT
                   : keys.putPeerLease(put.token(), put.text(), put.expected()),
-          result -> leases.written(wiring.applied(result), node.clock().now()));
+          result -> leases.written(isApplied(result), node.clock().now()));
     } else if (effect instanceof PeerLeaseEffect.TakeOver it) {
       write(
           it.call(),
-          keys -> store.isFull() ? WriteResult.CONFLICT : wiring.takeOver(keys, it),
-          result -> leases.tookOver(wiring.applied(result)));
+          keys -> store.isFull() ? WriteResult.CONFLICT : keys.takeOver(it.version(), it.text()),
+          result -> leases.tookOver(isApplied(result)));
     } else if (effect instanceof PeerLeaseEffect.Probe probe) {
       probe(probe);
     } else if (effect instanceof PeerLeaseEffect.Refresh refresh) {
@@ -134,6 +133,10 @@ final class PeerLeaseLane {
         thread.runAfter(Duration.ZERO, () -> agent.take(new ResourceEvent.Hint()));
       }
     }
+  }
+
+  private static boolean isApplied(Optional<WriteResult> result) {
+    return result.equals(Optional.of(WriteResult.APPLIED));
   }
 
   /** A full store still lets a leader give its peer lease up. */
@@ -149,11 +152,7 @@ final class PeerLeaseLane {
             .map(meant -> around.network().isMisaddressed(meant.index()) ? node : meant)
             .orElse(null);
     Consumer<Optional<String>> result =
-        once(
-            text -> {
-              MonoTime now = node.clock().now();
-              leases.answered(wiring.answered(send, now), text, now);
-            });
+        once(text -> leases.answered(send, text, node.clock().now()));
     // A heartbeat's timeout tells the leader nothing.
     if (send.message().kind() == PeerMessage.Kind.TAKE_OVER) {
       world.after(send.timeout(), () -> result.accept(Optional.empty()));
@@ -187,7 +186,7 @@ final class PeerLeaseLane {
   void asked(PeerMessage question, Consumer<Optional<String>> reply) {
     thread.run(
         () -> {
-          PeerMessage answer = wiring.answer(leases, question, agent.state(), node.clock().now());
+          PeerMessage answer = leases.answer(question, agent.state(), node.clock().now());
           if (!answer.equals(lastAnswer)) {
             lastAnswer = answer;
             lastText = Optional.of(answer.text());
@@ -204,7 +203,7 @@ final class PeerLeaseLane {
           boolean deaf = node.leashIsDeaf();
           SimSuspender suspender = node.suspender().orElseThrow();
           if (!deaf && suspender.takes(order.instant())) {
-            wiring.order(suspender, order.instant(), agent.state());
+            suspender.suspendAt(order.instant());
           }
           leases.ordered(
               order,

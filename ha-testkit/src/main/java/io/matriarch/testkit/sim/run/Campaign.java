@@ -1,12 +1,15 @@
 package io.matriarch.testkit.sim.run;
 
 import io.matriarch.core.internal.machine.HaMachine;
+import io.matriarch.testkit.sim.check.Exemption;
 import io.matriarch.testkit.sim.election.ElectionRun;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -50,10 +53,12 @@ public final class Campaign {
   }
 
   /**
-   * @param progress is told of each finding at once, and of the totals every five minutes
+   * @param progress is told at once of each finding and of each exemption's first use in a cluster,
+   *     and of the totals every five minutes
    */
   public Report run(long firstSeed, long endSeed, Duration budget, Consumer<String> progress) {
     AtomicLong told = new AtomicLong();
+    Set<Exemption> used = EnumSet.noneOf(Exemption.class);
     long begun = System.nanoTime();
     AtomicLong next = new AtomicLong(firstSeed);
     AtomicInteger failures = new AtomicInteger();
@@ -80,6 +85,13 @@ public final class Campaign {
               clusters.add(result, Duration.ofNanos(between - before));
               election.ifPresent(e -> held.add(e, Duration.ofNanos(after - between)));
               result.violation().ifPresent(found -> progress.accept("seed " + seed + ": " + found));
+              for (Exemption exemption : Exemption.values()) {
+                if (result.counts().runsWith(exemption) > 0 && used.add(exemption)) {
+                  progress.accept(
+                      "the exemption \"%s\" is first used by seed %d"
+                          .formatted(exemption.title(), seed));
+                }
+              }
               election
                   .flatMap(ElectionRun.Result::violation)
                   .ifPresent(found -> progress.accept("election of seed " + seed + ": " + found));

@@ -100,8 +100,7 @@ public final class SimCluster implements FaultTargets {
     if (swarm.faults().stream().anyMatch(planned -> planned.fault().ofRemoteCluster())) {
       followOtherClusters();
     }
-    this.rolling =
-        new RollingRestarts(around, nodes, run -> checkers.forEach(checker -> checker.rolled(run)));
+    this.rolling = new RollingRestarts(around, nodes, this::rolled);
     this.writer =
         new WriterClient(
             world,
@@ -222,6 +221,11 @@ public final class SimCluster implements FaultTargets {
   @Override
   public void beginRollingRestart(SimNode node) {
     rolling.begin(node);
+  }
+
+  private void rolled(Run run) {
+    store.keepRequestsCurrent(run.state() == Run.State.RUNNING);
+    checkers.forEach(checker -> checker.rolled(run));
   }
 
   boolean rolls() {

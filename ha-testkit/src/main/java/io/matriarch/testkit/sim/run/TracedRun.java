@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.run;
 
+import io.matriarch.testkit.sim.check.CheckCounts;
 import io.matriarch.testkit.sim.check.Violation;
 import io.matriarch.testkit.sim.world.TraceLine;
 import java.util.List;
@@ -12,6 +13,9 @@ public interface TracedRun {
 
   /** The last lines, if the run was aloud. */
   List<TraceLine> trace();
+
+  /** The exemptions that were used, and how long the checkers were armed. */
+  CheckCounts counts();
 
   /** One for each node. */
   int columns();

@@ -30,7 +30,7 @@ public final class SimStore {
   private final SimNetwork network;
   private final LeaderObserver observer;
   private final StoreKeys keys;
-  private long missedRequests;
+  private boolean requestsAreCurrent;
   private final Latency latency;
   private final Dice dice;
   private final boolean extendsLeasesAfterOutage;
@@ -181,15 +181,17 @@ public final class SimStore {
             .findFirst()
             .map(Past::image)
             .orElse(keys.image());
-    if (!read.document(StoreKeys.FAILOVER).equals(keys.image().document(StoreKeys.FAILOVER))) {
-      missedRequests++;
-    }
-    return read;
+    boolean missesRequest =
+        !read.document(StoreKeys.FAILOVER).equals(keys.image().document(StoreKeys.FAILOVER));
+    return missesRequest && requestsAreCurrent ? keys.image() : read;
   }
 
-  /** How many reads have missed a write of the failover key, which no real store may do. */
-  public long missedRequests() {
-    return missedRequests;
+  /**
+   * While on, no read misses a write of the failover key, as in a real store. Safety must not need
+   * that, but the answer to a switchover does.
+   */
+  public void keepRequestsCurrent(boolean on) {
+    requestsAreCurrent = on;
   }
 
   /** What a client that acts now may have read. */
