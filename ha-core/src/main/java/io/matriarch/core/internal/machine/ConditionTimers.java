@@ -239,10 +239,14 @@ final class ConditionTimers {
     return before.isPresent() ? before : Optional.of(now);
   }
 
-  /** A stream that does not come may mean that the histories have parted after all. */
+  /**
+   * A stream that does not come may mean that the histories have parted after all. A verdict from
+   * before the stall is old too: a replica that starts replays WAL that was not compared.
+   */
   private static void forgetOldVerdict(Draft draft) {
     draft.resource =
         draft.resource.judgedBefore(draft.now.minus(ASK_AGAIN))
+                || draft.health.stalledSince().filter(draft.resource::judgedBefore).isPresent()
             ? draft.resource.judged(Optional.empty())
             : draft.resource;
   }
