@@ -176,7 +176,7 @@ The primary's site vanishes with its server of etcd, a follower. No site is larg
 | Members | Mode | Matriarch | Patroni |
 | --- | --- | --- | --- |
 | 1+1+1 | \`on\` | $(both sites-1+1+1 primary-site-lost) |
-| 2+2, and a third vote | \`on\` | $(both sites-2+2 primary-site-lost) |
+| 2+2, and etcd in a third place | \`on\` | $(both sites-2+2 primary-site-lost) |
 | 2+2+1 | \`quorum\` | $(both sites-2+2+1 primary-site-lost) |
 | 2+2+1, round trip of 30 ms | \`quorum\` | $(silence matriarch-sites-30ms primary-site-lost) | not measured |
 
@@ -187,11 +187,14 @@ $(harm Patroni)
 
 ## What clients notice
 
+Four clients write to three synchronous nodes at once. With their proxies they overload two cores, which prolongs each step.
+
 $(sed '$d' "$figures_folder/clients.md" | grep '' || say 'Not measured.')
 
 ## Major upgrade
 
-Three nodes in \`synchronous_mode: on\` with 500 tables, under one writer, on $(stat -f -c %T "${MATRIARCH_WORK_DIR:-/tmp}"). Each size was tried once.
+Three nodes in \`synchronous_mode: on\` with 500 tables, under one writer, on $(stat -f -c %T "${MATRIARCH_WORK_DIR:-/tmp}"). The tables of the second row are ten times as large.
+Each size was tried once.
 
 | PostgreSQL | Data | Time without writes | Whole command | Commits lost |
 | --- | --- | --- | --- | --- |
