@@ -17,6 +17,7 @@
   <properties>
     <module.name>io.matriarch.system</module.name>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <test.classes.at.once>3</test.classes.at.once>
   </properties>
 
   <dependencies>

@@ -99,7 +99,7 @@ class RollingRestartEndToEnd {
     cluster.awaitHealthy(SOON);
     change("{\"synchronous_mode\":true,\"synchronous_mode_strict\":true}");
     change(parameter("work_mem", "6MB"));
-    writer = Writer.start(cluster.database().unhurried());
+    writer = Writer.start(cluster.database().unhurried(), Duration.ofMillis(100));
     awaitWrites();
   }
 

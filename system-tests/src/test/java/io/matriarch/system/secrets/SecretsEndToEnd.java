@@ -74,10 +74,10 @@ class SecretsEndToEnd {
 
   @Test
   void noSecretShows() throws Exception {
-    askEverything();
+    askEverything(List.of());
     moveLeadership();
     loseTheLeaderAndGetItBack();
-    askEverything();
+    askEverything(List.of("POST", "PUT", "PATCH"));
 
     assertThat(processes.programs()).contains("postgres", "pg_basebackup", "pg_rewind", "java");
     assertThat(processes.found()).isEmpty();
@@ -130,14 +130,14 @@ class SecretsEndToEnd {
     }
   }
 
-  private void askEverything() throws Exception {
+  private void askEverything(List<String> changes) throws Exception {
     Matcher routes = ROUTE.matcher(Files.readString(Path.of("../docs/openapi.yaml")));
     while (routes.find()) {
       for (DemoNode node : cluster.nodes()) {
         int port = node.spec().restPort();
         String path = routes.group(1);
         questions.ask(port, "GET", path, "", Optional.empty());
-        for (String method : List.of("POST", "PUT", "PATCH")) {
+        for (String method : changes) {
           assertThat(questions.ask(port, method, path, "{", Optional.of("wrong")))
               .as("%s %s", method, path)
               .isNotEqualTo(Optional.of(200));

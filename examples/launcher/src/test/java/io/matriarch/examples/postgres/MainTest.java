@@ -23,7 +23,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
+@Isolated("the leash gives the second program only seconds to start")
 @DisplayName("The example as a program")
 class MainTest {
   private static final Duration SOON = Duration.ofSeconds(90);

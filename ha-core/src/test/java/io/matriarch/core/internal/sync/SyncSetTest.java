@@ -25,7 +25,8 @@ class SyncSetTest {
 
   /** Nodes, commits and elections; {@code -Dsync.search=4,2,2} asks for another size. */
   static Stream<Arguments> sizes() {
-    return Stream.of(System.getProperty("sync.search", "2,2,2 3,2,2 4,1,1").split(" ", -1))
+    String usual = Boolean.getBoolean("long") ? "2,2,2 3,2,2 4,1,1" : "2,2,2 3,2,2";
+    return Stream.of(System.getProperty("sync.search", usual).split(" ", -1))
         .map(size -> Arguments.of((Object[]) size.split(",", -1)));
   }
 
