@@ -14,8 +14,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
 
 @Command(
     name = "upgrade",
@@ -28,7 +30,11 @@ final class UpgradeCommand implements Runnable {
 
   @Mixin private ClusterOption named = new ClusterOption();
 
-  @Option(names = "--new-version", paramLabel = "N", description = "The major version, such as 18.")
+  @Option(
+      names = "--new-version",
+      paramLabel = "N",
+      converter = MajorVersion.class,
+      description = "The major version, such as 18.")
   private Optional<Integer> version = Optional.empty();
 
   @Option(names = "--check", description = "Only rehearse; nothing stops.")
@@ -184,6 +190,18 @@ final class UpgradeCommand implements Runnable {
   private void once(String line) {
     if (shown.add(line)) {
       session.terminal().line(line);
+    }
+  }
+
+  /** Tells those who name a release, such as 18.6, what to write. */
+  static final class MajorVersion implements ITypeConverter<Integer> {
+    @Override
+    public Integer convert(String text) {
+      if (!text.matches("[0-9]{1,4}")) {
+        throw new TypeConversionException(
+            "'" + text + "' is no major version; write one such as 18");
+      }
+      return Integer.valueOf(text);
     }
   }
 }

@@ -43,6 +43,12 @@ class UpgradeCommandTest {
   }
 
   @Test
+  void a_release_is_no_major_version() {
+    assertThat(run(2, "upgrade", "batman", "--new-version", "18.6").errors())
+        .contains("'18.6' is no major version; write one such as 18");
+  }
+
+  @Test
   void nothing_starts_without_a_yes() {
     batman
         .api(0)
