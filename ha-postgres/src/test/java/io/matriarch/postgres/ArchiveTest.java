@@ -175,6 +175,28 @@ class ArchiveTest {
   }
 
   @Test
+  void aRewindKeepsWhatOnlyTheFormerPrimaryHas() throws Exception {
+    Files.createFile(down);
+    String left = segment(a);
+    TestNode b = replicaOf(a, "b");
+    configure(b, "\"archive_patience\": 1, \"archive_keep_size\": 0");
+    hears(b, a);
+    failOver(a, b);
+    b.retainFor("a");
+    until(() -> !b.look().checkpointPending());
+    a.resource.realign(new FollowRequest(b.asSource(), a.cluster), new TestTask());
+    a.startFollowing(b);
+    a.look();
+    a.retainFor("b");
+    assertThat(b.look().attributes()).containsKey(GAP);
+
+    Files.delete(down);
+
+    until(() -> hears(a, b) && !b.look().attributes().containsKey(GAP));
+    assertThat(archive.resolve(left)).hasSize(16 << 20);
+  }
+
+  @Test
   void aTruncatedCopyInTheArchiveBlocksNothingAndIsReplacedOnceItIsRemoved() throws Exception {
     TestNode b = replicaOf(a, "b");
     configure(b, "\"archive_patience\": 1");

@@ -59,7 +59,7 @@ public final class ArchiveKeeper implements AutoCloseable {
     this.instance = instance;
     this.stateFile = new StateFile(instance.data());
     this.copied = new SpareWal(instance, "unarchived");
-    this.ofGap = new SpareWal(instance, "gap");
+    this.ofGap = SpareWal.ofGap(instance);
     this.repair = new Repair(instance, stateFile, ofGap);
   }
 
@@ -168,13 +168,13 @@ public final class ArchiveKeeper implements AutoCloseable {
         leaderLsn = published.values().stream().reduce(0L, Math::max);
         stateFile.change(
             any -> keeps ? ArchiveState.of(published) : ArchiveState.of(published).withArchived(0));
+        if (!stateFile.read().hasGap()) {
+          ofGap.removeUpTo(Long.MAX_VALUE, segments);
+        }
       }
       long archived = stateFile.read().archived();
       long from = Math.max(archived, segments.start(replica.get().end() - settings().keepBytes()));
       copied.removeUpTo(archived == 0 ? Long.MAX_VALUE : from, segments);
-      if (!stateFile.read().hasGap()) {
-        ofGap.removeUpTo(Long.MAX_VALUE, segments);
-      }
       if (archived == 0 || settings().keepBytes() == 0) {
         return Optional.empty();
       }

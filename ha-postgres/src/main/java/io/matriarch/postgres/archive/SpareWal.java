@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 /**
  * A folder of unarchived WAL files below {@code pg_wal}, where no checkpoint removes them. Blocks.
  */
-final class SpareWal {
+public final class SpareWal {
   private static final Duration ASKING = Duration.ofSeconds(10);
   private static final int CHUNK_BYTES = 1 << 20;
 
@@ -32,6 +32,16 @@ final class SpareWal {
   SpareWal(Instance instance, String name) {
     this.instance = instance;
     this.folder = instance.data().path().resolve("pg_wal/pgsql_tmp.matriarch." + name);
+  }
+
+  /** The folder whose files go to the archive if the leader reports a gap, and else are removed. */
+  public static SpareWal ofGap(Instance instance) {
+    return new SpareWal(instance, "gap");
+  }
+
+  /** Moves a file of the same file system here. */
+  public void take(Path file) throws IOException {
+    finish(Files.move(file, fresh()), file.getFileName().toString());
   }
 
   Path file(String name) {

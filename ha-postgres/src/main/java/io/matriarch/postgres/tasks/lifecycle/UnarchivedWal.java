@@ -57,17 +57,18 @@ public final class UnarchivedWal {
     archive(task);
   }
 
-  public void archive(TaskContext task) throws TaskCancelled, InterruptedException {
+  /** Returns the files that the archive did not take. */
+  public List<Path> archive(TaskContext task) throws TaskCancelled, InterruptedException {
     List<Path> ready = List.of();
     int done = 0;
     try {
       ready = ArchiveCommand.ready(instance);
       if (ready.isEmpty()) {
-        return;
+        return ready;
       }
       ArchiveCommand command = ArchiveCommand.of(instance);
       if (command.text().isEmpty()) {
-        return;
+        return ready;
       }
       task.stage(TaskStage.progress("archiving " + ready.size() + " WAL files"));
       for (; done < ready.size(); done++) {
@@ -81,6 +82,7 @@ public final class UnarchivedWal {
           ready.size() - done,
           e.getMessage());
     }
+    return ready.subList(done, ready.size());
   }
 
   /** The new primary may have archived the file, and the command may refuse it for that. */

@@ -2,6 +2,7 @@ package io.matriarch.postgres.tasks.rewind;
 
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.resource.ResourceException;
+import io.matriarch.postgres.archive.SpareWal;
 import io.matriarch.postgres.control.ControlFile;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.tasks.data.Directories;
@@ -84,6 +85,25 @@ record OwnWal(Path wal, Path saved, String fork, String end, long bytes) {
       }
     }
     transfer(saved, wal);
+  }
+
+  /**
+   * Keeps the unarchived segments from before the fork that {@code pg_rewind} has removed. The
+   * source lacks them, so these may be the last copies.
+   */
+  void rescue(List<Path> unarchived, SpareWal spare) {
+    try {
+      for (Path file : unarchived) {
+        Path copy = saved.resolve(file.getFileName());
+        if (segment(file).compareTo(fork) < 0
+            && Files.notExists(file)
+            && copy.toFile().length() == bytes) {
+          spare.take(copy);
+        }
+      }
+    } catch (IOException e) {
+      LOG.warn("cannot keep unarchived WAL: {}", e.toString());
+    }
   }
 
   private void fetch(Connection source, Path file) throws IOException, SQLException {

@@ -9,6 +9,7 @@ import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
 import io.matriarch.core.resource.TaskStage;
 import io.matriarch.postgres.ReplicaMethod;
+import io.matriarch.postgres.archive.SpareWal;
 import io.matriarch.postgres.control.WorkMark.Work;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.os.CommandResult;
@@ -25,9 +26,11 @@ import io.matriarch.postgres.timeline.Finding;
 import io.matriarch.postgres.timeline.ForeignTimelines;
 import io.matriarch.postgres.wal.Lineage;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -77,12 +80,12 @@ public final class RewindTask {
     // Only now does the control file tell for sure on which timeline a crashed primary was.
     Finding finding = comparison.examine(request.source(), instance.limit(task));
     refuseUnsoundRewind(finding, request.source(), major);
-    new UnarchivedWal(instance).archive(task);
+    List<Path> unarchived = new UnarchivedWal(instance).archive(task);
     ForeignTimelines foreign = new ForeignTimelines(instance, comparison);
     if (foreign.removeFromWal(finding)) {
       becomeReplica(request, settings, major);
     } else {
-      rewind(request, settings, major, task);
+      rewind(request, settings, major, unarchived, task);
     }
     foreign.keepOut(request.source(), task);
   }
@@ -142,7 +145,11 @@ public final class RewindTask {
   }
 
   private void rewind(
-      FollowRequest request, EffectiveSettings settings, int major, TaskContext task)
+      FollowRequest request,
+      EffectiveSettings settings,
+      int major,
+      List<Path> unarchived,
+      TaskContext task)
       throws ResourceException, TaskCancelled, InterruptedException {
     MonoTime limit = instance.limit(task);
     Lineage timeline = comparison.lineage(request.source(), limit);
@@ -169,6 +176,7 @@ public final class RewindTask {
       if (!ran) {
         throw new ResourceException("pg_rewind failed: " + result.complaint());
       }
+      own.ifPresent(wal -> wal.rescue(unarchived, SpareWal.ofGap(instance)));
     } finally {
       own.ifPresent(wal -> interrupted.remove(place, wal.saved()));
       if (ran || instance.workMark().forbidsUse()) {
