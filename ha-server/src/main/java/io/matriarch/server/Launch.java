@@ -23,7 +23,9 @@ import io.matriarch.postgres.PostgresNode;
 import io.matriarch.postgres.StartRefusedException;
 import io.matriarch.server.config.ServerConfig;
 import io.matriarch.server.log.LogSetup;
+import io.matriarch.server.log.Severity;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
@@ -33,6 +35,12 @@ import org.slf4j.LoggerFactory;
 /** The life of the process, from reading the configuration to the exit code. */
 final class Launch {
   private static final Logger LOG = LoggerFactory.getLogger(Launch.class);
+
+  /** The exit code EX_TEMPFAIL. A booting machine may get its address after the agent's start. */
+  private static final int TRY_AGAIN = 75;
+
+  /** The unit restarts an agent at once, so the agent sets the pace of such attempts. */
+  private static final Duration BEFORE_NEXT_START = Duration.ofSeconds(3);
 
   private final ConfigSource source;
   private final Ticker ticker = new SystemTicker();
@@ -56,6 +64,8 @@ final class Launch {
       config.warnings().forEach(LOG::warn);
       LocalChecks.check(config.postgres());
       reloader.begin(config, stores);
+      // Looked up first, since the address may arrive between a failed start and a later look.
+      Optional<String> missingAddress = LocalChecks.missingAddress(config);
       NodeProxy proxy = new NodeProxy(config.agent(), ticker, reloader);
       try (RestServer rest = serve(config, proxy);
           PgBouncerPart pgbouncer = new PgBouncerPart(config.agent().cluster(), ticker)) {
@@ -69,6 +79,13 @@ final class Launch {
         // Before the store answers: systemd would end an agent that waits for it.
         Systemd.ready();
         return run(config, proxy, rest, pgbouncer);
+      } catch (StartException | StartRefusedException e) {
+        if (missingAddress.isEmpty()) {
+          throw e;
+        }
+        LOG.error(Severity.CRITICAL, "{}: {}", source, missingAddress.get());
+        signals.await(BEFORE_NEXT_START);
+        return TRY_AGAIN;
       }
     } finally {
       reloader.close();

@@ -1,11 +1,17 @@
 package io.matriarch.server;
 
+import io.matriarch.agent.config.HostPort;
 import io.matriarch.postgres.PostgresConfig;
 import io.matriarch.postgres.os.ProgramFolders;
+import io.matriarch.server.config.ServerConfig;
 import java.io.File;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 
 /** Looks at what the configuration names on this machine before anything is started for it. */
@@ -19,6 +25,34 @@ final class LocalChecks {
     dataDirectory(postgres.dataDir());
     programs(
         ProgramFolders.forData(postgres.binDir(), postgres.binDirTemplate(), postgres.dataDir()));
+  }
+
+  /**
+   * The line for a listen address that this machine lacks now. That alone must not end the start,
+   * since a running server is adopted whatever it listens on.
+   */
+  static Optional<String> missingAddress(ServerConfig config) {
+    return missing("restapi.listen", List.of(config.agent().rest().listen().host()))
+        .or(() -> missing("postgresql.listen", config.postgres().listenAddresses()));
+  }
+
+  private static Optional<String> missing(String key, List<String> hosts) {
+    return hosts.stream()
+        .filter(host -> !new HostPort(host, 0).everywhere() && !canBind(host))
+        .findFirst()
+        .map(
+            host ->
+                "%s: '%s' is not an address of this machine; bring the network up, or correct it"
+                    .formatted(key, host));
+  }
+
+  private static boolean canBind(String host) {
+    try (Socket socket = new Socket()) {
+      socket.bind(new InetSocketAddress(host, 0));
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   /** An absent directory is fine: it will be made. */

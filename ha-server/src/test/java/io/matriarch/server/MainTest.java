@@ -127,6 +127,21 @@ class MainTest {
   }
 
   @Test
+  void anAddressThatIsNotThereYetAsksForAnotherStart() throws Exception {
+    Path hosts = Files.writeString(folder.resolve("hosts"), "127.0.0.1 localhost\n");
+    String late = node.yaml().replace("{listen: \"127.0.0.1", "{listen: \"late.invalid");
+
+    node.start(Map.of("JAVA_TOOL_OPTIONS", "-Djdk.net.hosts.file=" + hosts), node.write(late));
+
+    assertThat(node.exitCode()).isEqualTo(75);
+    assertThat(node.lines())
+        .filteredOn(line -> line.contains("CRITICAL"))
+        .singleElement()
+        .asString()
+        .contains("restapi.listen: 'late.invalid' is not an address of this machine");
+  }
+
+  @Test
   void aDataDirectoryThatIsNoneIsOneLine() throws Exception {
     Files.writeString(node.dataDir, "a file");
 

@@ -26,6 +26,8 @@ class ServiceFileTest {
     assertThat(Files.readAllLines(FILE))
         .contains(
             "StartLimitIntervalSec=0",
+            "After=remote-fs.target etcd.service consul.service zookeeper.service",
+            "RequiresMountsFor=/var/lib/postgresql",
             "User=postgres",
             "KillMode=process",
             "Restart=on-failure",
