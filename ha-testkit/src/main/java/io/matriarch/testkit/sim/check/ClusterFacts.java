@@ -91,7 +91,7 @@ public final class ClusterFacts implements Checker {
   }
 
   /** The manual's rule for the sites of standbys, apart from the product's code for it. */
-  static boolean mayBeStandby(
+  public static boolean mayBeStandby(
       ClusterConfig config, Optional<String> primarySite, Optional<String> site) {
     return primarySite.isEmpty()
         || switch (config.synchronous().crossSite()) {

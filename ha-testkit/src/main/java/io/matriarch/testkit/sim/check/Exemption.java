@@ -31,12 +31,10 @@ public enum Exemption {
 
   NO_PROOF("L1"),
   SYNC_FORGOTTEN("L1"),
-  DIVERGED_COPIES("L1"),
   TOO_FAR_BEHIND("L1"),
   NOT_IN_TOPOLOGY("L1"),
   NO_IDENTIFIER("L1"),
-  FOREIGN_DATA("L1"),
-  NO_COPY_LEFT("L1 S13");
+  FOREIGN_DATA("L1");
 
   private final String invariants;
 

@@ -131,6 +131,11 @@ public final class SingleWriterChecker implements Checker {
     if (end.isPresent()) {
       Duration left = node.clock().until(end.get());
       Duration overhang = left.compareTo(pause) < 0 ? left : pause;
+      if (overhang.equals(left)) {
+        // The lease has ended during the pause, and the server is writable before any timer runs.
+        unknowing(node, Exemption.FROZEN_MACHINE, overhang.plus(FENCING));
+        return;
+      }
       world.after(
           left.minus(overhang),
           () -> {

@@ -81,14 +81,8 @@ public final class Stalemates {
                 .required()
                 .filter(confirmed -> most.position().compareTo(confirmed) < 0)
                 .isPresent();
-    if (lacks || !LivenessChecker.proves(sync, most, members.stream())) {
-      return Optional.of(Exemption.NO_PROOF);
-    }
-    return Optional.of(Exemption.DIVERGED_COPIES)
-        .filter(
-            any ->
-                members.stream()
-                    .anyMatch(other -> wal(other).position().compareTo(most.position()) > 0));
+    return Optional.of(Exemption.NO_PROOF)
+        .filter(any -> lacks || !LivenessChecker.proves(sync, most, members.stream()));
   }
 
   private static Wal wal(SimNode node) {

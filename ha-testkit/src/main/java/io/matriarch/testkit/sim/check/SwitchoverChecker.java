@@ -118,11 +118,14 @@ public final class SwitchoverChecker implements Checker {
         FailoverRequests.request(new Situation(step.next(), step.next().now()))
             .flatMap(FailoverRequest::candidate);
     Position end = ends.getOrDefault(node.index(), new Position(0, 0));
+    // A standby leader has no commits of its own, and receives more WAL while it hands over.
+    boolean relays = step.next().inStandbyCluster() && node.server().standby();
     return answers
         .within(node, FRESH)
         .filter(told -> !told.primary())
         .filter(told -> named.isEmpty() || named.get().equals(told.name()))
-        .filter(told -> told.position().filter(position -> hasAll(position, end)).isPresent())
+        .filter(
+            told -> told.position().filter(position -> relays || hasAll(position, end)).isPresent())
         .findFirst();
   }
 

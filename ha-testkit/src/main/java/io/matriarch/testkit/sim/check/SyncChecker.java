@@ -34,7 +34,6 @@ public final class SyncChecker implements Checker {
   /** Primaries that were replaced by hand, or under a restored document, with their processes. */
   private final Map<Integer, Overruled> overruled = new TreeMap<>();
 
-  private String systemId = "";
   private boolean inForce;
   private boolean documentRestored;
 
@@ -70,13 +69,6 @@ public final class SyncChecker implements Checker {
   @Override
   public void acknowledged(SimNode node, Wal commit) {
     inForce = inForce || (facts.synchronous() && leads(node, facts) && carriesTheModeOut(node));
-    if (!node.server().systemId().equals(systemId)
-        && facts.nodes().stream().noneMatch(this::complete)) {
-      // Every disk was lost, and an operator has begun a new cluster.
-      findings.excused(Invariant.S13, Exemption.NO_COPY_LEFT);
-      promised.clear();
-    }
-    systemId = node.server().systemId();
     // A primary from before the mode was switched on may never have heard of it.
     boolean told = node.server().standbys().isPresent() || leads(node, facts);
     if (inForce && told && !isOverruled(node)) {

@@ -220,7 +220,6 @@ public final class SeedRun {
       if (world.now().compareTo(timeout) > 0) {
         cluster.identifyTheClusterIfOnlyReplicasAreLeft(findings);
         cluster.nameALeaderIfNobodyMayLead(stalemates, findings);
-        cluster.removeIfNothingIsLeft(findings);
         cluster.removeForeignCopies(findings);
       }
       if (world.now().compareTo(end) > 0) {

@@ -1,6 +1,7 @@
 package io.matriarch.testkit.sim.run;
 
 import io.matriarch.core.api.NodeSettings;
+import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.internal.machine.HaMachine;
 import io.matriarch.core.internal.state.WatchdogState;
@@ -15,6 +16,7 @@ import io.matriarch.core.rolling.Run;
 import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.wire.FailoverCodec;
 import io.matriarch.testkit.sim.check.Checker;
+import io.matriarch.testkit.sim.check.ClusterFacts;
 import io.matriarch.testkit.sim.check.Exemption;
 import io.matriarch.testkit.sim.check.Findings;
 import io.matriarch.testkit.sim.check.Invariant;
@@ -406,20 +408,6 @@ public final class SimCluster implements FaultTargets {
         .filter(id -> !id.isEmpty());
   }
 
-  /** Nothing is left of the cluster: operators would restore a backup, or begin anew. */
-  void removeIfNothingIsLeft(Findings findings) {
-    boolean nothing = nodes.stream().noneMatch(node -> node.server().hasWholeCopy());
-    if (nothing && identifier().isPresent()) {
-      findings.excused(Invariant.L1, Exemption.NO_COPY_LEFT);
-      store.operate(
-          keys -> {
-            keys.removeCluster();
-            return true;
-          });
-      nodes.forEach(node -> node.server().loseData());
-    }
-  }
-
   private static boolean notElected(SimNode node) {
     return node.agent()
         .flatMap(living -> living.state().decision())
@@ -440,7 +428,16 @@ public final class SimCluster implements FaultTargets {
     SimPostgres server = leader.server();
     return standbyCluster()
         ? server.streaming() && server.hasSource(remote.primary().name() + ":5432")
-        : server.writable() && (nodes.size() == 1 || !server.stalls());
+        : server.writable() && (!server.stalls() || mustWait(leader));
+  }
+
+  /** The operator has asked for a standby, and no node may be one. */
+  private boolean mustWait(SimNode leader) {
+    ClusterConfig config = ClusterConfig.parse(swarm.clusterConfig(configured));
+    return config.synchronous().strict()
+        && nodes.stream()
+            .filter(node -> node.index() != leader.index())
+            .noneMatch(node -> ClusterFacts.mayBeStandby(config, leader.site(), node.site()));
   }
 
   private static boolean follows(SimNode node, SimNode leader) {

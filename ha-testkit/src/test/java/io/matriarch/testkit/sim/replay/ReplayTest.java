@@ -16,9 +16,10 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** All that happens in simulated clusters and elections can be written down and taken again. */
 @Tag("slow")
@@ -26,8 +27,12 @@ class ReplayTest {
   /** So that most recordings begin somewhere on the way. */
   private static final int A_FEW = 1 << 16;
 
+  static LongStream seeds() {
+    return LongStream.rangeClosed(1, Boolean.getBoolean("long") ? 6 : 2);
+  }
+
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+  @MethodSource("seeds")
   void whatASimulatedNodeRecordsIsDecidedAgain(long seed) {
     Recording machine = new Recording();
     SeedRun.quietly(seed, machine);

@@ -1,0 +1,39 @@
+package io.matriarch.testkit.sim.shrink;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.matriarch.core.internal.machine.HaMachine;
+import io.matriarch.testkit.sim.check.Exemption;
+import io.matriarch.testkit.sim.run.TracedRun;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** An exemption stays only while a case shows that the product needs it. */
+class ExemptionsTest {
+  private static final Path CASES = Path.of("src", "test", "resources", "exemptions");
+
+  /** A change of the product shifts the timing, so the same faults get further seeds. */
+  private static final int TIMINGS = 500;
+
+  @ParameterizedTest
+  @EnumSource
+  void isNeededByItsCase(Exemption exemption) throws IOException {
+    Path file = CASES.resolve(exemption.title().replace(' ', '-') + ".case");
+    String text = Files.readString(file);
+
+    Optional<TracedRun> excused =
+        IntStream.range(0, TIMINGS)
+            .mapToObj(seed -> seed == 0 ? text : text.replaceFirst("(?m)^seed .*", "seed " + seed))
+            .map(each -> CaseFile.read(file.toString(), each).quietly(HaMachine.standard()))
+            .filter(run -> run.counts().runsWith(exemption) > 0)
+            .findFirst();
+
+    assertThat(excused).as("a run of %s that needs its exemption", file).isPresent();
+    assertThat(excused.get().violation()).isEmpty();
+  }
+}
