@@ -44,8 +44,10 @@ final class ConditionTimers {
     }
     Situation situation = draft.situation();
     HealthState healthBefore = draft.health;
+    // A primary that waits for a switchover's candidate has not been asked to start yet.
     boolean down =
         situation.lease().isPresent()
+            && draft.switchover.returning().filter(Returning::handingOver).isEmpty()
             && situation.report().filter(report -> isDown(report.running(), draft)).isPresent();
     boolean stalled =
         expectsStream(situation)
