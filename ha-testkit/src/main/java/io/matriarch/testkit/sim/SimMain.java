@@ -61,7 +61,7 @@ public final class SimMain {
         new Campaign(HaMachine::standard, options.threads(), options.failures())
             .withElectionEvery(4)
             .run(options.firstSeed(), options.endSeed(), options.budget(), System.out::println);
-    System.out.print(report.text() + "\n" + report.pairs() + "\n");
+    System.out.print(report.pairs() + "\n" + report.text() + "\n");
     CaseKeeper keeper = new CaseKeeper(options.cases(), HaMachine::standard);
     // Shrinking takes a minute, so only the first finding of each invariant gets it.
     Set<String> shown = new HashSet<>();

@@ -105,8 +105,21 @@ public final class ClusterFacts implements Checker {
     return image().document(key).map(Versioned::value).orElse("{}");
   }
 
+  /** Until a leader has published the configuration, the nodes go by that of their files. */
+  private Optional<String> bootstrapConfig() {
+    return nodes.stream()
+        .flatMap(node -> node.agent().stream())
+        .findFirst()
+        .flatMap(agent -> agent.state().settings().bootstrapConfig());
+  }
+
   ClusterConfig config() {
-    String text = text(StoreKeys.CONFIG);
+    String text =
+        image()
+            .document(StoreKeys.CONFIG)
+            .map(Versioned::value)
+            .or(this::bootstrapConfig)
+            .orElse("{}");
     if (!text.equals(configText)) {
       configText = text;
       config = ClusterConfig.parse(text);

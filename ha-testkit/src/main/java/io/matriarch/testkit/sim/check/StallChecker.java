@@ -40,7 +40,18 @@ public final class StallChecker implements Checker {
   private boolean waitsInVain(SimNode leader) {
     return facts.reachesStore(leader)
         && leader.agent().filter(Agent::running).isPresent()
-        && (tooFewAreLeft(leader) || allOthersKeepUp(leader));
+        && ((tooFewAreLeft(leader) && !awaitsSlowSuccessor(leader)) || allOthersKeepUp(leader));
+  }
+
+  /** S19 keeps the lost standby until its successor has caught up, so commits wait for that one. */
+  private boolean awaitsSlowSuccessor(SimNode leader) {
+    return facts.nodes().stream()
+        .filter(other -> other.server().streaming() && other.server().pace().lags())
+        .filter(other -> facts.linked(leader, other, Duration.ofSeconds(1)))
+        .filter(other -> facts.sync().filter(sync -> sync.lists(other.name())).isEmpty())
+        .anyMatch(
+            other ->
+                leader.server().standbys().orElseThrow().names().contains(other.name().value()));
   }
 
   /** The standbys that it waits for and still reaches cannot confirm a commit. */
