@@ -71,7 +71,8 @@ class PeerLeaseMutationTest {
             noStore,
             ofLeader(Fault.PARTITION, 0, 5)),
         twoWriters(
-            "a voter grants for a session that it has forgotten", 46,
+            "a voter grants for a session that it has forgotten",
+            46,
             2,
             0,
             List.of(
@@ -91,7 +92,8 @@ class PeerLeaseMutationTest {
             noStore,
             isolated),
         twoWriters(
-            "a grant counts from its arrival", 8,
+            "a grant counts from its arrival",
+            8,
             3,
             0.2,
             List.of(new Edit("Heartbeats", "send.sentAt()", "(BUG ? now : @)")),
@@ -145,7 +147,8 @@ class PeerLeaseMutationTest {
             List.of(new Edit("Voter", "!node.store().reachable()", "!BUG && @")),
             Set.of("L5")),
         twoWriters(
-            "an unknown outcome frees the leader", 10,
+            "an unknown outcome frees the leader",
+            10,
             2,
             0,
             anyOutcomeFrees,
@@ -180,7 +183,8 @@ class PeerLeaseMutationTest {
             cutOff,
             ofLeader(Fault.AGENT_CRASH, 0, 3)),
         twoWriters(
-            "the store ignores the document's version", 14,
+            "the store ignores the document's version",
+            14,
             2,
             0,
             List.of(
