@@ -1,6 +1,7 @@
 package io.matriarch.core.rolling;
 
 import io.matriarch.core.config.SynchronousReplication;
+import io.matriarch.core.config.SynchronousReplication.CrossSite;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.RunState;
@@ -420,15 +421,23 @@ public final class Planner {
       return new Step.Restart(leader.name());
     }
     // The leader switches over only to a synchronous standby, though others may win an election.
+    // Where the sites keep all candidates out of the set, it first takes the named one in.
+    boolean takesIn =
+        sync.mode() != Mode.OFF
+            && sync.crossSite() != CrossSite.ANY
+            && leader.site().isPresent()
+            && candidates.stream().noneMatch(Server::synchronous);
     List<Server> offered =
-        candidates.stream().filter(each -> sync.mode() == Mode.OFF || each.synchronous()).toList();
+        candidates.stream()
+            .filter(each -> sync.mode() == Mode.OFF || each.synchronous() || takesIn)
+            .toList();
     List<Server> free = offered.stream().filter(each -> bar.apply(each).isEmpty()).toList();
     if (free.isEmpty() && !offered.isEmpty()) {
       return unsettled().orElse(new Step.Restart(leader.name(), lines(offered, bar)));
     }
     Optional<Server> best =
         free.stream()
-            .filter(each -> each.ready() && objection(each).isEmpty())
+            .filter(each -> each.ready() && (takesIn || objection(each).isEmpty()))
             .sorted(preference)
             .findFirst();
     String objections = String.join("; ", lines(free, this::objection));
