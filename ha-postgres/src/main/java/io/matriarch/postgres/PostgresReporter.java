@@ -84,6 +84,7 @@ final class PostgresReporter {
   private final ArchiveKeeper keeper;
   private final ArchiveGate gate;
   private final MarkFile upgradeMark;
+  private final Reconnector reconnector;
   private String lastProblem = "";
   private boolean hasAnswered;
 
@@ -97,7 +98,9 @@ final class PostgresReporter {
       SenderWatch senderWatch,
       ArchiveKeeper keeper,
       ArchiveGate gate,
-      MarkFile upgradeMark) {
+      MarkFile upgradeMark,
+      Reconnector reconnector) {
+    this.reconnector = reconnector;
     this.upgradeMark = upgradeMark;
     this.keeper = keeper;
     this.gate = gate;
@@ -264,6 +267,10 @@ final class PostgresReporter {
         && lsn.bytes() - status.replayLsn().bytes() > MUCH_TO_REPLAY_BYTES
         && ReplayConflicts.exist(instance.admin(), deadline)) {
       attributes.put(ResourceReport.REPLAY_BLOCKED, true);
+    }
+    if (status.streaming()
+        && reconnector.sourceIsNoLeader(ConnInfo.address(status.primaryConnInfo()), epoch)) {
+      attributes.put(ResourceReport.SOURCE_IS_NO_LEADER, true);
     }
     return new ResourceReport(
         DataState.PRESENT,

@@ -125,6 +125,9 @@ public final class PostgresResource
     keeper = new ArchiveKeeper(instance);
     gate = new ArchiveGate(instance);
     upgradeMark = new MarkFile(instance);
+    comparison = new Comparison(instance, timeline);
+    archive = new ArchiveGuard(instance, comparison, keeper, gate);
+    reconnector = new Reconnector(instance, slots::names, archive);
     reporter =
         new PostgresReporter(
             instance,
@@ -136,10 +139,8 @@ public final class PostgresResource
             senderWatch,
             keeper,
             gate,
-            upgradeMark);
-    comparison = new Comparison(instance, timeline);
-    archive = new ArchiveGuard(instance, comparison, keeper, gate);
-    reconnector = new Reconnector(instance, slots::names, archive);
+            upgradeMark,
+            reconnector);
     stop = new StopTask(instance, checkpoints);
     promote = new PromoteTask(instance, checkpoints, slots.consumers(), archive);
     start = new StartTask(instance, interrupted, promote);

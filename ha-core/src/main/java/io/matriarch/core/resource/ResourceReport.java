@@ -96,6 +96,13 @@ public record ResourceReport(
   public static final String REPLAY_BLOCKED = "replay_blocked";
 
   /**
+   * Name of the attribute of a replica whose source is known to be another replica, or the remote
+   * primary of a standby cluster. Any other source that the store does not list may be this
+   * cluster's primary, and its stream can hold up an election.
+   */
+  public static final String SOURCE_IS_NO_LEADER = "source_is_no_leader";
+
+  /**
    * Beginning of the names among a leader's {@link #slots} that are no slots, but tell how far its
    * history is archived. They reach the replicas like the others.
    */

@@ -4,6 +4,7 @@ import io.matriarch.core.api.Succession;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.internal.election.Upstream;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.LeaderBeacon;
@@ -144,7 +145,7 @@ public record Snapshot(
                       status ->
                           status.role() == Role.PRIMARY || status.role() == Role.STANDBY_LEADER)
                   .isPresent()
-              : replica.isPresent() && (member.tags().nostream() || streams(member, answers));
+              : replica.isPresent() && (livesOnArchive(member, view) || streams(member, answers));
       servers.add(
           new Server(
               member.name(),
@@ -168,6 +169,20 @@ public record Snapshot(
               member.site()));
     }
     return List.copyOf(servers);
+  }
+
+  /**
+   * The member has {@code nostream}, or cascades from such a replica. A cascading one gets ahead
+   * while its source restarts, and cannot stream until the archive has caught up.
+   */
+  private static boolean livesOnArchive(MemberRecord member, ClusterView view) {
+    MemberRecord source = member;
+    for (int left = view.members().size();
+        left > 0 && !source.tags().nostream() && Upstream.cascades(source, view);
+        left--) {
+      source = source.tags().replicatefrom().flatMap(view::member).orElseThrow();
+    }
+    return source.tags().nostream();
   }
 
   /**

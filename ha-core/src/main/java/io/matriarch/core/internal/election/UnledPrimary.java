@@ -33,6 +33,7 @@ public final class UnledPrimary {
     }
     return s.report()
         .filter(report -> report.role() == Role.REPLICA && report.streaming())
+        .filter(report -> !report.attributes().containsKey(ResourceReport.SOURCE_IS_NO_LEADER))
         .flatMap(ResourceReport::sourceAddress)
         .filter(address -> !isReplica(s, address))
         .isPresent();

@@ -4,7 +4,6 @@ import io.matriarch.core.internal.effect.PeerEffect;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.event.PeerEvent;
 import io.matriarch.core.internal.machine.Step;
-import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import java.time.Duration;
@@ -27,9 +26,9 @@ final class AgreementWatch {
     Duration ttl = step.next().config().timing().ttl();
     MonoTime end = agreed ? ifAllAgree : MonoTime.MIN;
     for (PeerEffect.AskFailsafe asked : Orders.of(step, PeerEffect.AskFailsafe.class)) {
-      begin(asked, LeaseTimes.of(now, ttl).validUntil());
+      begin(asked, ClusterFacts.permitEnd(now, ttl));
     }
-    return alone(step) ? MonoTime.later(end, LeaseTimes.of(now, ttl).validUntil()) : end;
+    return alone(step) ? MonoTime.later(end, ClusterFacts.permitEnd(now, ttl)) : end;
   }
 
   private void begin(PeerEffect.AskFailsafe asked, MonoTime end) {

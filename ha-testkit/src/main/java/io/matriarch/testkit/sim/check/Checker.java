@@ -57,6 +57,9 @@ public interface Checker {
   /** The node's server has acknowledged a commit, the last record of that log. */
   default void acknowledged(SimNode node, Wal commit) {}
 
+  /** A commit has succeeded with a warning, because its client cancelled the wait for a standby. */
+  default void cancelled(SimNode node, Wal commit) {}
+
   /** The node's disk is about to be replaced by an older snapshot. */
   default void restoringDisk(SimNode node) {}
 

@@ -2,6 +2,7 @@ package io.matriarch.testkit.sim.check;
 
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.MonoTime;
@@ -169,6 +170,24 @@ public final class ClusterFacts implements Checker {
 
   boolean holdsLock(SimNode node) {
     return image().lease().filter(held -> held.holder().equals(node.name())).isPresent();
+  }
+
+  /** The request in the store's last answer to that node. */
+  static Optional<FailoverRequest> requestRead(Step step) {
+    return step.next()
+        .store()
+        .view()
+        .flatMap(ClusterView::failover)
+        .map(Versioned::value)
+        .flatMap(FailoverCodec::decode);
+  }
+
+  /**
+   * The end of a permit, apart from the product's code for it. Clocks may drift by 2 %, and half a
+   * second is the least margin.
+   */
+  static MonoTime permitEnd(MonoTime from, Duration granted) {
+    return from.plus(granted.minusNanos(Math.max(500_000_000, granted.toNanos() / 50)));
   }
 
   /** The request is a failover by hand to that node. A switchover names the leader as well. */

@@ -2,8 +2,6 @@ package io.matriarch.testkit.sim.check;
 
 import io.matriarch.core.api.Command;
 import io.matriarch.core.internal.effect.TaskEffect;
-import io.matriarch.core.internal.election.FailoverRequests;
-import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.event.CommandEvent;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.event.TaskEvent;
@@ -74,9 +72,7 @@ final class OperatorRequests {
     if (restarts) {
       return step.next().now().isBefore(restartUntil);
     }
-    Optional<NodeName> named =
-        FailoverRequests.request(new Situation(step.next(), step.next().now()))
-            .flatMap(FailoverRequest::candidate);
+    Optional<NodeName> named = ClusterFacts.requestRead(step).flatMap(FailoverRequest::candidate);
     if (spec instanceof TaskSpec.Promote) {
       return named.equals(Optional.of(step.next().self()));
     }

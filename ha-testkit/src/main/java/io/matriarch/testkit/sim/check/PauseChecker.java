@@ -2,8 +2,6 @@ package io.matriarch.testkit.sim.check;
 
 import io.matriarch.core.internal.effect.ResourceEffect;
 import io.matriarch.core.internal.effect.TaskEffect;
-import io.matriarch.core.internal.election.FailoverRequests;
-import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.event.TaskEvent;
 import io.matriarch.core.internal.machine.Step;
@@ -54,7 +52,7 @@ public final class PauseChecker implements Checker {
   /** A hung leader cannot stop in an orderly way for the candidate that an operator has named. */
   static boolean failsOverByHand(Step step) {
     return step.next().resource().report().filter(ResourceReport::isHung).isPresent()
-        && FailoverRequests.request(new Situation(step.next(), step.next().now()))
+        && ClusterFacts.requestRead(step)
             .filter(move -> move.leader().isEmpty() && move.candidate().isPresent())
             .isPresent();
   }

@@ -6,9 +6,7 @@ import io.matriarch.core.internal.event.LeaseEvent;
 import io.matriarch.core.internal.event.ResourceEvent;
 import io.matriarch.core.internal.event.StoreEvent;
 import io.matriarch.core.internal.machine.Step;
-import io.matriarch.core.internal.state.Creation;
 import io.matriarch.core.internal.state.LeaseState;
-import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.resource.ResourceReport.DataState;
 import io.matriarch.core.store.LeaseResult;
@@ -34,6 +32,9 @@ public final class PermitChecker implements Checker {
 
   /** As the manual says. The product's constant would let the exemption grow unseen. */
   private static final Duration ADOPTION = Duration.ofSeconds(5);
+
+  /** No other node takes over a claim to create the cluster within this time. */
+  private static final Duration CREATION = Duration.ofSeconds(30);
 
   private final Findings findings;
   private final boolean guarded;
@@ -156,7 +157,7 @@ public final class PermitChecker implements Checker {
     }
     return event instanceof StoreEvent.Read read
             && read.view().initialize().filter(claim -> claim.value().isEmpty()).isPresent()
-        ? MonoTime.later(before, read.view().sentAt().plus(Creation.GOOD_FOR))
+        ? MonoTime.later(before, read.view().sentAt().plus(CREATION))
         : before;
   }
 
@@ -164,7 +165,7 @@ public final class PermitChecker implements Checker {
       MonoTime before, LeaseEvent.Answered answer, Step step, MonoTime now) {
     if (answer.result() instanceof LeaseResult.Held held) {
       MonoTime from = MonoTime.earlier(held.countedFrom(), answer.sentAt());
-      return MonoTime.later(before, LeaseTimes.of(from, held.guarantee()).validUntil());
+      return MonoTime.later(before, ClusterFacts.permitEnd(from, held.guarantee()));
     }
     // A primary may claim a vacant key again, for no longer than its lease would have lasted.
     boolean vacant = answer.result() instanceof LeaseResult.Lost lost && lost.vacant();

@@ -60,7 +60,9 @@ public final class RollingChecker implements Checker {
     noticeFaults();
     if (run.state() == Run.State.DONE) {
       succeeded();
-    } else if (!running && calm && !hasOneStandbyInStrictMode()) {
+    } else if (!running
+        && calm
+        && !findings.excuses(Invariant.S22, Exemption.STRICT_MODE, hasOneStandbyInStrictMode())) {
 
       findings.violated(
           Invariant.S22, "the rolling restart fails without a fault: " + run.message());
@@ -128,7 +130,12 @@ public final class RollingChecker implements Checker {
 
   @Override
   public void acknowledged(SimNode node, Wal commit) {
-    lastCommit = Optional.of(commit);
+    lastCommit = lastCommit.filter(commit::isPrefixOf).or(() -> Optional.of(commit));
+  }
+
+  @Override
+  public void cancelled(SimNode node, Wal commit) {
+    acknowledged(node, commit);
   }
 
   @Override

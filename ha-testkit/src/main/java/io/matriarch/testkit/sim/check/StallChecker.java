@@ -14,6 +14,7 @@ public final class StallChecker implements Checker {
   private final ClusterFacts facts;
   private final RecentFaults unrest;
   private Duration flowedAt = Duration.ZERO;
+  private Duration successorLaggedAt = Duration.ZERO;
 
   public StallChecker(Findings findings, ClusterFacts facts, RecentFaults unrest) {
     this.findings = findings;
@@ -31,16 +32,24 @@ public final class StallChecker implements Checker {
     waiting.ifPresent(any -> findings.second(Invariant.L3, stalled));
     if (!stalled) {
       flowedAt = facts.now();
-    } else if (facts.now().minus(flowedAt).compareTo(facts.config().timing().ttl().plus(NOTICING))
-        > 0) {
+    } else if (awaitsSlowSuccessor(waiting.orElseThrow())) {
+      successorLaggedAt = facts.now();
+    }
+    if (isLongAgo(flowedAt)
+        && !findings.excuses(
+            Invariant.L3, Exemption.SLOW_SUCCESSOR, !isLongAgo(successorLaggedAt))) {
       findings.violated(Invariant.L3, "commits still wait for a replica that is gone");
     }
+  }
+
+  private boolean isLongAgo(Duration time) {
+    return facts.now().minus(time).compareTo(facts.config().timing().ttl().plus(NOTICING)) > 0;
   }
 
   private boolean waitsInVain(SimNode leader) {
     return facts.reachesStore(leader)
         && leader.agent().filter(Agent::running).isPresent()
-        && ((tooFewAreLeft(leader) && !awaitsSlowSuccessor(leader)) || allOthersKeepUp(leader));
+        && (tooFewAreLeft(leader) || allOthersKeepUp(leader));
   }
 
   /** S19 keeps the lost standby until its successor has caught up, so commits wait for that one. */

@@ -4,8 +4,6 @@ import io.matriarch.core.internal.effect.Effect;
 import io.matriarch.core.internal.effect.LeaseEffect;
 import io.matriarch.core.internal.effect.ResourceEffect;
 import io.matriarch.core.internal.effect.TaskEffect;
-import io.matriarch.core.internal.election.FailoverRequests;
-import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.event.PeerEvent;
 import io.matriarch.core.internal.machine.Step;
@@ -13,10 +11,10 @@ import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
-import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.testkit.sim.fault.Fault;
 import io.matriarch.testkit.sim.node.SimNode;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -31,7 +29,7 @@ import java.util.TreeMap;
 public final class SwitchoverChecker implements Checker {
 
   /** A round of questions, and how long its answers are used. */
-  private static final Duration FRESH = Situation.LONGEST_SURVEY_LIFE.plusSeconds(3);
+  private static final Duration FRESH = Duration.ofSeconds(8);
 
   private static final Set<Fault> NO_REASON_TO_GIVE_UP =
       Fault.tagsAnd(
@@ -85,7 +83,7 @@ public final class SwitchoverChecker implements Checker {
     }
     if (Orders.include(step, LeaseEffect.Release.class)
         && handsOver(node, step)
-        && successor(node, step).isEmpty()) {
+        && !hasSuccessor(node, step)) {
       findings.violated(Invariant.S11, node + " hands the lead over to nobody who has everything");
     }
   }
@@ -113,20 +111,20 @@ public final class SwitchoverChecker implements Checker {
         && answered.surveyId() < step.next().survey().id();
   }
 
-  private Optional<PeerStatus> successor(SimNode node, Step step) {
-    Optional<NodeName> named =
-        FailoverRequests.request(new Situation(step.next(), step.next().now()))
-            .flatMap(FailoverRequest::candidate);
+  private boolean hasSuccessor(SimNode node, Step step) {
+    Optional<NodeName> named = ClusterFacts.requestRead(step).flatMap(FailoverRequest::candidate);
     Position end = ends.getOrDefault(node.index(), new Position(0, 0));
     // A standby leader has no commits of its own, and receives more WAL while it hands over.
     boolean relays = step.next().inStandbyCluster() && node.server().standby();
-    return answers
-        .within(node, FRESH)
-        .filter(told -> !told.primary())
-        .filter(told -> named.isEmpty() || named.get().equals(told.name()))
-        .filter(
-            told -> told.position().filter(position -> relays || hasAll(position, end)).isPresent())
-        .findFirst();
+    List<Position> offered =
+        answers
+            .within(node, FRESH)
+            .filter(told -> !told.primary())
+            .filter(told -> named.isEmpty() || named.get().equals(told.name()))
+            .flatMap(told -> told.position().stream())
+            .toList();
+    return offered.stream().anyMatch(position -> hasAll(position, end))
+        || findings.excuses(Invariant.S11, Exemption.STANDBY_LEADER, relays && !offered.isEmpty());
   }
 
   private static boolean hasAll(Position position, Position end) {

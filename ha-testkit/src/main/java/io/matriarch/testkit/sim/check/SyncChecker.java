@@ -34,6 +34,7 @@ public final class SyncChecker implements Checker {
   /** Primaries that were replaced by hand, or under a restored document, with their processes. */
   private final Map<Integer, Overruled> overruled = new TreeMap<>();
 
+  private Optional<Wal> lastCancelled = Optional.empty();
   private boolean inForce;
   private boolean documentRestored;
 
@@ -75,9 +76,17 @@ public final class SyncChecker implements Checker {
       if (!complete(node)) {
         judgeLeader(node);
       }
+      if (lastCancelled.filter(cancelled -> !has(node, cancelled)).isPresent()) {
+        findings.excused(Invariant.S13, Exemption.CANCELLED_WAIT);
+      }
       promised.add(commit);
       facts.nodes().stream().filter(other -> other.server().writable()).forEach(this::writable);
     }
+  }
+
+  @Override
+  public void cancelled(SimNode node, Wal commit) {
+    lastCancelled = Optional.of(commit);
   }
 
   private boolean isOverruled(SimNode node) {

@@ -61,13 +61,22 @@ public final class Reporter {
         new TreeMap<>(),
         OptionalInt.empty(),
         Optional.empty(),
-        server.upgrade().attributes(),
+        attributes(server),
         false,
         false,
         server.phase() == ServerPhase.RUNNING
             ? Optional.of(new Confirmations(server.standbys(), server.confirmed()))
             : Optional.empty(),
         data.epochs());
+  }
+
+  private static Map<String, Object> attributes(SimPostgres server) {
+    if (!server.receiver().sourceIsNoLeader()) {
+      return server.upgrade().attributes();
+    }
+    Map<String, Object> all = new TreeMap<>(server.upgrade().attributes());
+    all.put(ResourceReport.SOURCE_IS_NO_LEADER, true);
+    return all;
   }
 
   /** It goes on, and what it is now cannot be told: the worst is said. */

@@ -610,6 +610,16 @@ public final class SimPostgres {
         });
   }
 
+  /**
+   * The client that waits least long cancels. Its commit succeeds, though no standby has confirmed
+   * it.
+   */
+  public Optional<Wal> cancelLastWait() {
+    return waiting.isEmpty() || halted()
+        ? Optional.empty()
+        : Optional.of(waiting.remove(waiting.size() - 1).end());
+  }
+
   /** A client writes within a transaction that does not commit. */
   public void load(long bytes) {
     if (writable()) {

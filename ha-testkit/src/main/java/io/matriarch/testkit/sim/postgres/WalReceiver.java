@@ -55,6 +55,12 @@ final class WalReceiver {
     return stream.isPresent() && !fetching;
   }
 
+  boolean sourceIsNoLeader() {
+    return streaming()
+        && (stream.orElseThrow().standby()
+            || source.orElseThrow().kind() == ReplicationSource.Kind.REMOTE);
+  }
+
   boolean connected() {
     return stream.isPresent();
   }

@@ -7,6 +7,7 @@ import io.matriarch.testkit.sim.check.Claims;
 import io.matriarch.testkit.sim.check.ClusterFacts;
 import io.matriarch.testkit.sim.check.CommandChecker;
 import io.matriarch.testkit.sim.check.ElectionChecker;
+import io.matriarch.testkit.sim.check.Exemption;
 import io.matriarch.testkit.sim.check.FactChecker;
 import io.matriarch.testkit.sim.check.Findings;
 import io.matriarch.testkit.sim.check.Forecaster;
@@ -225,6 +226,9 @@ public final class SeedRun {
       if (world.now().compareTo(end) > 0) {
         findings.violated(Invariant.L1, complaint + " within " + bound.toSeconds() + " s");
       }
+    }
+    if (!world.halted() && cluster.stalls()) {
+      findings.excused(Invariant.L1, Exemption.STRICT_MODE);
     }
   }
 

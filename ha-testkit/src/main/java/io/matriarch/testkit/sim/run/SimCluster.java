@@ -108,6 +108,8 @@ public final class SimCluster implements FaultTargets {
             world,
             nodes.stream().map(SimNode::server).toList(),
             ledger,
+            (server, commit) ->
+                checkers.forEach(checker -> checker.cancelled(nodes.get(server.host()), commit)),
             swarm.writeEvery(),
             swarm.largestCommit());
   }
@@ -226,7 +228,7 @@ public final class SimCluster implements FaultTargets {
   }
 
   private void rolled(Run run) {
-    store.keepRequestsCurrent(run.state() == Run.State.RUNNING);
+    store.keepReadsCurrent(run.state() == Run.State.RUNNING);
     checkers.forEach(checker -> checker.rolled(run));
   }
 
@@ -429,6 +431,11 @@ public final class SimCluster implements FaultTargets {
     return standbyCluster()
         ? server.streaming() && server.hasSource(remote.primary().name() + ":5432")
         : server.writable() && (!server.stalls() || mustWait(leader));
+  }
+
+  /** The leader's commits have waited for long. */
+  boolean stalls() {
+    return leader().filter(node -> node.server().stalls()).isPresent();
   }
 
   /** The operator has asked for a standby, and no node may be one. */

@@ -30,7 +30,7 @@ public final class SimStore {
   private final SimNetwork network;
   private final LeaderObserver observer;
   private final StoreKeys keys;
-  private boolean requestsAreCurrent;
+  private boolean readsAreCurrent;
   private final Latency latency;
   private final Dice dice;
   private final boolean extendsLeasesAfterOutage;
@@ -175,23 +175,19 @@ public final class SimStore {
       return keys.image();
     }
     long asOf = world.nanos() - dice.between(Duration.ZERO, LONGEST_LAG).toNanos();
-    StoreImage read =
-        past.stream()
-            .filter(old -> old.until() > asOf)
-            .findFirst()
-            .map(Past::image)
-            .orElse(keys.image());
-    boolean missesRequest =
-        !read.document(StoreKeys.FAILOVER).equals(keys.image().document(StoreKeys.FAILOVER));
-    return missesRequest && requestsAreCurrent ? keys.image() : read;
+    return past.stream()
+        .filter(old -> !readsAreCurrent && old.until() > asOf)
+        .findFirst()
+        .map(Past::image)
+        .orElse(keys.image());
   }
 
   /**
-   * While on, no read misses a write of the failover key, as in a real store. Safety must not need
-   * that, but the answer to a switchover does.
+   * While on, no read misses a write, as in a real store. Safety must not need that, but the
+   * success of a switchover does.
    */
-  public void keepRequestsCurrent(boolean on) {
-    requestsAreCurrent = on;
+  public void keepReadsCurrent(boolean on) {
+    readsAreCurrent = on;
   }
 
   /** What a client that acts now may have read. */
