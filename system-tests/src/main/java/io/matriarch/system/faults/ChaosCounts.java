@@ -10,6 +10,8 @@ final class ChaosCounts {
   private int rounds;
   private int failovers;
   private int switchovers;
+  private int mayLoseCommits;
+  private int earlyArchives;
   private long acknowledged;
   private long cancelled;
 
@@ -22,10 +24,20 @@ final class ChaosCounts {
   void round(ChaosHistory history, int itsFailovers, int itsSwitchovers) {
     int itsAcknowledged = history.acknowledged().size();
     rounds++;
+    mayLoseCommits += history.mayLoseCommits() ? 1 : 0;
     failovers += itsFailovers;
     switchovers += itsSwitchovers;
     acknowledged += itsAcknowledged;
     cancelled += history.commits().size() - itsAcknowledged;
+  }
+
+  void earlyArchive() {
+    earlyArchives++;
+  }
+
+  String excuses() {
+    return "%d asynchronous rounds could lose commits, %d rounds needed the archive after a clone"
+        .formatted(mayLoseCommits, earlyArchives);
   }
 
   String faultsByKind() {

@@ -22,8 +22,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
 /**
- * The program behind {@code ./verify --chaos}: rounds of overlapping faults and commands. Each
- * round has the next seed. The exit code is 1 if a promise was broken.
+ * The program behind {@code ./verify --chaos}: rounds of overlapping faults and commands. The exit
+ * code is 1 if a promise was broken.
  */
 public final class ChaosMain {
   private static final int BAD_OPTION = 2;
@@ -108,7 +108,7 @@ public final class ChaosMain {
     int findings = 0;
     try {
       do {
-        if (!round(seed++)) {
+        if (!roundsOf(seed++)) {
           findings++;
         }
       } while (System.nanoTime() - end < 0);
@@ -116,6 +116,7 @@ public final class ChaosMain {
       stopCluster();
     }
     System.out.println("faults: " + counts.faultsByKind());
+    System.out.println("excused: " + counts.excuses());
     System.out.printf(
         "%s: seeds %d to %d: %s%n",
         findings == 0 ? "passed" : findings + " rounds failed",
@@ -125,11 +126,23 @@ public final class ChaosMain {
     return findings == 0 ? 0 : 1;
   }
 
-  /** True if all promises were kept. */
-  private boolean round(long seed) throws IOException, InterruptedException {
-    ChaosPlan plan = options.plan(seed);
-    FaultOptions nodes = options.cluster(seed);
+  /**
+   * True if all promises were kept. A finding ends the seed, since later rounds would repeat it.
+   */
+  private boolean roundsOf(long seed) throws IOException, InterruptedException {
     schedule.clear();
+    boolean kept = true;
+    for (ChaosPlan plan : options.plans(seed)) {
+      kept = kept && round(seed, plan);
+    }
+    if (!kept || !options.basic() || ++roundsOfCluster == ROUNDS_PER_CLUSTER) {
+      stopCluster();
+    }
+    return kept;
+  }
+
+  private boolean round(long seed, ChaosPlan plan) throws IOException, InterruptedException {
+    FaultOptions nodes = options.cluster(seed);
     ChaosPlan.FastFailover fast = options.fastFailover(seed);
     log(
         "seed %d: %d nodes on %s, %s%s"
@@ -157,9 +170,6 @@ public final class ChaosMain {
       System.out.println(verdict);
       schedule.add(verdict);
       keepLogs(folder);
-    }
-    if (!breaches.isEmpty() || !options.basic() || ++roundsOfCluster == ROUNDS_PER_CLUSTER) {
-      stopCluster();
     }
     return breaches.isEmpty();
   }

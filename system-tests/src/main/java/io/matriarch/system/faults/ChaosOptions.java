@@ -6,16 +6,18 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 
 /**
  * What the command line asks of a random fault run.
  *
- * @param time no round begins after it
+ * @param time no seed begins after it
  * @param firstSeed random unless it is named
  * @param basic faults alone: no operator, no data source, and neither store nor size is drawn
  * @param logs where the logs of rounds with a finding are kept
@@ -30,6 +32,9 @@ record ChaosOptions(
     List<String> ofCluster) {
 
   static final List<StoreKind> STORES = List.of(StoreKind.values());
+
+  /** A cluster takes as long to start as a round to run, and later rounds meet a used one. */
+  private static final int ROUNDS_PER_SEED = 4;
 
   /** A short ttl gives many failovers. Each round sets its own mode. */
   private static final List<String> USUAL_CLUSTER = List.of("--ttl", "8", "--replication", "on");
@@ -78,11 +83,17 @@ record ChaosOptions(
     return FaultOptions.parse(words);
   }
 
-  ChaosPlan plan(long seed) {
+  /** The rounds of a seed. An upgrade comes first, since it begins on the last release. */
+  List<ChaosPlan> plans(long seed) {
     int nodes = cluster(seed).nodes();
-    return basic
-        ? ChaosPlan.draw(seed, namedModes.orElse(ChaosMode.SYNCHRONOUS), nodes)
-        : OperatorPlans.draw(seed, namedModes.orElse(List.of(ChaosMode.values())), nodes);
+    if (basic) {
+      return List.of(ChaosPlan.draw(seed, namedModes.orElse(ChaosMode.SYNCHRONOUS), nodes));
+    }
+    List<ChaosMode> modes = namedModes.orElse(List.of(ChaosMode.values()));
+    return LongStream.range(0, ROUNDS_PER_SEED)
+        .mapToObj(round -> OperatorPlans.draw(seed * ROUNDS_PER_SEED + round, modes, nodes))
+        .sorted(Comparator.comparing(plan -> !plan.has(ChaosStep.Kind.UPGRADE_AGENT)))
+        .toList();
   }
 
   /** Another agent may be a version without it, so only {@code --fast-failover} gives it that. */
@@ -96,7 +107,7 @@ record ChaosOptions(
         : ChaosPlan.FastFailover.draw(seed);
   }
 
-  /** The shell command that runs this seed's round alone. */
+  /** The shell command that runs this seed's rounds alone. */
   String commandFor(long seed) {
     List<String> words = new ArrayList<>(List.of("--seed", Long.toString(seed)));
     if (basic) {

@@ -76,14 +76,7 @@ record ChaosPlan(Setting setting, List<ChaosStep> steps) {
    * They have a stream of their own, so that a seed's other steps do not depend on them.
    */
   private ChaosPlan surrounded(SplittableRandom random, int replicas) {
-    List<ChaosStep> all = new ArrayList<>();
-    if (random.nextInt(100) < 60) {
-      List<Kind> kinds = List.of(ARCHIVE_SLOW, ARCHIVE_HANGS, ARCHIVE_FAILS, ARCHIVE_FAILS);
-      all.add(step(kinds.get(random.nextInt(kinds.size())), PRIMARY, random.nextInt(2500)));
-    }
-    if (random.nextInt(100) < 25) {
-      all.add(step(LONG_QUERIES, PRIMARY, random.nextInt(300)));
-    }
+    List<ChaosStep> all = surroundings(random);
     all.addAll(steps);
     if (!requiresFailover() && random.nextInt(100) < 25) {
       // The last step mostly awaits a failover, so a cut before that step strikes in its middle.
@@ -92,8 +85,21 @@ record ChaosPlan(Setting setting, List<ChaosStep> steps) {
     return new ChaosPlan(setting, List.copyOf(all));
   }
 
+  /** Troubles beside which a cluster has to work: a bad archive, and long queries. */
+  static List<ChaosStep> surroundings(SplittableRandom random) {
+    List<ChaosStep> all = new ArrayList<>();
+    if (random.nextInt(100) < 60) {
+      List<Kind> kinds = List.of(ARCHIVE_SLOW, ARCHIVE_HANGS, ARCHIVE_FAILS, ARCHIVE_FAILS);
+      all.add(step(kinds.get(random.nextInt(kinds.size())), PRIMARY, random.nextInt(2500)));
+    }
+    if (random.nextInt(100) < 25) {
+      all.add(step(LONG_QUERIES, PRIMARY, random.nextInt(300)));
+    }
+    return all;
+  }
+
   /** The nodes return in any order, before or after the leader's lease has ended. */
-  private static List<ChaosStep> powerCut(SplittableRandom random, int replicas) {
+  static List<ChaosStep> powerCut(SplittableRandom random, int replicas) {
     List<ChaosStep> cut = new ArrayList<>();
     for (int target = PRIMARY; target < replicas; target++) {
       cut.add(random.nextInt(cut.size() + 1), step(START, target, random.nextInt(5000)));

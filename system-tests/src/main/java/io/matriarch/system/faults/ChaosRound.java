@@ -32,6 +32,9 @@ final class ChaosRound {
   /** A busy machine may keep the peer lease from coming into force; the round then goes on. */
   private static final Duration VOTERS = Duration.ofSeconds(30);
 
+  /** A replica that has missed a file may still get it without the archive. */
+  private static final Duration REJOIN = Duration.ofSeconds(30);
+
   private static final String WAITING =
       "SELECT replace(name, '.ready', '') FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready' ORDER BY 1";
 
@@ -41,6 +44,7 @@ final class ChaosRound {
   private final ChaosCounts counts;
   private final Consumer<String> log;
   private final List<NodeWriter> writers = new ArrayList<>();
+  private final Map<Member, Integer> earlierLines = new HashMap<>();
   private final ChaosPlan plan;
   private final Operator operator;
   private Optional<RetryingWriter> application = Optional.empty();
@@ -82,6 +86,7 @@ final class ChaosRound {
               .map(why -> "no peer lease: " + why)
               .orElse("all replicas are voters"));
     }
+    cluster.members().forEach(member -> earlierLines.put(member, member.node().log().size()));
     List<Member> ranks = ranks();
     archive.backUp(ranks.get(0).node().spec(), cluster.file());
     long begun = System.nanoTime();
@@ -203,7 +208,8 @@ final class ChaosRound {
       operator.finish();
       Wait.until("an answer of each server", PATIENCE, nemesis::releaseReplay);
       boolean whole = Wait.within(PATIENCE, () -> isWhole() || needsTheArchive());
-      if (whole && needsTheArchive()) {
+      if (whole && needsTheArchive() && !Wait.within(REJOIN, this::isWhole)) {
+        counts.earlyArchive();
         log.accept("the archive returns early: a replica needs WAL from before a clone");
         archive.set(ChaosArchive.Gate.OPEN);
         whole = Wait.within(PATIENCE, this::isWhole);
@@ -236,8 +242,10 @@ final class ChaosRound {
         && cluster.members().stream().anyMatch(m -> logged(m, "has already been removed"));
   }
 
-  private static boolean logged(Member member, String text) {
-    return member.node().log().stream().anyMatch(line -> line.text().contains(text));
+  private boolean logged(Member member, String text) {
+    return member.node().log().stream()
+        .skip(earlierLines.get(member))
+        .anyMatch(line -> line.text().contains(text));
   }
 
   /** Lets the primary archive all that it has, and returns the round's rows in a restore. */

@@ -89,7 +89,7 @@ record ChaosStep(
     ROLLING_RESTART,
     /** No node has been struck, so the round fails unless the rolling restart ends well. */
     REQUIRE_RESTARTS,
-    /** All agents run in failsafe mode, so the round fails unless commits go on. */
+    /** All agents run and reach each other, so the round fails unless commits go on. */
     REQUIRE_COMMITS;
 
     String word() {

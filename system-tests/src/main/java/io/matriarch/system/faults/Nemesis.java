@@ -47,6 +47,9 @@ final class Nemesis {
   /** Covers the time for which a sick primary is tolerated, also on a busy machine. */
   private static final Duration REPLACEMENT = Duration.ofMinutes(1);
 
+  /** Covers the start of all agents and their servers' recovery on a busy machine. */
+  private static final Duration COLD_START = Duration.ofMinutes(2);
+
   /** PostgreSQL's two, and the agent's notes of which processes run. */
   private static final Pattern LOCK_FILE =
       Pattern.compile("postmaster\\.pid|\\..*\\.(lock|postmaster|incarnation)");
@@ -253,10 +256,11 @@ final class Nemesis {
 
   private void requireCommits() throws InterruptedException {
     int before = acknowledged.getAsInt();
-    if (!Wait.within(REPLACEMENT, () -> acknowledged.getAsInt() > before)) {
+    // One answer may have been on its way when the fault struck.
+    if (!Wait.within(COLD_START, () -> acknowledged.getAsInt() > before + 1)) {
       breach(
-          "no commit was acknowledged within %d s in failsafe mode"
-              .formatted(REPLACEMENT.toSeconds()));
+          "no commit was acknowledged within %d s, though all agents run"
+              .formatted(COLD_START.toSeconds()));
     }
   }
 

@@ -43,7 +43,7 @@ final class Operator {
   private final Map<Member, Optional<ProcessHandle>> toRestart = new HashMap<>();
   private boolean calm = true;
   private boolean hasPaused;
-  private int fileEdits;
+  private volatile Object rollingId = "";
 
   /**
    * @param log takes the schedule's lines, from any thread
@@ -76,7 +76,7 @@ final class Operator {
    */
   void setTags(Member member, Map<String, Object> tags) throws InterruptedException {
     tagged.add(member);
-    Map<String, Object> mark = Map.of("edit", ++fileEdits);
+    Map<String, Object> mark = Map.of("edit", "at" + System.nanoTime());
     Map<String, Object> all = new HashMap<>(tags);
     all.putAll(mark);
     Path file = member.node().spec().configuration();
@@ -144,7 +144,9 @@ final class Operator {
         if ("running".equals(run.get("state"))) {
           return false;
         }
-        runs.add(run);
+        if (rollingId.equals(run.get("id"))) {
+          runs.add(run);
+        }
       }
     }
     return true;
@@ -217,6 +219,9 @@ final class Operator {
       NodeRest.Answer answer = member.node().rest().send(method, path, Json.compact(body));
       if (path.equals("/switchover") && answer.code() == 200) {
         switchovers.incrementAndGet();
+      }
+      if (path.equals(ROLLING) && answer.code() == 202) {
+        rollingId = Json.object(answer.body()).orElseThrow().get("id");
       }
       String text = path.equals("/config") && answer.code() == 200 ? "" : answer.body();
       log.accept(

@@ -41,6 +41,9 @@ final class OperatorPlans {
           parameter("default_transaction_isolation", "serializable"),
           parameter("statement_timeout", "500ms"),
           parameter("wal_sender_timeout", "10s"),
+          parameter("hot_standby_feedback", "on"),
+          parameter("idle_in_transaction_session_timeout", "2s"),
+          parameter("bytea_output", "escape"),
           FAILSAFE,
           Map.of("synchronous_hide_unconfirmed", true),
           Map.of("primary_start_timeout", 0),
@@ -66,15 +69,60 @@ final class OperatorPlans {
   static ChaosPlan draw(long seed, List<ChaosMode> modes, int nodes) {
     ChaosPlan faults = ChaosPlan.draw(seed, modes, nodes);
     OperatorPlans plans = new OperatorPlans(new SplittableRandom(~seed), nodes - 1);
-    switch (plans.random.nextInt(12)) {
-      case 0, 1 -> plans.rollingRestart();
-      case 2, 3 -> plans.changesThenFailover();
-      case 4 -> plans.upgrade();
-      case 5 -> plans.reinitWithoutPrimary();
-      case 6 -> plans.storeOutage();
-      default -> plans.commandsAmid(faults);
+    if (plans.random.nextInt(12) == 0) {
+      plans.upgrade();
+    } else {
+      plans.settings();
+      switch (plans.random.nextInt(14)) {
+        case 0, 1 -> plans.rollingRestart();
+        case 2, 3 -> plans.tagsThenFailover();
+        case 4, 5, 6 -> plans.interruption();
+        case 7 -> plans.reinitWithoutPrimary();
+        case 8 -> plans.storeOutage();
+        default -> plans.commandsAmid(faults);
+      }
     }
+    plans.exposeFormerPrimary();
     return new ChaosPlan(faults.setting(), List.copyOf(plans.steps));
+  }
+
+  /** Users' settings. They stay for the later rounds of the cluster. */
+  private void settings() {
+    for (int left = random.nextInt(1, 3); left > 0; left--) {
+      steps.add(
+          new ChaosStep(
+              Kind.EDIT_CONFIG, PRIMARY, Optional.empty(), oneOf(RELOADED), Duration.ZERO));
+    }
+  }
+
+  /**
+   * A former primary without standbys shows its writes only if their waits are cancelled. The first
+   * such write began before the failover, so it takes two.
+   */
+  private void exposeFormerPrimary() {
+    if (steps.get(steps.size() - 1).kind() == Kind.AWAIT_FAILOVER) {
+      add(Kind.CANCEL_WAITS, PRIMARY, 200);
+      add(Kind.CANCEL_WAITS, PRIMARY, 0);
+    }
+  }
+
+  /** Every node is back at once, so commits must return while archive and readers stay as bad. */
+  private void interruption() {
+    steps.addAll(ChaosPlan.surroundings(random));
+    Kind kind =
+        oneOf(
+            List.of(
+                Kind.POWER_CUT,
+                Kind.POWER_CUT,
+                Kind.SWITCHOVER,
+                Kind.RESTART,
+                Kind.KILL_POSTMASTER));
+    if (kind == Kind.POWER_CUT) {
+      steps.addAll(ChaosPlan.powerCut(random, replicas));
+    } else {
+      add(kind, kind == Kind.SWITCHOVER ? 0 : PRIMARY, 5000);
+    }
+    add(Kind.REQUIRE_COMMITS, PRIMARY, 0);
   }
 
   /**
@@ -82,9 +130,10 @@ final class OperatorPlans {
    * manual promises nothing for a resume beside it.
    */
   private void commandsAmid(ChaosPlan faults) {
+    int first = steps.size();
     steps.addAll(faults.steps());
     for (int left = faults.requiresFailover() ? 0 : random.nextInt(1, 5); left > 0; left--) {
-      steps.add(random.nextInt(steps.size()), anyStep());
+      steps.add(random.nextInt(first, steps.size()), anyStep());
     }
   }
 
@@ -120,7 +169,7 @@ final class OperatorPlans {
     }
   }
 
-  private void changesThenFailover() {
+  private void tagsThenFailover() {
     Map<String, Object> tags = oneOf(HARMLESS_TAGS);
     for (int replica = 0; replica < replicas; replica++) {
       steps.add(step(Kind.SET_TAGS, replica, tags));
@@ -128,9 +177,7 @@ final class OperatorPlans {
     if (replicas > 1 && random.nextBoolean()) {
       steps.add(step(Kind.SET_TAGS, replica(), NOFAILOVER));
     }
-    for (int left = random.nextInt(1, 4); left > 0; left--) {
-      steps.add(step(Kind.EDIT_CONFIG, PRIMARY, oneOf(RELOADED)));
-    }
+    steps.addAll(ChaosPlan.surroundings(random));
     failover();
   }
 

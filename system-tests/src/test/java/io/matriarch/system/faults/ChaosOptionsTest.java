@@ -49,9 +49,19 @@ class ChaosOptionsTest {
     ChaosOptions options = parse("--basic");
 
     for (long seed = 41; seed < 46; seed++) {
-      assertThat(options.plan(seed)).isEqualTo(ChaosPlan.draw(seed, ChaosMode.SYNCHRONOUS, 3));
+      assertThat(options.plans(seed))
+          .containsExactly(ChaosPlan.draw(seed, ChaosMode.SYNCHRONOUS, 3));
       assertThat(options.cluster(seed).store()).isEqualTo(StoreKind.ZOOKEEPER);
     }
+  }
+
+  @Test
+  void aSeedWithAnUpgradeBeginsWithIt() {
+    assertThat(LongStream.range(0, 100).mapToObj(parse("--seed 0")::plans))
+        .filteredOn(
+            plans -> plans.stream().anyMatch(plan -> plan.has(ChaosStep.Kind.UPGRADE_AGENT)))
+        .isNotEmpty()
+        .allMatch(plans -> plans.get(0).has(ChaosStep.Kind.UPGRADE_AGENT));
   }
 
   @Test
