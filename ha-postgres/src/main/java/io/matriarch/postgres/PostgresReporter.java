@@ -84,9 +84,9 @@ final class PostgresReporter {
   private final ArchiveKeeper keeper;
   private final ArchiveGate gate;
   private final MarkFile upgradeMark;
-  private final Reconnector reconnector;
   private String lastProblem = "";
   private boolean hasAnswered;
+  private boolean withSource;
 
   PostgresReporter(
       Instance instance,
@@ -98,9 +98,7 @@ final class PostgresReporter {
       SenderWatch senderWatch,
       ArchiveKeeper keeper,
       ArchiveGate gate,
-      MarkFile upgradeMark,
-      Reconnector reconnector) {
-    this.reconnector = reconnector;
+      MarkFile upgradeMark) {
     this.upgradeMark = upgradeMark;
     this.keeper = keeper;
     this.gate = gate;
@@ -122,7 +120,8 @@ final class PostgresReporter {
     this.certificates = new CertificateWatch(instance.admin());
   }
 
-  ResourceReport look(Call call) {
+  ResourceReport look(Call call, boolean withSource) {
+    this.withSource = withSource;
     instance.postmaster().boundLog();
     Optional<String> blind = ProcessFiles.problem();
     if (blind.isPresent()) {
@@ -268,8 +267,7 @@ final class PostgresReporter {
         && ReplayConflicts.exist(instance.admin(), deadline)) {
       attributes.put(ResourceReport.REPLAY_BLOCKED, true);
     }
-    if (status.streaming()
-        && reconnector.sourceIsNoLeader(ConnInfo.address(status.primaryConnInfo()), epoch)) {
+    if (withSource && status.streaming() && KindOfSource.isNoLeader(instance)) {
       attributes.put(ResourceReport.SOURCE_IS_NO_LEADER, true);
     }
     return new ResourceReport(

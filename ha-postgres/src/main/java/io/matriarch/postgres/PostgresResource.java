@@ -125,9 +125,6 @@ public final class PostgresResource
     keeper = new ArchiveKeeper(instance);
     gate = new ArchiveGate(instance);
     upgradeMark = new MarkFile(instance);
-    comparison = new Comparison(instance, timeline);
-    archive = new ArchiveGuard(instance, comparison, keeper, gate);
-    reconnector = new Reconnector(instance, slots::names, archive);
     reporter =
         new PostgresReporter(
             instance,
@@ -139,8 +136,10 @@ public final class PostgresResource
             senderWatch,
             keeper,
             gate,
-            upgradeMark,
-            reconnector);
+            upgradeMark);
+    comparison = new Comparison(instance, timeline);
+    archive = new ArchiveGuard(instance, comparison, keeper, gate);
+    reconnector = new Reconnector(instance, slots::names, archive);
     stop = new StopTask(instance, checkpoints);
     promote = new PromoteTask(instance, checkpoints, slots.consumers(), archive);
     start = new StartTask(instance, interrupted, promote);
@@ -164,7 +163,17 @@ public final class PostgresResource
 
   @Override
   public ResourceReport observe(Call call) {
-    ResourceReport report = upgradeMark.report(() -> hangWatch.report(() -> reporter.look(call)));
+    return observe(call, false);
+  }
+
+  @Override
+  public ResourceReport observeWithSource(Call call) {
+    return observe(call, true);
+  }
+
+  private ResourceReport observe(Call call, boolean withSource) {
+    ResourceReport report =
+        upgradeMark.report(() -> hangWatch.report(() -> reporter.look(call, withSource)));
     upgrade.tidy();
     reconnector.seen(report);
     afterLook.run();

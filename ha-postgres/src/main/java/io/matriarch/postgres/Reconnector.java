@@ -12,7 +12,6 @@ import io.matriarch.postgres.os.Signals.Signal;
 import io.matriarch.postgres.parameters.SlotNames;
 import io.matriarch.postgres.parameters.StandbyNames;
 import io.matriarch.postgres.slots.SlotHolder;
-import io.matriarch.postgres.sql.Connections;
 import io.matriarch.postgres.sql.ReplayConflicts;
 import io.matriarch.postgres.sql.SqlFailure;
 import io.matriarch.postgres.timeline.ArchiveGuard;
@@ -43,9 +42,6 @@ final class Reconnector implements AutoCloseable {
 
   /** A source that is away for longer than this many probes is probed less often. */
   private static final int QUICK_PROBES = 12;
-
-  /** A stream lasts this many periods before its source is asked, so no failover waits for that. */
-  private static final int PERIODS_UNTIL_ASKED = 8;
 
   private static final String RECEIVER =
       """
@@ -86,16 +82,6 @@ final class Reconnector implements AutoCloseable {
     watch.ifPresent(started -> started.thread.start());
   }
 
-  /**
-   * Whether the source of the present stream is known to be a replica or a remote primary. Returns
-   * at once. An answer holds for one timeline, since the source's promotion begins another.
-   */
-  synchronized boolean sourceIsNoLeader(Optional<String> source, long timeline) {
-    watch.ifPresent(present -> present.timeline = timeline);
-    return source.equals(followed)
-        && watch.filter(present -> present.noLeaderOn == timeline).isPresent();
-  }
-
   @Override
   public synchronized void close() {
     closed = true;
@@ -109,8 +95,6 @@ final class Reconnector implements AutoCloseable {
     private boolean hasStreamed;
     private int attempts;
     private int probes;
-    private volatile long timeline;
-    private volatile long noLeaderOn = -1;
 
     Watch(boolean streaming) {
       hasStreamed = streaming;
@@ -158,37 +142,10 @@ final class Reconnector implements AutoCloseable {
       attempts = 0;
       probes = 0;
       Optional<ProcessHandle> process = ProcessHandle.of(receiver);
-      long answeredOn = 0;
-      long periods = 0;
-      while (process.filter(ProcessHandle::isAlive).isPresent() && pause(1)) {
-        long now = timeline;
-        periods = now == answeredOn ? 0 : periods + 1;
-        // A source that refuses is asked at intervals that double.
-        if (periods >= PERIODS_UNTIL_ASKED && Long.bitCount(periods) == 1 && askSource(now)) {
-          answeredOn = now;
+      while (process.filter(ProcessHandle::isAlive).isPresent()) {
+        if (!pause(1)) {
+          return;
         }
-      }
-      noLeaderOn = -1;
-    }
-
-    /** False if the source gave no answer. */
-    private boolean askSource(long onTimeline) {
-      try {
-        Optional<ReplicationSource> source = instance.files().writtenSource();
-        if (instance.files().followsRemote() || (source.isPresent() && isReplica(source.get()))) {
-          noLeaderOn = onTimeline;
-        }
-        return true;
-      } catch (SQLException | ResourceException e) {
-        LOG.debug("cannot ask the source whether it is a replica: {}", e.getMessage());
-        return false;
-      }
-    }
-
-    private boolean isReplica(ReplicationSource source) throws SQLException {
-      try (Connection there = instance.connections().replication(source, ASK_WITHIN)) {
-        there.setNetworkTimeout(Runnable::run, (int) ASK_WITHIN.toMillis());
-        return Connections.isInRecovery(there);
       }
     }
 

@@ -7,7 +7,6 @@ import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.StopMode;
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -16,21 +15,22 @@ class KindOfSourceTest {
   @RegisterExtension final PostgresHarness harness = new PostgresHarness();
 
   @Test
-  void aDemotedPrimaryIsNoLeaderUntilItIsPromotedAgain() throws Exception {
-    TestNode source = harness.node("source").primary();
-    TestNode replica = harness.node("replica").cloneFrom(source);
-    await().until(replica::streams);
-    source.stop(StopMode.FAST);
-    source.startFollowing(harness.node("absent"));
+  void aReplicaIsNoLeaderOnlyWhileItReceivesNothing() throws Exception {
+    TestNode primary = harness.node("primary").primary();
+    TestNode source = harness.node("source").cloneFrom(primary);
+    TestNode replica = harness.node("replica").cloneFrom(primary);
+    source.retainFor("replica");
+    replica.resource.follow(new FollowRequest(source.asSource(), replica.cluster), new TestTask());
+    await().until(() -> source.streams() && replica.streams());
+    assertThat(followsNoLeader(source)).isFalse();
+    assertThat(followsNoLeader(replica)).isFalse();
 
-    replica.adopt();
+    primary.stop(StopMode.FAST);
     await().until(() -> followsNoLeader(replica));
 
     source.promote();
-    await().until(() -> replica.look().position().filter(at -> at.epoch() == 2).isPresent());
-    await()
-        .during(Duration.ofSeconds(3))
-        .until(() -> replica.streams() && !followsNoLeader(replica));
+    await().until(replica::streams);
+    assertThat(followsNoLeader(replica)).isFalse();
   }
 
   @Test
@@ -46,10 +46,14 @@ class KindOfSourceTest {
 
     await().until(() -> followsNoLeader(replica));
     replica.resource.follow(new FollowRequest(source.asSource(), replica.cluster), new TestTask());
-    assertThat(replica.sourceFile()).content().doesNotContain("remote primary");
+    await().until(replica::streams);
+    assertThat(followsNoLeader(replica)).isFalse();
   }
 
   private static boolean followsNoLeader(TestNode node) {
-    return node.look().attributes().containsKey(ResourceReport.SOURCE_IS_NO_LEADER);
+    return node.resource
+        .observeWithSource(TestNode.call())
+        .attributes()
+        .containsKey(ResourceReport.SOURCE_IS_NO_LEADER);
   }
 }

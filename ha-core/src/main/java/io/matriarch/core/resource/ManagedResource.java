@@ -28,6 +28,18 @@ public interface ManagedResource extends AutoCloseable {
   ResourceReport observe(Call call);
 
   /**
+   * As {@link #observe}, and may ask a replica's source in order to report {@link
+   * ResourceReport#SOURCE_IS_NO_LEADER}. The node calls it instead while an election waits for
+   * that.
+   *
+   * @param call until when
+   * @return what was found
+   */
+  default ResourceReport observeWithSource(Call call) {
+    return observe(call);
+  }
+
+  /**
    * Starts the resource, as a replica or, with a permit, as a primary. Task lane; returns when it
    * accepts work or, as a replica, when it has reached a consistent state and answers queries.
    *

@@ -96,9 +96,9 @@ public record ResourceReport(
   public static final String REPLAY_BLOCKED = "replay_blocked";
 
   /**
-   * Name of the attribute of a replica whose source is known to be another replica, or the remote
-   * primary of a standby cluster. Any other source that the store does not list may be this
-   * cluster's primary, and its stream can hold up an election.
+   * Name of the attribute of a replica whose source is known to be a replica without a stream, or
+   * the remote primary of a standby cluster. Any other source that the store does not list may be
+   * this cluster's primary, and its stream can hold up an election.
    */
   public static final String SOURCE_IS_NO_LEADER = "source_is_no_leader";
 

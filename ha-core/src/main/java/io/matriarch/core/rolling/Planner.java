@@ -482,7 +482,7 @@ public final class Planner {
   /** The replicas that the operator's tags offer for a switchover, the preferred one first. */
   private List<Server> candidates(Server leader) {
     return cluster.replicas().stream()
-        .filter(server -> !server.tags().nofailover() && !server.tags().nostream())
+        .filter(server -> !server.tags().nofailover() && !livesOnArchive(server))
         .filter(server -> sync.mode() == Mode.OFF || mayConfirm(server))
         .sorted(
             Comparator.comparing(
@@ -494,6 +494,19 @@ public final class Planner {
                 .thenComparing(server -> !server.ours())
                 .thenComparing(Server::name))
         .toList();
+  }
+
+  /**
+   * The leader's last WAL would not reach it: it has {@code nostream}, or cascades from such a one.
+   */
+  private boolean livesOnArchive(Server replica) {
+    Server source = replica;
+    for (int left = cluster.servers().size();
+        left > 0 && !source.tags().nostream() && cascades(source);
+        left--) {
+      source = source.tags().replicatefrom().flatMap(cluster::server).orElseThrow();
+    }
+    return source.tags().nostream();
   }
 
   private boolean mayConfirm(Server replica) {

@@ -175,21 +175,6 @@ public final class Connections {
     throw failure;
   }
 
-  /** True only for a server in recovery; works on a replication connection too. */
-  public static boolean isInRecovery(Connection connection) throws SQLException {
-    return connection.getMetaData().getDatabaseMajorVersion() >= 14
-        ? isOn(connection, "in_hot_standby")
-        : isOn(connection, "transaction_read_only")
-            && !isOn(connection, "default_transaction_read_only");
-  }
-
-  private static boolean isOn(Connection connection, String parameter) throws SQLException {
-    try (Statement statement = connection.createStatement();
-        ResultSet row = statement.executeQuery("SHOW " + parameter)) {
-      return row.next() && row.getString(1).equals("on");
-    }
-  }
-
   /** True only for a primary; works on a replication connection too. */
   public static boolean isWritable(Connection connection) {
     try (Statement statement = connection.createStatement()) {

@@ -25,6 +25,12 @@ public final class UnledPrimary {
 
   /** Nobody holds the lock, and this replica streams from a server that nothing may stop. */
   public static boolean feedsThisNode(Situation s) {
+    return isSuspected(s)
+        && !s.report().orElseThrow().attributes().containsKey(ResourceReport.SOURCE_IS_NO_LEADER);
+  }
+
+  /** The same as far as the store tells, so each look asks the source itself. */
+  public static boolean isSuspected(Situation s) {
     if (s.state().leadership().leaderGuarded()
         || s.state().leadership().leaderlessSince().isEmpty()
         || s.state().config().paused()
@@ -33,7 +39,6 @@ public final class UnledPrimary {
     }
     return s.report()
         .filter(report -> report.role() == Role.REPLICA && report.streaming())
-        .filter(report -> !report.attributes().containsKey(ResourceReport.SOURCE_IS_NO_LEADER))
         .flatMap(ResourceReport::sourceAddress)
         .filter(address -> !isReplica(s, address))
         .isPresent();

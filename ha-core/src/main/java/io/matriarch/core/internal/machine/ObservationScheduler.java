@@ -60,7 +60,7 @@ final class ObservationScheduler {
       Call call = draft.call(LONGEST_LOOK);
       long id = draft.newId();
       draft.resource = draft.resource.withObserving(Optional.of(draft.inFlight(id, call)));
-      draft.emit(new ResourceEffect.Observe(id, call));
+      draft.emit(new ResourceEffect.Observe(id, UnledPrimary.isSuspected(draft.situation()), call));
     }
   }
 
@@ -115,7 +115,7 @@ final class ObservationScheduler {
                 : restless(resource)
                         || lacksStandbys(draft)
                         || mayInheritPromotion(draft)
-                        || UnledPrimary.feedsThisNode(draft.situation())
+                        || UnledPrimary.isSuspected(draft.situation())
                     ? AFTER_FAILURE
                     : loopWait(draft));
     MonoTime sooner = MonoTime.earlier(surveyed(draft), Isolation.lookDue(draft));

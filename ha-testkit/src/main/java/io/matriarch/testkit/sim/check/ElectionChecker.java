@@ -4,7 +4,6 @@ import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.effect.LeaseEffect;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.machine.Step;
-import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
@@ -115,7 +114,9 @@ public final class ElectionChecker implements Checker {
    */
   private boolean switchesOver(SimNode node, Step step) {
     boolean requested =
-        step.next().decision().filter(made -> made.facts().has(Fact.REQUEST_NAMES_ME)).isPresent();
+        ClusterFacts.requestRead(step)
+            .filter(move -> move.candidate().equals(Optional.of(node.name())))
+            .isPresent();
     return requested
         && (step.next().config().synchronous().mode() != Mode.OFF
             || step.next().inStandbyCluster()

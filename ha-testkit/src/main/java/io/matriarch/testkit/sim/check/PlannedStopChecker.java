@@ -52,13 +52,7 @@ public final class PlannedStopChecker implements Checker {
 
   @Override
   public void acknowledged(SimNode node, Wal commit) {
-    // A cancelled wait overtakes those before it.
-    lastCommits.merge(node.index(), commit, (old, now) -> now.isPrefixOf(old) ? old : now);
-  }
-
-  @Override
-  public void cancelled(SimNode node, Wal commit) {
-    acknowledged(node, commit);
+    lastCommits.put(node.index(), commit);
   }
 
   @Override

@@ -79,6 +79,7 @@ public final class SyncChecker implements Checker {
       if (lastCancelled.filter(cancelled -> !has(node, cancelled)).isPresent()) {
         findings.excused(Invariant.S13, Exemption.CANCELLED_WAIT);
       }
+      lastCancelled = lastCancelled.filter(cancelled -> !cancelled.isPrefixOf(commit));
       promised.add(commit);
       facts.nodes().stream().filter(other -> other.server().writable()).forEach(this::writable);
     }
@@ -110,6 +111,7 @@ public final class SyncChecker implements Checker {
       inForce = false;
       overruled.clear();
       promised.clear();
+      lastCancelled = Optional.empty();
     }
   }
 

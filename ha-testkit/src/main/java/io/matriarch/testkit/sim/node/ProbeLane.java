@@ -56,7 +56,8 @@ final class ProbeLane {
                             LOOK_TRIES,
                             () ->
                                 answer.accept(
-                                    new ResourceEvent.Reported(effect.id(), askedAt, look())))),
+                                    new ResourceEvent.Reported(
+                                        effect.id(), askedAt, look(effect.withSource()))))),
         failure -> new ResourceEvent.ObserveFailed(effect.id(), failure));
   }
 
@@ -69,12 +70,12 @@ final class ProbeLane {
     }
   }
 
-  private ResourceReport look() {
+  private ResourceReport look(boolean withSource) {
     SimPostgres server = bench.server();
     if (server.accessible() && server.alive()) {
       known = server.instance();
     }
-    return Reporter.report(server, known == server.instance());
+    return Reporter.report(server, known == server.instance(), withSource);
   }
 
   void compare(ResourceEffect.Compare effect) {

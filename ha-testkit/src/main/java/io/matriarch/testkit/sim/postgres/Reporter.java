@@ -25,11 +25,16 @@ public final class Reporter {
    *     folder is away
    */
   public static ResourceReport report(SimPostgres server, boolean known) {
-    ResourceReport report = found(server, known);
+    return report(server, known, false);
+  }
+
+  /** The same, and the source is asked too if that is wanted. */
+  public static ResourceReport report(SimPostgres server, boolean known, boolean withSource) {
+    ResourceReport report = found(server, known, withSource);
     return server.hangs() && server.accessible() ? report.hung("it stands still") : report;
   }
 
-  private static ResourceReport found(SimPostgres server, boolean known) {
+  private static ResourceReport found(SimPostgres server, boolean known, boolean withSource) {
     if (!server.accessible()) {
       return server.alive() && known ? unseen() : inaccessible();
     }
@@ -61,7 +66,7 @@ public final class Reporter {
         new TreeMap<>(),
         OptionalInt.empty(),
         Optional.empty(),
-        attributes(server),
+        withSource ? attributes(server) : server.upgrade().attributes(),
         false,
         false,
         server.phase() == ServerPhase.RUNNING

@@ -57,8 +57,15 @@ final class WalReceiver {
 
   boolean sourceIsNoLeader() {
     return streaming()
-        && (stream.orElseThrow().standby()
+        && (stream.filter(this::tellsOfNoStream).isPresent()
             || source.orElseThrow().kind() == ReplicationSource.Kind.REMOTE);
+  }
+
+  private boolean tellsOfNoStream(SimPostgres from) {
+    return from.standby()
+        && !from.receiver().connected()
+        && !from.halted()
+        && network.connected(replica.host(), from.host());
   }
 
   boolean connected() {

@@ -28,6 +28,15 @@ class CorpusTest {
     assertThat(cases()).isNotEmpty();
   }
 
+  /** S1 excuses a primary whose agent has ended in pause, so it cannot hold this. */
+  @Test
+  void noReplicaTakesOverWhileACascadeFeedsItFromAPrimary() throws IOException {
+    Path file = CORPUS.resolve("unled-primary-behind-a-cascade.case");
+    SimCase kept = (SimCase) CaseFile.read(file.toString(), Files.readString(file));
+
+    assertThat(kept.quietly(HaMachine.standard()).longestOverlap()).isZero();
+  }
+
   @ParameterizedTest
   @MethodSource("cases")
   void breaksNothingAnyMore(Path file) throws IOException {
