@@ -27,7 +27,7 @@ quietly() {
   # shellcheck disable=SC2064
   trap "kill $child 2>/dev/null; exit 130" INT TERM
   while kill -0 "$child" 2>/dev/null; do
-    sleep 0.2
+    if [ "$last" -eq 0 ]; then sleep 0.2; else sleep 1; fi
     spent=$((SECONDS - started))
     if [ $((spent - last)) -ge 10 ]; then
       last=$spent

@@ -115,20 +115,21 @@ new_files() {
 
 all_sources() { find $chosen -path '*/src/*.java' ! -name package-info.java; }
 
-# Those that differ from the upstream branch, or without one from the last commit. All where git does not know.
+# changed_sources [COMMIT]: those that differ from it, else from the upstream branch, or without one from the last
+# commit. All where git does not know.
 changed_sources() {
   local changed
-  if changed=$(git diff --name-only "$(git merge-base HEAD '@{upstream}' || say HEAD)" && git ls-files -o --exclude-standard); then
+  if changed=$(git diff --name-only "${1:-$(git merge-base HEAD '@{upstream}' || say HEAD)}" -- && git ls-files -o --exclude-standard); then
     all_sources | grep -xF "$changed" || true
   else
     all_sources
   fi 2>/dev/null
 }
 
-# examine LIST: with Error Prone, the files that this function prints.
+# examine COMMAND...: with Error Prone, the files that it prints.
 examine() {
   local all=$logs/error-prone-files new=$logs/error-prone-new status=0 version
-  "$1" >"$all"
+  "$@" >"$all"
   if [ ! -s "$all" ]; then
     note about "no Error Prone: no source has changed"
     return 0

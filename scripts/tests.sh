@@ -10,20 +10,29 @@ modules() { sed -n 's|.*<module>\(.*\)</module>.*|\1|p' pom.xml | grep -v '^ha-b
 
 test_classes() { find $(modules) -path '*/src/test/java/*' \( -name '*Test.java' -o -name '*EndToEnd.java' \); }
 
-# Prints "CLASS[#METHOD] REASON" for each test that this run leaves to --long.
-long_tests() { [ -n "$long" ] || grep -v '^#' scripts/long-tests.txt; }
+# Prints "CLASS[#METHOD+METHOD...] REASON" for the tests that this run leaves to --long.
+long_tests() {
+  [ -n "$long" ] || awk '
+    function flush() { if (test) print test why }
+    /^[A-Z]/ { flush(); test = $1; joint = "#"; $1 = ""; why = $0; next }
+    /^ +[a-z]/ { test = test joint $1; joint = "+" }
+    END { flush() }' scripts/long-tests.txt
+}
 
 # left_to_long WHAT WHY
 left_to_long() { note skipped "$1: left to ./verify --long, since $2"; }
 
 note_long_tests() {
-  local test why
+  local test why classes source name
+  classes=$(test_classes)
   while read -r test why; do
-    if test_classes | grep "/${test%#*}.java$" | xargs grep -qw "${test#*#}"; then
-      left_to_long "$test" "$why"
-    else
-      fail "scripts/long-tests.txt: there is no test $test; remove its line"
-    fi
+    source=$(grep -m 1 "/${test%#*}.java$" <<<"$classes") || true
+    for name in ${test//[#+]/ }; do
+      # A method may be inherited from another class of the package.
+      grep -qswE "(class|void) $name" "${source%/*}"/*.java ||
+        fail "scripts/long-tests.txt: there is no test $name; remove its line"
+    done
+    left_to_long "${test//+/, }" "$why"
   done < <(long_tests)
 }
 

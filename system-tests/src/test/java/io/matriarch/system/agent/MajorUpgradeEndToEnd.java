@@ -50,9 +50,9 @@ import org.junit.jupiter.api.Timeout;
  * killed, each of which ends on the old version or is taken back. The last one is undisturbed.
  *
  * <p>{@code -Dupgrade.kills} is a regular expression for names such as {@code linking-spare-agent};
- * {@code .*} runs all 36, and {@code -Dupgrade.killsOnly=true} nothing else. {@code
- * -Dupgrade.tables}, {@code -Dupgrade.rows} and {@code -Dupgrade.store} choose the data and the
- * store. {@code -Dupgrade.from} names the old programs.
+ * {@code -Dlong=true} runs six kills, {@code .*} all 36, and {@code -Dupgrade.killsOnly=true}
+ * nothing else. {@code -Dupgrade.tables}, {@code -Dupgrade.rows} and {@code -Dupgrade.store} choose
+ * the data and the store. {@code -Dupgrade.from} names the old programs.
  */
 @Timeout(value = 3, unit = TimeUnit.HOURS)
 class MajorUpgradeEndToEnd {
@@ -62,7 +62,7 @@ class MajorUpgradeEndToEnd {
           "upgrade.kills",
           Boolean.getBoolean("long")
               ? "(converting|committed)-leader-.*|linking-replica-agent|returning-spare-agent"
-              : "(converting|committed)-leader-agent");
+              : "committed-leader-agent");
   private static final int TABLES = Integer.getInteger("upgrade.tables", 3);
   private static final int ROWS = Integer.getInteger("upgrade.rows", 1000);
 

@@ -237,11 +237,17 @@ class CheckEndToEnd {
     return Json.asObject(object).orElseThrow().get(name);
   }
 
-  /** The output of the command line, which must end with code 0. */
+  /**
+   * The output of the command line, which must end with code 0. It is run again if a member did not
+   * answer in time, as that finding advises.
+   */
   private String ctl(String... arguments) throws Exception {
     Path program = Launcher.find().resolveSibling("matriarchctl");
-    Patronictl.Result result =
-        new Patronictl(program, leader.spec().configuration(), Map.of()).run(arguments);
+    Patronictl ctl = new Patronictl(program, leader.spec().configuration(), Map.of());
+    Patronictl.Result result = ctl.run(arguments);
+    for (int left = 2; left > 0 && result.output().contains("Findings: not-tried. "); left--) {
+      result = ctl.run(arguments);
+    }
     assertThat(result.code()).as(result.output()).isZero();
     return result.output();
   }

@@ -7,8 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.Wait;
 import java.util.Optional;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.api.Test;
 
 /** Commits of either make's primary wait for the other's replica, which then loses none. */
 class SynchronousBesidePatroniEndToEnd extends BesidePatroni {
@@ -16,9 +15,17 @@ class SynchronousBesidePatroniEndToEnd extends BesidePatroni {
     super(Neighbours.CURRENT);
   }
 
-  @ParameterizedTest
-  @CsvSource({"true, /sync", "\"quorum\", /quorum"})
-  void nothingThatWasAcknowledgedIsLost(String mode, String member) throws Exception {
+  @Test
+  void nothingThatWasAcknowledgedIsLost() throws Exception {
+    failOverBothWays("true", "/sync");
+  }
+
+  @Test
+  void nothingThatAQuorumAcknowledgedIsLost() throws Exception {
+    failOverBothWays("\"quorum\"", "/quorum");
+  }
+
+  private void failOverBothWays(String mode, String member) throws Exception {
     MixedCluster.patch(ours, "{\"synchronous_mode\": " + mode + "}");
     mixed.lead(theirs);
     isReplaced(theirs, ours, member);

@@ -54,27 +54,53 @@ class UpgradeEndToEnd {
 
   @ParameterizedTest
   @MethodSource("released")
+  void eachVersionLeadsTheOtherWithoutALostWrite(String released) throws Exception {
+    DemoNode first = startCluster(released, 2);
+    DemoNode second = others(first).get(0);
+    try (Load load = Load.on(mixed.cluster())) {
+      unnoticed(load, () -> comesBackAsTodays(first, load));
+      mixed.switchOver(first, second);
+      load.awaitMore(50);
+      unnoticed(load, () -> exchangeInPause(List.of(second)));
+      assertNothingLost(load);
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("released")
   void agentByAgentWithoutALostWrite(String released) throws Exception {
-    assumeFalse(released.isEmpty(), "not in this clone: a released version, built by ./verify");
-    mixed = MixedCluster.prepare(TIMING, Collections.nCopies(3, agentOf(released)));
-    mixed.startAll();
-    DemoNode first = mixed.cluster().awaitPrimary(SOON);
-    List<DemoNode> others =
-        mixed.cluster().nodes().stream().filter(node -> !node.equals(first)).toList();
-    MixedCluster.patch(first, "{\"postgresql\": {\"parameters\": {\"work_mem\": \"7MB\"}}}");
+    DemoNode first = startCluster(released, 3);
     try (Load load = Load.on(mixed.cluster())) {
       unnoticed(load, () -> comesBackAsTodays(first, load));
       DemoNode last = rollBesideReleased(first, load);
       load.awaitMore(50);
-      unnoticed(load, () -> exchangeInPause(others));
+      unnoticed(load, () -> exchangeInPause(others(first)));
       mixed.switchOver(last, first);
       load.awaitMore(50);
 
-      for (DemoNode node : mixed.cluster().nodes()) {
-        assertThat(mixed.setting(node, "work_mem")).isEqualTo("7MB");
-      }
-      assertThat(load.audit(Optional.empty()).lost()).isEmpty();
+      assertNothingLost(load);
     }
+  }
+
+  /** Returns the primary. */
+  private DemoNode startCluster(String released, int nodes) throws Exception {
+    assumeFalse(released.isEmpty(), "not in this clone: a released version, built by ./verify");
+    mixed = MixedCluster.prepare(TIMING, Collections.nCopies(nodes, agentOf(released)));
+    mixed.startAll();
+    DemoNode primary = mixed.cluster().awaitPrimary(SOON);
+    MixedCluster.patch(primary, "{\"postgresql\": {\"parameters\": {\"work_mem\": \"7MB\"}}}");
+    return primary;
+  }
+
+  private List<DemoNode> others(DemoNode one) {
+    return mixed.cluster().nodes().stream().filter(node -> !node.equals(one)).toList();
+  }
+
+  private void assertNothingLost(Load load) throws Exception {
+    for (DemoNode node : mixed.cluster().nodes()) {
+      assertThat(mixed.setting(node, "work_mem")).isEqualTo("7MB");
+    }
+    assertThat(load.audit(Optional.empty()).lost()).isEmpty();
   }
 
   /** Today's agent begins a run, which ends under a released leader; a second one begins there. */
