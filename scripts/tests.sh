@@ -72,7 +72,9 @@ run_tests() {
   shift
   classes=$(cat)
   tested=$(sed 's|/src/.*||' <<<"$classes" | sort -u)
-  { say '**/*$*' && test_classes; } | grep -vxF "$classes" | sed 's|.*/src/test/java/||' >"$left_out"
+  # Surefire's usual pattern for inner classes is not among these: beside names of methods, it drops @Nested tests.
+  # So an inner class whose name ends in Test would run in every lane.
+  test_classes | grep -vxF "$classes" | sed 's|.*/src/test/java/||' >"$left_out"
   long_tests | sed 's| .*||; s|^|**/|' >>"$left_out"
   mvn -B -Denforcer.skip -Dmaven.test.failure.ignore=true -Dsurefire.rerunFailingTestsCount=1 \
     -Dsurefire.excludesFile="$PWD/$left_out" -DtempDir="surefire-$name" ${long:+-Dlong=true} "$@" 2>&1 </dev/null |

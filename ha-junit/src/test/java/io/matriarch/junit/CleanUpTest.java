@@ -68,7 +68,7 @@ class CleanUpTest {
   }
 
   @Nested
-  class WithAClusterForEachTest {
+  class WithItsOwnCluster {
     private static final AtomicBoolean APPLICATION_CLOSED = new AtomicBoolean();
     private static PostgresCluster used;
     private static Traces traces;

@@ -59,15 +59,15 @@ class RefusalsTest {
         .hasMessageContainingAll("a node has ended; node1: ", "invalid locale settings");
   }
 
-  static class OnePerTest {
+  static class NotStatic {
     final PostgresCluster cluster = PostgresCluster.create();
   }
 
   @Test
   void springCannotUseAClusterForEachTest() {
     assertThatThrownBy(
-            () -> new SpringSupport().createContextCustomizer(OnePerTest.class, List.of()))
-        .hasMessageContainingAll("OnePerTest.cluster", "static");
+            () -> new SpringSupport().createContextCustomizer(NotStatic.class, List.of()))
+        .hasMessageContainingAll("NotStatic.cluster", "static");
   }
 
   @Test
