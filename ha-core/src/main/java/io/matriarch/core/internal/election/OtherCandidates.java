@@ -90,7 +90,9 @@ public final class OtherCandidates {
    */
   public static boolean anyHasAll(Situation s) {
     Optional<Position> end = end(s);
+    // After a failed read nothing is known of the request, which may still name somebody else.
     return end.isPresent()
+        && (s.view().isPresent() || s.state().store().documents().move().isEmpty())
         && s.survey().answers().values().stream()
             .filter(peer -> mayLead(s, peer))
             .filter(peer -> FailoverRequests.wanted(s, peer))

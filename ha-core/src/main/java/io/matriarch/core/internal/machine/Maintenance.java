@@ -183,7 +183,10 @@ final class Maintenance {
         .filter(
             epochs ->
                 !epochs.equals(draft.sync.remembering()) || draft.reached(draft.sync.rememberAt()))
-        .filter(any -> !SyncPlanner.isOpening(draft.situation()))
+        .filter(
+            any ->
+                !SyncPlanner.isOpening(draft.situation())
+                    || EpochPlanner.hasSkippedOpening(draft.situation()))
         .ifPresent(
             epochs -> {
               Call call = draft.call(MAINTENANCE_TIMEOUT);

@@ -134,6 +134,15 @@ public final class EpochPlanner {
     return Optional.of(told).filter(any -> own.copy().isEmpty() || !own.and(told).equals(own));
   }
 
+  /**
+   * This copy is more than one timeline beyond the opening that it has noted. Its fork no longer
+   * shows its rank, so the note must not be put off.
+   */
+  public static boolean hasSkippedOpening(Situation s) {
+    long timeline = s.position().map(Position::epoch).orElse(0L);
+    return s.epochs().joined().filter(at -> at.start().epoch() + 1 < timeline).isPresent();
+  }
+
   /** The document's opening, if this copy is its leader's or has that leader's WAL beyond it. */
   private static Optional<Opening> joined(Situation s) {
     Sync sync = s.epoch().filter(it -> it.epoch().orElseThrow().open()).orElse(null);
