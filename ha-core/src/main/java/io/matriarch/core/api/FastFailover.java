@@ -8,6 +8,7 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.wire.PeerLeaseCodec;
 import io.matriarch.core.wire.PeerLeaseCodec.PeerLease;
 import io.matriarch.core.wire.SyncCodec;
+import io.matriarch.core.wire.SyncCodec.Sync;
 import java.util.List;
 import java.util.Optional;
 
@@ -59,20 +60,24 @@ public record FastFailover(boolean wanted, List<NodeName> voters, String reason)
     if (voters.isEmpty()) {
       return Optional.empty();
     }
-    if (voters.stream()
-        .allMatch(
-            name -> view.member(name).filter(member -> member.tags().nofailover()).isPresent())) {
+    List<NodeName> candidates =
+        voters.stream()
+            .filter(
+                name -> view.member(name).filter(member -> member.tags().nofailover()).isEmpty())
+            .toList();
+    if (candidates.isEmpty()) {
       return Optional.of("every voter has the tag nofailover");
     }
-    boolean elects =
-        config.synchronous().mode() == Mode.OFF
-            || view.sync()
-                .flatMap(document -> SyncCodec.decode(document.value()))
-                .filter(sync -> voters.stream().filter(sync::lists).count() > sync.quorum())
-                .isPresent();
-    return elects
+    if (config.synchronous().mode() == Mode.OFF) {
+      return Optional.empty();
+    }
+    Sync sync = view.sync().flatMap(document -> SyncCodec.decode(document.value())).orElse(null);
+    if (sync == null || voters.stream().filter(sync::lists).count() <= sync.quorum()) {
+      return Optional.of("too few of the voters are synchronous standbys to elect a primary");
+    }
+    return candidates.stream().anyMatch(sync::lists)
         ? Optional.empty()
-        : Optional.of("too few of the voters are synchronous standbys to elect a primary");
+        : Optional.of("every voter that is a synchronous standby has the tag nofailover");
   }
 
   /** {@return whether the voters would replace the primary now} */

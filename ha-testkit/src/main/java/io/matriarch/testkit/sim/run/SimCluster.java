@@ -458,6 +458,15 @@ public final class SimCluster implements FaultTargets {
         swarm.faults().stream()
             .map(PlannedFault::fault)
             .anyMatch(Set.of(Fault.SLOW_STOP, Fault.ENDLESS_STOP)::contains);
-    return swarm.longestTtl().plusSeconds(60).plusSeconds(stopsSlowly ? 560 : 200);
+    // A leader that stopped as planned is awaited for primary_start_timeout, even without its disk.
+    boolean losesDisk =
+        swarm.faults().stream()
+            .map(PlannedFault::fault)
+            .anyMatch(
+                Set.of(Fault.MEMBER_REPLACED, Fault.DATA_LOST, Fault.COPY_EXCHANGED)::contains);
+    return swarm
+        .longestTtl()
+        .plusSeconds(60)
+        .plusSeconds(stopsSlowly ? 560 : losesDisk ? 300 : 200);
   }
 }
