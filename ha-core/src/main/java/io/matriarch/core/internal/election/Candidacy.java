@@ -9,6 +9,7 @@ import io.matriarch.core.model.Tags;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
+import io.matriarch.core.wire.SyncCodec.Sync;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -130,12 +131,23 @@ public final class Candidacy {
     boolean ranked = ranked(s, peer).isPresent();
     boolean elsewhere =
         Fetching.result(s, peer).filter(last -> last.outcome() == Divergence.DIVERGED).isPresent();
-    if (ranked && elsewhere && !outranksMe(s, peer)) {
+    if (ranked && elsewhere && (!outranksMe(s, peer) || hasBegunAnew(s, peer))) {
       return false;
     }
     return SyncMembers.heedsEverybody(s)
         || (!ranked && theirs(peer, own(s)).epoch() > own(s).epoch())
         || restsOnRestartedVoter(s);
+  }
+
+  /**
+   * This node has written a document that follows no other, as when a standby cluster is promoted.
+   * The member's rank is from before that, so its history was given up.
+   */
+  private static boolean hasBegunAnew(Situation s, PeerStatus peer) {
+    Sync sync = s.epoch().orElseThrow();
+    return sync.opening().isEmpty()
+        && sync.leader().equalsIgnoreCase(s.self().value())
+        && ranked(s, peer).orElseThrow().rank().epoch() < sync.number();
   }
 
   /** A voter that was restored has forgotten what it had confirmed. */
