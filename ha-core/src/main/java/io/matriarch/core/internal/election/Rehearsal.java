@@ -174,7 +174,7 @@ public final class Rehearsal {
       survey = peer.name().equals(self.name()) ? survey : survey.answered(peer, now);
       peer.position()
           .filter(any -> epochs.isPresent())
-          .ifPresent(end -> fetched.put(peer.name(), new Fetched(end, Divergence.IN_LINE, now)));
+          .ifPresent(end -> fetched.put(peer.name(), new Fetched(end, fetching(self, end), now)));
     }
     boolean intact = !self.signals().has(Signal.RESTARTED);
     Continuity continuity =
@@ -202,18 +202,11 @@ public final class Rehearsal {
     if (leaderless.isZero() || config.standbyCluster().isPresent()) {
       return own;
     }
-    boolean beforeFork = false;
-    String history = view.history().isPresent() ? view.history().get().value() : "[]";
-    for (Object line : Json.array(history).orElse(List.of())) {
-      beforeFork |=
-          line instanceof List<?> fork
-              && fork.size() > 1
-              && fork.get(0) instanceof Number timeline
-              && timeline.longValue() == own.epoch()
-              && fork.get(1) instanceof Number lsn
-              && lsn.longValue() >= own.offset();
-    }
-    long latest = beforeFork ? HistoryCodec.clusterTimeline(Optional.of(history)) : own.epoch();
+    boolean beforeFork = fork(own).filter(lsn -> lsn >= own.offset()).isPresent();
+    long latest =
+        beforeFork
+            ? HistoryCodec.clusterTimeline(view.history().map(Versioned::value))
+            : own.epoch();
     List<Position> ahead =
         members.stream()
             .filter(peer -> !peer.primary() && Candidacy.tellsItsCopy(peer))
@@ -226,5 +219,30 @@ public final class Rehearsal {
       fetched = end.epoch() == own.epoch() || end.epoch() == latest ? end : fetched;
     }
     return fetched;
+  }
+
+  /** A copy that has gone past a fork cannot fetch a later timeline. */
+  private Divergence fetching(PeerStatus self, Position end) {
+    return self.position()
+            .filter(own -> own.epoch() < end.epoch())
+            .flatMap(own -> fork(own).filter(lsn -> lsn < own.offset()))
+            .isPresent()
+        ? Divergence.DIVERGED
+        : Divergence.IN_LINE;
+  }
+
+  /** Where the store's history leaves this timeline. */
+  private Optional<Long> fork(Position own) {
+    for (Object line :
+        view.history().map(Versioned::value).flatMap(Json::array).orElse(List.of())) {
+      if (line instanceof List<?> fork
+          && fork.size() > 1
+          && fork.get(0) instanceof Number timeline
+          && timeline.longValue() == own.epoch()
+          && fork.get(1) instanceof Number lsn) {
+        return Optional.of(lsn.longValue());
+      }
+    }
+    return Optional.empty();
   }
 }
