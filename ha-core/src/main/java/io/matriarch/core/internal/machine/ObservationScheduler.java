@@ -113,6 +113,7 @@ final class ObservationScheduler {
             draft.capabilities.synchronous() && SyncPlanner.awaits(draft.situation())
                 ? (SyncPlanner.isOpening(draft.situation()) ? SMALLEST_GAP : UNTIL_CONFIRMED)
                 : restless(resource)
+                        || resource.report().isEmpty()
                         || lacksStandbys(draft)
                         || mayInheritPromotion(draft)
                         || UnledPrimary.isSuspected(draft.situation())

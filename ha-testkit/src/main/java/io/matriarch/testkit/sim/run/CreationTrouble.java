@@ -18,7 +18,7 @@ import java.util.function.Predicate;
 final class CreationTrouble {
   private static final Duration LOOK = Duration.ofMillis(20);
   private static final Duration SOON = Duration.ofSeconds(15);
-  private static final Duration LATER = Duration.ofMinutes(1);
+  static final Duration LATER = Duration.ofMinutes(1);
   private static final Duration MUCH_LATER = Duration.ofSeconds(150);
 
   private final World world;

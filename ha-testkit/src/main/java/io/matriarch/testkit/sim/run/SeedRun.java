@@ -167,6 +167,11 @@ public final class SeedRun {
     FaultInjector faults = new FaultInjector(world, cluster, unrest);
     cluster.check(faults);
     beginning.trouble(world, cluster);
+    if (beginning == StartupScenario.ENDED || beginning == StartupScenario.MEDDLED) {
+      // Their slow store can outlast the cluster's creation, and is a fault like a planned one.
+      unrest.began(Fault.SLOW_STORE);
+      world.after(CreationTrouble.LATER, () -> unrest.ended(Fault.SLOW_STORE));
+    }
     cluster.start();
     converge(SET_UP, "the cluster was not created");
     note("DISTURB");
