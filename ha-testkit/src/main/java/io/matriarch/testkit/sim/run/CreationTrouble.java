@@ -122,7 +122,7 @@ final class CreationTrouble {
     world.after(
         LATER,
         () -> {
-          if (cluster.leader().isEmpty()) {
+          if (cluster.leader().isEmpty() && cluster.identifier().isEmpty()) {
             cluster.nodes().stream()
                 .map(SimNode::server)
                 .filter(server -> server.hasData() && server.standby())

@@ -402,7 +402,7 @@ public final class SimCluster implements FaultTargets {
         && identifier().filter(own -> !own.equals(server.systemId())).isPresent();
   }
 
-  private Optional<String> identifier() {
+  Optional<String> identifier() {
     return store
         .image()
         .document(StoreKeys.INITIALIZE)
