@@ -81,12 +81,12 @@ final class PostgresReporter {
   private final CertificateWatch certificates;
   private final UnconfirmedCommits unconfirmed;
   private final WaitsInForce waits;
+  private final KindOfSource kindOfSource;
   private final ArchiveKeeper keeper;
   private final ArchiveGate gate;
   private final MarkFile upgradeMark;
   private String lastProblem = "";
   private boolean hasAnswered;
-  private boolean withSource;
 
   PostgresReporter(
       Instance instance,
@@ -116,12 +116,12 @@ final class PostgresReporter {
     this.recovery = new RecoveryProgress(instance);
     this.pendingRestarts = new PendingRestarts(instance.admin());
     this.unconfirmed = new UnconfirmedCommits(instance);
+    this.kindOfSource = new KindOfSource(instance);
     this.waits = new WaitsInForce(instance);
     this.certificates = new CertificateWatch(instance.admin());
   }
 
   ResourceReport look(Call call, boolean withSource) {
-    this.withSource = withSource;
     instance.postmaster().boundLog();
     Optional<String> blind = ProcessFiles.problem();
     if (blind.isPresent()) {
@@ -135,7 +135,7 @@ final class PostgresReporter {
       Finding found = instance.data().inspect(instance.programs().major(call.deadline()));
       if (found.state() == DataState.PRESENT) {
         Epochs epochs = instance.epochs().read();
-        ResourceReport report = present(call);
+        ResourceReport report = present(call, withSource);
         // A task may have put another copy in place during the look.
         return epochs.copy().equals(instance.epochs().read().copy())
             ? report.withEpochs(epochs)
@@ -167,7 +167,8 @@ final class PostgresReporter {
     return instance.postmaster().alive() && !instance.postmaster().isStandAlone();
   }
 
-  private ResourceReport present(Call call) throws ResourceException, InterruptedException {
+  private ResourceReport present(Call call, boolean withSource)
+      throws ResourceException, InterruptedException {
     OptionalLong pid = instance.postmaster().pid();
     if (pid.isEmpty() || instance.postmaster().isStandAlone()) {
       return fromControl(RunPhase.STOPPED, Optional.empty(), call.deadline());
@@ -184,7 +185,7 @@ final class PostgresReporter {
       WaitsInForce.Answer answer = waits.ask(call.deadline().minus(CONTROL_RESERVE));
       hasAnswered = true;
       complain("");
-      return running(answer.status(), answer.confirmations(), call);
+      return running(answer.status(), answer.confirmations(), call, withSource);
     } catch (SQLException e) {
       return unanswered(e, call);
     }
@@ -219,7 +220,7 @@ final class PostgresReporter {
   }
 
   private ResourceReport running(
-      ServerStatus status, Optional<Confirmations> confirmations, Call call)
+      ServerStatus status, Optional<Confirmations> confirmations, Call call, boolean withSource)
       throws InterruptedException {
     boolean primary = !status.inRecovery();
     long epoch = timeline.of(status, call.remaining(instance.ticker().now()));
@@ -267,7 +268,7 @@ final class PostgresReporter {
         && ReplayConflicts.exist(instance.admin(), deadline)) {
       attributes.put(ResourceReport.REPLAY_BLOCKED, true);
     }
-    if (withSource && status.streaming() && KindOfSource.isNoLeader(instance)) {
+    if (kindOfSource.isNoLeader(status, withSource, deadline)) {
       attributes.put(ResourceReport.SOURCE_IS_NO_LEADER, true);
     }
     return new ResourceReport(

@@ -7,6 +7,7 @@ import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.StopMode;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -26,7 +27,17 @@ class KindOfSourceTest {
     assertThat(followsNoLeader(replica)).isFalse();
 
     primary.stop(StopMode.FAST);
-    await().until(() -> followsNoLeader(replica));
+    await().until(() -> !source.streams());
+    assertThat(followsNoLeader(replica)).as("the source may be about to reconnect").isFalse();
+    await().atMost(Duration.ofMinutes(1)).until(() -> followsNoLeader(replica));
+
+    String postmaster = Long.toString(source.pid());
+    assertThat(TestNode.signal("STOP", postmaster)).isTrue();
+    try {
+      assertThat(followsNoLeader(replica)).as("a hung source").isFalse();
+    } finally {
+      TestNode.signal("CONT", postmaster);
+    }
 
     source.promote();
     await().until(replica::streams);
@@ -45,6 +56,19 @@ class KindOfSourceTest {
     replica.adopt().configure(replica.cluster, true, TestNode.call());
 
     await().until(() -> followsNoLeader(replica));
+    assertThat(replica.resource.observe(TestNode.call()).attributes())
+        .containsKey(ResourceReport.SOURCE_IS_NO_LEADER);
+
+    String byHand = replica.ask("SHOW primary_conninfo").replace("127.0.0.1", "localhost");
+    replica.sql(
+        "ALTER SYSTEM SET primary_conninfo = $$"
+            + byHand
+            + " hostaddr=127.0.0.1 password=repl-secret$$");
+    replica.sql("SELECT pg_reload_conf()");
+    String streams =
+        "SELECT count(*) FROM pg_stat_wal_receiver WHERE status = 'streaming' AND sender_host = 'localhost'";
+    await().atMost(Duration.ofMinutes(1)).until(() -> replica.ask(streams).equals("1"));
+    assertThat(followsNoLeader(replica)).as("a source that the agent has not set").isFalse();
     replica.resource.follow(new FollowRequest(source.asSource(), replica.cluster), new TestTask());
     await().until(replica::streams);
     assertThat(followsNoLeader(replica)).isFalse();

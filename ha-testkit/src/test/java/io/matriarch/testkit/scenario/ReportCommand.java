@@ -16,8 +16,8 @@ import java.util.TreeMap;
 /**
  * What the resource is from now on, with a hint: {@code report replica 1:0/5000000 follows a
  * streaming}, {@code report primary 1:0/5000000}; further words: {@code stopped clean starting
- * unresponsive hung realignable spoiled checkpoint-pending silently}, {@code system 7…}; or {@code
- * report empty [restorable]}, {@code report inaccessible the reason}.
+ * unresponsive hung realignable spoiled checkpoint-pending source-is-no-leader silently}, {@code
+ * system 7…}; or {@code report empty [restorable]}, {@code report inaccessible the reason}.
  */
 final class ReportCommand implements Command {
   static final String SYSTEM_ID = "7000000000000000001";
@@ -73,7 +73,9 @@ final class ReportCommand implements Command {
         new TreeMap<>(),
         OptionalInt.empty(),
         Optional.empty(),
-        Map.of(),
+        words.has("source-is-no-leader")
+            ? Map.of(ResourceReport.SOURCE_IS_NO_LEADER, true)
+            : Map.of(),
         words.has("stuck"),
         words.has("restorable"),
         phase(words, stopped) == RunPhase.RUNNING ? confirmations : Optional.empty());

@@ -9,7 +9,6 @@ import io.matriarch.core.model.Tags;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
-import io.matriarch.core.wire.SyncCodec.Sync;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -139,15 +138,10 @@ public final class Candidacy {
         || restsOnRestartedVoter(s);
   }
 
-  /**
-   * This node has written a document that follows no other, as when a standby cluster is promoted.
-   * The member's rank is from before that, so its history was given up.
-   */
   private static boolean hasBegunAnew(Situation s, PeerStatus peer) {
-    Sync sync = s.epoch().orElseThrow();
-    return sync.opening().isEmpty()
-        && sync.leader().equalsIgnoreCase(s.self().value())
-        && ranked(s, peer).orElseThrow().rank().epoch() < sync.number();
+    return s.copy()
+        .orElseThrow()
+        .hasGivenUp(ranked(s, peer).orElseThrow(), s.epoch().orElseThrow());
   }
 
   /** A voter that was restored has forgotten what it had confirmed. */

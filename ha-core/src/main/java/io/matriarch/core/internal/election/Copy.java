@@ -151,6 +151,18 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
             || other.epochs.orElseThrow().joined().equals(sync.opening()));
   }
 
+  /**
+   * This member has left the history that epochs order, and has then written a document that
+   * follows no other, as when a standby cluster is promoted. The other's rank is from before that.
+   * A former primary that is still on its own timeline has only missed the newer leader.
+   */
+  boolean hasGivenUp(Copy other, Sync sync) {
+    return hasTail()
+        && sync.opening().isEmpty()
+        && sync.leader().equalsIgnoreCase(name.value())
+        && other.rank.epoch() < sync.number();
+  }
+
   private long noted() {
     return epochs.flatMap(Epochs::joined).map(Opening::epoch).orElse(0L);
   }

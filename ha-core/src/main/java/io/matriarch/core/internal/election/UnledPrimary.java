@@ -5,7 +5,6 @@ import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * In pause no leash guards a primary. If its agent ends then, the primary outlives its lock and the
@@ -44,10 +43,10 @@ public final class UnledPrimary {
         .isPresent();
   }
 
+  /** An expired record does not count: its server may have been promoted by hand. */
   private static boolean isReplica(Situation s, String address) {
-    return Stream.concat(s.view().stream(), s.state().leadership().lastViewWithLeader().stream())
-        .flatMap(view -> view.members().keySet().stream())
-        .flatMap(name -> s.member(name).stream())
+    return s.state().store().view().stream()
+        .flatMap(view -> view.members().values().stream())
         .filter(member -> member.role() == Role.REPLICA)
         .map(MemberRecord::asSource)
         .anyMatch(source -> source.map(ReplicationSource::address).equals(Optional.of(address)));
