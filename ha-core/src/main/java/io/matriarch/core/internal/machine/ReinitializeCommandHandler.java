@@ -9,6 +9,7 @@ import io.matriarch.core.internal.state.ReinitializeOrder;
 import io.matriarch.core.internal.state.TaskSlot;
 import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.resource.ResourceReport;
 import java.util.Optional;
 
 /** Fresh copies that operators order. */
@@ -30,7 +31,8 @@ final class ReinitializeCommandHandler {
     } else {
       PlanExecutor.cancel(draft, "reinitialize was requested");
       draft.requests =
-          draft.requests.rebuild(Optional.of(new ReinitializeOrder(request.fromLeader())));
+          draft.requests.rebuild(
+              Optional.of(new ReinitializeOrder(request.fromLeader(), systemId(draft))));
       draft.reply(replyId, CommandResult.done("reinitialize started"));
     }
   }
@@ -54,9 +56,23 @@ final class ReinitializeCommandHandler {
 
   /** Whoever leads, or may write, is not to be replaced any more. */
   static void progress(Draft draft) {
-    if (draft.requests.rebuild().isPresent() && draft.situation().lease().isPresent()) {
+    if (draft.requests.rebuild().isPresent()
+        && (draft.situation().lease().isPresent() || wasExchanged(draft))) {
       draft.requests = draft.requests.rebuild(Optional.empty());
     }
+  }
+
+  /** Another cluster's data has appeared since the order, and may be its only copy. */
+  private static boolean wasExchanged(Draft draft) {
+    Optional<String> meant = draft.requests.rebuild().orElseThrow().systemId();
+    return draft.tasks.running().isEmpty()
+        && meant.isPresent()
+        && !meant.equals(systemId(draft))
+        && !draft.situation().dataOfThisCluster();
+  }
+
+  private static Optional<String> systemId(Draft draft) {
+    return draft.resource.report().flatMap(ResourceReport::systemId);
   }
 
   /** The copy is there. */

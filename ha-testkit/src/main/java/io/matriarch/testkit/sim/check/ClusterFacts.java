@@ -229,13 +229,18 @@ public final class ClusterFacts implements Checker {
     }
   }
 
+  /** Its data is usable, and is this cluster's. */
+  boolean hasWholeCopy(SimNode node) {
+    return node.server().hasWholeCopy()
+        && node.server().systemId().equals(text(StoreKeys.INITIALIZE));
+  }
+
   private boolean answers(SimNode node) {
     SimPostgres server = node.server();
     return node.agent().filter(Agent::running).isPresent()
         && CopyTools.canServe(server)
-        && server.hasWholeCopy()
+        && hasWholeCopy(node)
         && !server.silent()
-        && server.systemId().equals(text(StoreKeys.INITIALIZE))
         && image().members().containsKey(node.name());
   }
 }

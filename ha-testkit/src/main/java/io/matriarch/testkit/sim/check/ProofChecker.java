@@ -45,7 +45,7 @@ public final class ProofChecker implements Checker {
         findings.violated(Invariant.S19, node + " is promoted, and the store says " + sync);
       }
       if (start.spec() instanceof TaskSpec.Reinitialize
-          && node.server().hasWholeCopy()
+          && facts.hasWholeCopy(node)
           && SyncChecker.isTheListedCopy(node, sync)) {
         findings.violated(Invariant.S19, node + " discards its data, and the store says " + sync);
       }
