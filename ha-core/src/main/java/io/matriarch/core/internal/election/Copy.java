@@ -36,19 +36,30 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
    * The own copy.
    *
    * @param history where each of its earlier timelines ended
-   * @param newest the opening in the sync document
+   * @param sync the current document
    */
   public static Copy of(
       NodeName name,
       Position position,
       List<HistoryEntry> history,
       Epochs epochs,
-      Optional<Opening> newest) {
+      Optional<Sync> sync) {
     Position noted = epochs.joined().map(at -> rank(at, position, history)).orElse(NO_RANK);
+    // The document's leader may have fallen after each of several promotions, before any note.
+    boolean wroteIt =
+        sync.filter(
+                it ->
+                    it.leader().equalsIgnoreCase(name.value())
+                        && it.copyOf(name.value()).equals(epochs.copy()))
+            .isPresent();
     Position rank =
-        newest
+        sync.flatMap(Sync::opening)
             .filter(at -> at.epoch() > noted.epoch() && forksAt(at.start(), position, history))
-            .filter(at -> epochs.joined().isEmpty() || noted.offset() + 1 == at.start().offset())
+            .filter(
+                at ->
+                    wroteIt
+                        || epochs.joined().isEmpty()
+                        || noted.offset() + 1 == at.start().offset())
             .map(at -> new Position(at.epoch(), at.start().offset()))
             .orElse(noted);
     return new Copy(name, position, Optional.of(epochs), rank);

@@ -227,12 +227,7 @@ public final class Situation {
               .map(
                   at ->
                       state.capabilities().epochs()
-                          ? Copy.of(
-                              self(),
-                              at,
-                              report().get().history(),
-                              toldEpochs(),
-                              epoch().flatMap(SyncCodec.Sync::opening))
+                          ? Copy.of(self(), at, report().get().history(), toldEpochs(), epoch())
                           : new Copy(self(), at, Optional.empty(), new Position(0, 0)));
     }
     return copy;

@@ -68,7 +68,7 @@ class RehearsalTest {
   private static PeerStatus answer(String member, String copy, long lsn) {
     NodeName name = NodeName.of(member);
     Position end = new Position(1, lsn);
-    Copy own = Copy.of(name, end, List.of(), new Epochs(copy, 3, 0, OPENING), OPENING);
+    Copy own = Copy.of(name, end, List.of(), new Epochs(copy, 3, 0, OPENING), Optional.empty());
     Tags tags = new Tags(Map.of(Signal.EPOCHS.tag(), own.tag()));
     return new PeerStatus(name, true, false, Optional.of(end), tags, false, Optional.of(true));
   }

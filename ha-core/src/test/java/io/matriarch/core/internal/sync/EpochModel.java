@@ -568,7 +568,7 @@ final class EpochModel {
             epochs ->
                 flaw == Flaw.ORDER_BY_TIMELINE
                     ? new Copy(name, end, Optional.of(epochs), end)
-                    : Copy.of(name, end, history, epochs, Optional.of(opening(d.opening()))))
+                    : Copy.of(name, end, history, epochs, Optional.of(sync(d))))
         .toList();
   }
 
