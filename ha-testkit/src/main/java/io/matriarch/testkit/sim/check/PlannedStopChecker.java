@@ -1,10 +1,11 @@
 package io.matriarch.testkit.sim.check;
 
 import io.matriarch.core.internal.effect.LeaseEffect;
+import io.matriarch.core.internal.effect.TaskEffect;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.event.LeaseEvent;
 import io.matriarch.core.internal.machine.Step;
-import io.matriarch.core.internal.plan.Fact;
+import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.testkit.sim.node.SimNode;
@@ -13,7 +14,9 @@ import io.matriarch.testkit.store.StoreImage;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * S15: a planned stop or a switchover loses nothing, in any mode. After a leader has shut down
@@ -29,6 +32,7 @@ public final class PlannedStopChecker implements Checker {
   private final Map<Integer, Wal> lastCommits = new TreeMap<>();
   private final Map<Integer, MonoTime> releasing = new TreeMap<>();
   private final Map<Integer, MonoTime> validUntil = new TreeMap<>();
+  private final Set<Integer> handingOver = new TreeSet<>();
   private Optional<Stop> stop = Optional.empty();
 
   private record Stop(
@@ -63,19 +67,18 @@ public final class PlannedStopChecker implements Checker {
     if (step.next().lease() instanceof LeaseState.Held held) {
       validUntil.put(node.index(), held.times().validUntil());
     }
+    for (TaskEffect.Start start : Orders.of(step, TaskEffect.Start.class)) {
+      if (start.spec() instanceof TaskSpec.Stop order && order.handingOver()) {
+        handingOver.add(node.index());
+      } else {
+        handingOver.remove(node.index());
+      }
+    }
     if (Orders.include(step, LeaseEffect.Release.class)
-        && planned(step)
+        && (step.next().requests().shutdownRequested() || handingOver.contains(node.index()))
         && node.server().shutDown()) {
       releasing.put(node.index(), validUntil.getOrDefault(node.index(), MonoTime.MIN));
     }
-  }
-
-  private static boolean planned(Step step) {
-    return step.next().requests().shutdownRequested()
-        || step.next()
-            .decision()
-            .filter(made -> made.facts().has(Fact.SUCCESSOR_HAS_ALL))
-            .isPresent();
   }
 
   @Override
@@ -122,6 +125,7 @@ public final class PlannedStopChecker implements Checker {
   @Override
   public void asleep(SimNode node) {
     if (node.agent().isEmpty()) {
+      handingOver.remove(node.index());
       releasing.replace(node.index(), MonoTime.MIN);
     }
   }

@@ -2,6 +2,8 @@ package io.matriarch.testkit.sim.run;
 
 import io.matriarch.core.api.Command;
 import io.matriarch.core.model.Tags;
+import io.matriarch.testkit.sim.check.RecentFaults;
+import io.matriarch.testkit.sim.fault.Fault;
 import io.matriarch.testkit.sim.net.SimNetwork;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.Pace;
@@ -18,17 +20,25 @@ import java.util.function.Predicate;
 final class CreationTrouble {
   private static final Duration LOOK = Duration.ofMillis(20);
   private static final Duration SOON = Duration.ofSeconds(15);
-  static final Duration LATER = Duration.ofMinutes(1);
+  private static final Duration LATER = Duration.ofMinutes(1);
   private static final Duration MUCH_LATER = Duration.ofSeconds(150);
 
   private final World world;
   private final SimCluster cluster;
+  private final RecentFaults unrest;
   private final Dice dice;
 
-  CreationTrouble(World world, SimCluster cluster) {
+  CreationTrouble(World world, SimCluster cluster, RecentFaults unrest) {
+    this.unrest = unrest;
     this.world = world;
     this.cluster = cluster;
     this.dice = world.dice("cluster", "trouble");
+  }
+
+  /** A trouble can outlast the creation, so the checkers know of it as of a planned fault. */
+  void lasts(Fault kind, Duration time) {
+    unrest.began(kind);
+    world.after(time, () -> unrest.ended(kind));
   }
 
   void allCrash() {
@@ -50,7 +60,9 @@ final class CreationTrouble {
 
   private void storeIsAway() {
     cluster.store().beginOutage();
-    world.after(dice.seconds(5, 40), cluster.store()::endOutage);
+    Duration away = dice.seconds(5, 40);
+    lasts(Fault.STORE_OUTAGE, away);
+    world.after(away, cluster.store()::endOutage);
   }
 
   void creatorIsLost() {
@@ -79,6 +91,7 @@ final class CreationTrouble {
     once(
         CreationTrouble::creates,
         creator -> {
+          lasts(Fault.STORE_CUT, after.plus(lasts));
           world.after(after, () -> cluster.network().cut(creator.index(), SimNetwork.STORE));
           world.after(
               after.plus(lasts),
@@ -90,8 +103,10 @@ final class CreationTrouble {
   }
 
   void serverLingers() {
+    lasts(Fault.SLOW_DEATH, LATER);
     forAWhile(Pace::slowDeaths);
     if (dice.chance(0.5)) {
+      lasts(Fault.FAILING_TASKS, LATER);
       forAWhile(Pace::failingTasks);
     } else {
       forAWhile(Pace::slowFillings);
@@ -119,20 +134,11 @@ final class CreationTrouble {
 
   void operatorMeddles() {
     whileTheStoreIsSlow(creator -> creator.server().makeReplica());
-    world.after(
-        LATER,
-        () -> {
-          if (cluster.leader().isEmpty() && cluster.identifier().isEmpty()) {
-            cluster.nodes().stream()
-                .map(SimNode::server)
-                .filter(server -> server.hasData() && server.standby())
-                .forEach(server -> server.loseData());
-          }
-        });
   }
 
   private void whileTheStoreIsSlow(Consumer<SimNode> then) {
     Duration after = dice.millis(0, 2000);
+    lasts(Fault.SLOW_STORE, LATER);
     cluster.store().latency().beginSlowPeriod();
     world.after(LATER, () -> cluster.store().latency().endSlowPeriod());
     once(

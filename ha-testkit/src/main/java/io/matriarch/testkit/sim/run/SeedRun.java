@@ -166,12 +166,7 @@ public final class SeedRun {
   private RunResult run() {
     FaultInjector faults = new FaultInjector(world, cluster, unrest);
     cluster.check(faults);
-    beginning.trouble(world, cluster);
-    if (beginning == StartupScenario.ENDED || beginning == StartupScenario.MEDDLED) {
-      // Their slow store can outlast the cluster's creation, and is a fault like a planned one.
-      unrest.began(Fault.SLOW_STORE);
-      world.after(CreationTrouble.LATER, () -> unrest.ended(Fault.SLOW_STORE));
-    }
+    beginning.trouble(world, cluster, unrest);
     cluster.start();
     converge(SET_UP, "the cluster was not created");
     note("DISTURB");

@@ -402,7 +402,7 @@ public final class SimCluster implements FaultTargets {
         && identifier().filter(own -> !own.equals(server.systemId())).isPresent();
   }
 
-  Optional<String> identifier() {
+  private Optional<String> identifier() {
     return store
         .image()
         .document(StoreKeys.INITIALIZE)

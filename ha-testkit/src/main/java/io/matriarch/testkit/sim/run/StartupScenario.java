@@ -2,6 +2,8 @@ package io.matriarch.testkit.sim.run;
 
 import io.matriarch.core.api.Command;
 import io.matriarch.core.model.Tags;
+import io.matriarch.testkit.sim.check.RecentFaults;
+import io.matriarch.testkit.sim.fault.Fault;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.RemoteSite;
 import io.matriarch.testkit.sim.world.Dice;
@@ -16,12 +18,12 @@ import java.util.Optional;
 public enum StartupScenario {
   SMOOTH {
     @Override
-    void trouble(World world, SimCluster cluster) {}
+    void trouble(World world, SimCluster cluster, RecentFaults unrest) {}
   },
   /** A node that is gone had begun to create the cluster. */
   CLAIMED {
     @Override
-    void trouble(World world, SimCluster cluster) {
+    void trouble(World world, SimCluster cluster, RecentFaults unrest) {
       cluster
           .store()
           .operate(
@@ -34,7 +36,8 @@ public enum StartupScenario {
   /** Creating it fails, and so does the first copy. */
   FAILING {
     @Override
-    void trouble(World world, SimCluster cluster) {
+    void trouble(World world, SimCluster cluster, RecentFaults unrest) {
+      new CreationTrouble(world, cluster, unrest).lasts(Fault.FAILING_TASKS, FIRST);
       cluster.nodes().forEach(node -> node.server().pace().failingTasks(true));
       world.after(
           FIRST, () -> cluster.nodes().forEach(node -> node.server().pace().failingTasks(false)));
@@ -43,7 +46,7 @@ public enum StartupScenario {
   /** All agents die while one of them creates it. */
   DEADLY {
     @Override
-    void trouble(World world, SimCluster cluster) {
+    void trouble(World world, SimCluster cluster, RecentFaults unrest) {
       world.after(Duration.ofSeconds(2), () -> cluster.nodes().forEach(SimNode::killAgent));
       world.after(FIRST, () -> cluster.nodes().forEach(SimNode::startAgent));
     }
@@ -51,7 +54,7 @@ public enum StartupScenario {
   /** A mode that is not built is on, and one node may not create anything in any case. */
   UNBUILT {
     @Override
-    void trouble(World world, SimCluster cluster) {
+    void trouble(World world, SimCluster cluster, RecentFaults unrest) {
       cluster.configure("standby_cluster", Optional.of(RemoteSite.SECTION));
       world.after(
           Duration.ofMillis(1),
@@ -68,71 +71,71 @@ public enum StartupScenario {
   /** All agents are told to end while one of them creates it. */
   INTERRUPTED {
     @Override
-    void trouble(World world, SimCluster cluster) {
+    void trouble(World world, SimCluster cluster, RecentFaults unrest) {
       world.after(Duration.ofSeconds(2), () -> cluster.nodes().forEach(SimNode::requestShutdown));
     }
   },
   /** All hosts fail while one of them creates it; perhaps the store does, once they are back. */
   CRASHED {
     @Override
-    void trouble(World world, SimCluster cluster) {
-      new CreationTrouble(world, cluster).allCrash();
+    void trouble(World world, SimCluster cluster, RecentFaults unrest) {
+      new CreationTrouble(world, cluster, unrest).allCrash();
     }
   },
   /** The host that creates it fails, and is away for minutes. */
   LOST {
     @Override
-    void trouble(World world, SimCluster cluster) {
-      new CreationTrouble(world, cluster).creatorIsLost();
+    void trouble(World world, SimCluster cluster, RecentFaults unrest) {
+      new CreationTrouble(world, cluster, unrest).creatorIsLost();
     }
   },
   /** The node that creates it, perhaps slowly, reaches the store no more. */
   CUT_OFF {
     @Override
-    void trouble(World world, SimCluster cluster) {
-      new CreationTrouble(world, cluster).creatorIsCutOff();
+    void trouble(World world, SimCluster cluster, RecentFaults unrest) {
+      new CreationTrouble(world, cluster, unrest).creatorIsCutOff();
     }
   },
   /** Creating it fails or is given up, and the new server is not gone when it is killed. */
   LINGERING {
     @Override
-    void trouble(World world, SimCluster cluster) {
-      new CreationTrouble(world, cluster).serverLingers();
+    void trouble(World world, SimCluster cluster, RecentFaults unrest) {
+      new CreationTrouble(world, cluster, unrest).serverLingers();
     }
   },
   /** The new server dies, or its agent is told to end, before anybody leads. */
   ENDED {
     @Override
-    void trouble(World world, SimCluster cluster) {
-      new CreationTrouble(world, cluster).endsOnceItIsMade();
+    void trouble(World world, SimCluster cluster, RecentFaults unrest) {
+      new CreationTrouble(world, cluster, unrest).endsOnceItIsMade();
     }
   },
-  /** An operator turns the new server into a replica, and clears that away later. */
+  /** An operator turns the new server into a replica. */
   MEDDLED {
     @Override
-    void trouble(World world, SimCluster cluster) {
-      new CreationTrouble(world, cluster).operatorMeddles();
+    void trouble(World world, SimCluster cluster, RecentFaults unrest) {
+      new CreationTrouble(world, cluster, unrest).operatorMeddles();
     }
   },
   /** A node that is gone had begun to create the cluster, and no other may for a while. */
   FORBIDDEN {
     @Override
-    void trouble(World world, SimCluster cluster) {
-      CLAIMED.trouble(world, cluster);
-      new CreationTrouble(world, cluster).nobodyMayCreate();
+    void trouble(World world, SimCluster cluster, RecentFaults unrest) {
+      CLAIMED.trouble(world, cluster, unrest);
+      new CreationTrouble(world, cluster, unrest).nobodyMayCreate();
     }
   },
   /** A node is given a server that exists already, and the others come later. */
   GIVEN {
     @Override
-    void trouble(World world, SimCluster cluster) {
-      new CreationTrouble(world, cluster).aServerIsGiven();
+    void trouble(World world, SimCluster cluster, RecentFaults unrest) {
+      new CreationTrouble(world, cluster, unrest).aServerIsGiven();
     }
   },
   /** It is a standby cluster, copied from the remote site. */
   STANDBY {
     @Override
-    void trouble(World world, SimCluster cluster) {
+    void trouble(World world, SimCluster cluster, RecentFaults unrest) {
       cluster.followOtherClusters();
       cluster.remote().create();
       cluster.configure("standby_cluster", Optional.of(RemoteSite.SECTION));
@@ -161,5 +164,5 @@ public enum StartupScenario {
         : dice.pick(List.of(CLAIMED, FAILING, DEADLY, UNBUILT, INTERRUPTED));
   }
 
-  abstract void trouble(World world, SimCluster cluster);
+  abstract void trouble(World world, SimCluster cluster, RecentFaults unrest);
 }
