@@ -248,7 +248,8 @@ public final class Situation {
   /** A member's record; the last one seen beside a leader if it has expired since. */
   public Optional<MemberRecord> member(NodeName name) {
     return view.flatMap(seen -> seen.member(name))
-        .or(() -> state.leadership().lastViewWithLeader().flatMap(seen -> seen.member(name)));
+        .or(() -> state.leadership().lastViewWithLeader().flatMap(seen -> seen.member(name)))
+        .or(() -> Optional.ofNullable(state.leadership().witnesses().get(name)));
   }
 
   /** The members that the failsafe topology lists, with their addresses. */

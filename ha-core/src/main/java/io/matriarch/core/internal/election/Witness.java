@@ -7,12 +7,17 @@ import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.TaskSlot;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderRecord;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.resource.ResourceReport;
+import java.util.Collections;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /** Carries a node's {@link Continuity} from one step to the next. */
 public final class Witness {
@@ -55,6 +60,22 @@ public final class Witness {
                         && s.leader().filter(LeaderRecord::heldByThisSession).isEmpty()
                         && !FailoverRequests.decidedFor(s, s.self()))
             : before.electedUnder());
+  }
+
+  /**
+   * The members to ask in an election, whatever becomes of their records; none while the own copy
+   * is beyond doubt.
+   */
+  public static SortedMap<NodeName, MemberRecord> others(Situation s, ClusterView view) {
+    if (s.lease().isPresent()
+        || s.state().sync().continuity().intact()
+        || s.state().stateless()
+        || s.state().config().synchronous().mode() == Mode.OFF) {
+      return Collections.emptySortedMap();
+    }
+    SortedMap<NodeName, MemberRecord> seen = new TreeMap<>(s.state().leadership().witnesses());
+    seen.putAll(view.members());
+    return Collections.unmodifiableSortedMap(seen);
   }
 
   /** Files can be exchanged only while nothing runs on them. */

@@ -147,6 +147,7 @@ final class StoreFold {
     view.leader()
         .ifPresent(
             leader -> draft.leadership = draft.leadership.sawLeader(leader.term(), draft.now));
+    draft.leadership = draft.leadership.withWitnesses(Witness.others(draft.situation(), view));
     // An expired record stays in some stores, and must not make an election forget members.
     if (draft.situation().leader().isPresent()) {
       draft.leadership = draft.leadership.withLastViewWithLeader(Optional.of(view));

@@ -174,6 +174,7 @@ final class Surveyor {
     // A leader's own record may have expired before its lease did.
     mayGoOn(draft).forEach((name, url) -> members.put(name, MemberRecord.addressOnly(name, url)));
     draft.leadership.lastViewWithLeader().ifPresent(view -> members.putAll(view.members()));
+    members.putAll(draft.leadership.witnesses());
     draft.store.view().ifPresent(view -> members.putAll(view.members()));
     members.remove(draft.settings.name());
     takenOverFrom(draft.situation()).ifPresent(members::remove);

@@ -1,15 +1,21 @@
 package io.matriarch.core.internal.state;
 
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Term;
 import io.soabase.recordbuilder.core.RecordBuilder;
+import java.util.Collections;
 import java.util.Optional;
+import java.util.SortedMap;
 
 /**
  * The leaders that this process has seen, and its own past as one. It outlives every lease.
  *
  * @param lastViewWithLeader an election asks its members too, even if their records have expired
+ * @param witnesses every member that was seen while the own copy may be an old one. One that has
+ *     lost the store can still show that.
  * @param lastElection the last term that began; replaced only by another term
  * @param leaderlessSince every view since then has named no leader
  * @param hasLed this process has held the lease, so an earlier process's lock is no longer adopted;
@@ -27,6 +33,7 @@ import java.util.Optional;
 @RecordBuilder
 public record LeadershipState(
     Optional<ClusterView> lastViewWithLeader,
+    SortedMap<NodeName, MemberRecord> witnesses,
     Optional<SeenElection> lastElection,
     Optional<MonoTime> leaderlessSince,
     boolean hasLed,
@@ -50,6 +57,7 @@ public record LeadershipState(
 
   static LeadershipState initial(MonoTime adoptedUntil) {
     return LeadershipStateBuilder.builder()
+        .witnesses(Collections.emptySortedMap())
         .adoptedUntil(adoptedUntil)
         .refusedUntil(MonoTime.MIN)
         .ordersFound(Optional.of(GuardOrders.NONE))
