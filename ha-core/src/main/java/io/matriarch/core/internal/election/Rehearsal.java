@@ -189,9 +189,18 @@ public final class Rehearsal {
                     .reported(report.build().withEpochs(epochs.orElse(Epochs.NONE)), now, now))
             .survey(survey)
             .leadership(empty.leadership().withLeaderlessSince(Optional.of(lost)))
-            .sync(empty.sync().withContinuity(continuity).withFetched(fetched))
+            .sync(empty.sync().heardOf(seenEpoch()).withContinuity(continuity).withFetched(fetched))
             .build(),
         now);
+  }
+
+  /** By the records alone: an answer may tell of a document that was written after the read. */
+  private long seenEpoch() {
+    return view.members().values().stream()
+        .flatMap(member -> member.epochs().stream())
+        .mapToLong(Epochs::seen)
+        .max()
+        .orElse(0);
   }
 
   /**
