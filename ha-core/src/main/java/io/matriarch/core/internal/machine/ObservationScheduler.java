@@ -45,6 +45,7 @@ final class ObservationScheduler {
 
   private static final Duration AFTER_FAILURE = Duration.ofSeconds(1);
 
+  private static final Duration WHILE_DETACHED = Duration.ofMillis(2500);
   private static final Duration LONGEST_LOOK = Duration.ofSeconds(3);
 
   private ObservationScheduler() {}
@@ -118,7 +119,7 @@ final class ObservationScheduler {
                         || mayInheritPromotion(draft)
                         || UnledPrimary.isSuspected(draft.situation())
                     ? AFTER_FAILURE
-                    : loopWait(draft));
+                    : usualLook(draft));
     MonoTime sooner = MonoTime.earlier(surveyed(draft), Isolation.lookDue(draft));
     if (draft.capabilities.synchronous()) {
       sooner = MonoTime.earlier(sooner, SyncPlanner.stuckLookDue(draft.situation()));
@@ -132,6 +133,18 @@ final class ObservationScheduler {
     boolean followsNobody =
         s.otherLeader().isPresent() && s.report().flatMap(ResourceReport::sourceAddress).isEmpty();
     return (draft.store.view().isEmpty() || followsNobody) && s.running(Role.REPLICA);
+  }
+
+  /**
+   * Such a promotion may also end while nobody leads. A look each second would prolong the surveys.
+   */
+  private static Duration usualLook(Draft draft) {
+    Situation s = draft.situation();
+    boolean detached =
+        s.lease().isEmpty()
+            && s.running(Role.REPLICA)
+            && s.report().flatMap(ResourceReport::sourceAddress).isEmpty();
+    return detached ? LeaseTimes.shorter(WHILE_DETACHED, loopWait(draft)) : loopWait(draft);
   }
 
   private static boolean lacksStandbys(Draft draft) {
