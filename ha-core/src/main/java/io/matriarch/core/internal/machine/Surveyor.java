@@ -19,6 +19,7 @@ import io.matriarch.core.model.Signal;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.wire.EpochsCodec;
 import io.matriarch.core.wire.PeerLeaseCodec;
+import io.matriarch.core.wire.SyncCodec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,9 +94,23 @@ final class Surveyor {
     if (event.surveyId() == draft.survey.id()) {
       draft.survey = draft.survey.answered(event.status(), draft.now);
       EpochsCodec.decode(event.status().signals().values().get(Signal.EPOCHS))
+          .filter(epochs -> !isOwnEpoch(draft, epochs.seen()))
           .ifPresent(epochs -> draft.sync = draft.sync.heardOf(epochs.seen()));
       heed(draft);
     }
+  }
+
+  /**
+   * A member may read this leader's new document before it does, and the last one is not restored.
+   */
+  private static boolean isOwnEpoch(Draft draft, long epoch) {
+    return draft.situation().lease().isPresent()
+        && draft
+            .sync
+            .written()
+            .flatMap(SyncCodec::decode)
+            .filter(own -> own.number() == epoch)
+            .isPresent();
   }
 
   /**
