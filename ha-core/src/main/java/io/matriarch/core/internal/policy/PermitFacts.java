@@ -43,6 +43,14 @@ public final class PermitFacts implements FactFinder {
 
   private static boolean forfeited(Situation s) {
     Suspension suspension = s.state().suspension();
+    // An agent that is ending adopts no lock, so nothing would resume the server for its stop.
+    if (suspension.suspended()
+        && s.state().requests().shutdownRequested()
+        && s.state().lease() instanceof LeaseState.None
+        && !s.state().leadership().hasLed()
+        && !s.state().config().paused()) {
+      return true;
+    }
     return suspension.forfeited()
         || s.lease()
             .filter(held -> suspension.spentTerm().equals(Optional.of(held.token().term())))
