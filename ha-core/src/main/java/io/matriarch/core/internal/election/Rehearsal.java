@@ -27,6 +27,7 @@ import io.matriarch.core.resource.ResourceReportBuilder;
 import io.matriarch.core.store.StoreTraits;
 import io.matriarch.core.wire.EpochsCodec;
 import io.matriarch.core.wire.HistoryCodec;
+import io.matriarch.core.wire.SyncCodec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -126,6 +127,11 @@ public final class Rehearsal {
     Situation s = situation(member);
     return SwitchoverPreflight.objection(s, member, false)
         .or(() -> when(member.primary(), "runs as a primary without the leader lock"))
+        .or(
+            () ->
+                when(
+                    member.signals().has(Signal.STREAMS_FROM_PRIMARY),
+                    "still streams from a primary"))
         .or(() -> when(config.paused(), "is paused"))
         .or(
             () ->
@@ -165,7 +171,7 @@ public final class Rehearsal {
         ResourceReport.builder(
             ResourceReport.DataState.PRESENT, ResourceReport.RunPhase.RUNNING, Role.REPLICA);
     self.position()
-        .map(own -> epochs.isPresent() ? afterFetching(own) : own)
+        .map(own -> epochs.isPresent() && !mayBeTwin(self) ? afterFetching(own) : own)
         .ifPresent(report::position);
     report.identity(view.initialize().map(Versioned::value));
     SurveyState survey = SurveyState.begun(1, new TreeSet<>(), now, now);
@@ -232,12 +238,33 @@ public final class Rehearsal {
 
   /** A copy that has gone past a fork cannot fetch a later timeline. */
   private Divergence fetching(PeerStatus self, Position end) {
+    if (mayBeTwin(self) && end.epoch() == self.position().orElseThrow().epoch()) {
+      return Divergence.DIVERGED;
+    }
     return self.position()
             .filter(own -> own.epoch() < end.epoch())
             .flatMap(own -> fork(own).filter(lsn -> lsn < own.offset()))
             .isPresent()
         ? Divergence.DIVERGED
         : Divergence.IN_LINE;
+  }
+
+  /**
+   * A listed member notes the leader's timeline as soon as it streams it. This one has that number
+   * from elsewhere.
+   */
+  private boolean mayBeTwin(PeerStatus member) {
+    long timeline = member.position().map(Position::epoch).orElse(0L);
+    return !member.streaming().orElse(true)
+        && EpochsCodec.decode(member.signals().values().get(Signal.EPOCHS))
+            .flatMap(Epochs::joined)
+            .filter(noted -> noted.start().epoch() < timeline)
+            .isPresent()
+        && view.sync()
+            .map(Versioned::value)
+            .flatMap(SyncCodec::decode)
+            .filter(sync -> sync.lists(member.name()))
+            .isPresent();
   }
 
   /** Where the store's history leaves this timeline. */
