@@ -36,7 +36,10 @@ public final class TimelineChecker implements Checker {
 
   @Override
   public void stepped(SimNode node, Event event, Step step) {
-    if (Orders.include(step, LeaseEffect.Acquire.class)) {
+    // A standby leader has claimed the lock to follow, and its history is the remote site's.
+    if (step.next().inStandbyCluster()) {
+      knownWhenClaiming.remove(node.index());
+    } else if (Orders.include(step, LeaseEffect.Acquire.class)) {
       Optional<String> history =
           step.next().store().view().flatMap(ClusterView::history).map(Versioned::value);
       boolean checked = step.next().config().failover().checkTimeline();
