@@ -245,11 +245,11 @@ public final class Situation {
         .isPresent();
   }
 
-  /** A member's record; the last one seen beside a leader if it has expired since. */
+  /** A member's record; the last one that was kept if it has expired since. */
   public Optional<MemberRecord> member(NodeName name) {
     return view.flatMap(seen -> seen.member(name))
-        .or(() -> state.leadership().lastViewWithLeader().flatMap(seen -> seen.member(name)))
-        .or(() -> Optional.ofNullable(state.leadership().witnesses().get(name)));
+        .or(() -> Optional.ofNullable(state.leadership().witnesses().get(name)))
+        .or(() -> state.leadership().lastViewWithLeader().flatMap(seen -> seen.member(name)));
   }
 
   /** The members that the failsafe topology lists, with their addresses. */
