@@ -7,7 +7,9 @@ import io.matriarch.cli.CtlException;
 import io.matriarch.cli.cluster.Cluster;
 import io.matriarch.core.api.Command.Reinitialize;
 import io.matriarch.core.api.CommandResult.Cause;
+import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.model.RunState;
+import io.matriarch.core.model.Signal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -99,7 +101,9 @@ final class ReinitCommand implements Runnable {
 
   private static boolean isComplete(Cluster cluster, Member member) {
     try {
-      return cluster.client().status(member).state() != RunState.CREATING_REPLICA;
+      MemberStatus status = cluster.client().status(member);
+      return status.state() != RunState.CREATING_REPLICA
+          && !status.signals().has(Signal.DISCARDING);
     } catch (ClusterException e) {
       if (e.httpStatus().isPresent()) {
         return false;

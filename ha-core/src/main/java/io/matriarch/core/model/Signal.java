@@ -29,7 +29,7 @@ public enum Signal {
   HUNG(Boolean.class),
   /** Flag: the server has no room for more WAL. */
   DISK_FULL(Boolean.class),
-  /** Flag: the synchronous standby asks to be unlisted, so that it may discard its data. */
+  /** Flag: the member waits to discard its data. A synchronous standby asks so to be unlisted. */
   DISCARDING(Boolean.class),
   /** Flag: readers keep the replica from replaying much of its WAL. */
   REPLAY_BLOCKED(Boolean.class),

@@ -66,7 +66,6 @@ final class ReinitializeCommandHandler {
   private static boolean wasExchanged(Draft draft) {
     Optional<String> meant = draft.requests.rebuild().orElseThrow().systemId();
     return draft.tasks.running().isEmpty()
-        && meant.isPresent()
         && !meant.equals(systemId(draft))
         && !draft.situation().dataOfThisCluster();
   }

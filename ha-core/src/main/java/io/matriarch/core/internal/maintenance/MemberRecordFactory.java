@@ -114,7 +114,15 @@ public final class MemberRecordFactory {
             ? s.copy()
             : Optional.empty();
     Tags own = ownTags(state);
-    return published(state)
+    // Whoever waits for an ordered copy must not take the old one for it.
+    boolean copyDue =
+        state.requests().rebuild().isPresent()
+            && state
+                .tasks()
+                .running()
+                .filter(task -> task.spec() instanceof TaskSpec.Reinitialize)
+                .isEmpty();
+    return (copyDue ? published(state).with(Signal.DISCARDING) : published(state))
         .with(Signal.VOTING, voting)
         .with(Signal.DETACHED, voting && TakeOverVotes.detached(s))
         .with(Signal.EPOCHS, copy.map(Copy::tag).orElse(null))
