@@ -1,8 +1,10 @@
 package io.matriarch.testkit.sim.check;
 
 import io.matriarch.core.internal.effect.LeaseEffect;
+import io.matriarch.core.internal.effect.TaskEffect;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.machine.Step;
+import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.wire.HistoryCodec;
@@ -36,15 +38,21 @@ public final class TimelineChecker implements Checker {
 
   @Override
   public void stepped(SimNode node, Event event, Step step) {
-    // A standby leader has claimed the lock to follow, and its history is the remote site's.
+    // A standby leader has claimed the lock only to follow, so its promotion counts as its claim.
     if (step.next().inStandbyCluster()) {
       knownWhenClaiming.remove(node.index());
-    } else if (Orders.include(step, LeaseEffect.Acquire.class)) {
+    } else if (Orders.include(step, LeaseEffect.Acquire.class)
+        || (promotes(step) && !knownWhenClaiming.containsKey(node.index()))) {
       Optional<String> history =
           step.next().store().view().flatMap(ClusterView::history).map(Versioned::value);
       boolean checked = step.next().config().failover().checkTimeline();
       knownWhenClaiming.put(node.index(), checked ? HistoryCodec.clusterTimeline(history) : 0);
     }
+  }
+
+  private static boolean promotes(Step step) {
+    return Orders.of(step, TaskEffect.Start.class).stream()
+        .anyMatch(start -> start.spec() instanceof TaskSpec.Promote);
   }
 
   @Override
