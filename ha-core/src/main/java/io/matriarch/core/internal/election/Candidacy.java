@@ -44,6 +44,9 @@ public final class Candidacy {
                 + peer.name()
                 + " is ahead of me"
                 + whyNotFetched(s, peer));
+      } else if (hasWhatILeft(s, peer)) {
+        objections.add(
+            "I may lack acknowledged commits: " + peer.name() + " has more of an earlier timeline");
       } else if (readsItsWal(s, peer)) {
         objections.add(peer.name() + " does not know yet how far it is");
       }
@@ -105,6 +108,13 @@ public final class Candidacy {
         || s.state().sync().promoted()
             && s.report().filter(report -> report.running() == RunPhase.UNRESPONSIVE).isPresent()
             && s.position().isEmpty();
+  }
+
+  /** This copy may be an old one, and the member has WAL of the leaders that it has turned from. */
+  private static boolean hasWhatILeft(Situation s, PeerStatus peer) {
+    return SyncMembers.heedsEverybody(s)
+        && tellsItsCopy(peer)
+        && peer.position().filter(end -> RequiredPosition.strayedBefore(s, end)).isPresent();
   }
 
   /** A member that has just started needs a moment to find the end of its WAL. */

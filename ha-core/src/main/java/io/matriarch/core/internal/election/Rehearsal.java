@@ -2,7 +2,6 @@ package io.matriarch.core.internal.election;
 
 import io.matriarch.core.api.NodeSettings;
 import io.matriarch.core.config.ClusterConfig;
-import io.matriarch.core.config.Json;
 import io.matriarch.core.internal.state.Capabilities;
 import io.matriarch.core.internal.state.Continuity;
 import io.matriarch.core.internal.state.Fetched;
@@ -217,7 +216,8 @@ public final class Rehearsal {
     if (leaderless.isZero() || config.standbyCluster().isPresent()) {
       return own;
     }
-    boolean beforeFork = fork(own).filter(lsn -> lsn >= own.offset()).isPresent();
+    boolean beforeFork =
+        RequiredPosition.fork(view, own).filter(lsn -> lsn >= own.offset()).isPresent();
     long latest =
         beforeFork
             ? HistoryCodec.clusterTimeline(view.history().map(Versioned::value))
@@ -243,7 +243,7 @@ public final class Rehearsal {
     }
     return self.position()
             .filter(own -> own.epoch() < end.epoch())
-            .flatMap(own -> fork(own).filter(lsn -> lsn < own.offset()))
+            .flatMap(own -> RequiredPosition.fork(view, own).filter(lsn -> lsn < own.offset()))
             .isPresent()
         ? Divergence.DIVERGED
         : Divergence.IN_LINE;
@@ -265,20 +265,5 @@ public final class Rehearsal {
             .flatMap(SyncCodec::decode)
             .filter(sync -> sync.lists(member.name()))
             .isPresent();
-  }
-
-  /** Where the store's history leaves this timeline. */
-  private Optional<Long> fork(Position own) {
-    for (Object line :
-        view.history().map(Versioned::value).flatMap(Json::array).orElse(List.of())) {
-      if (line instanceof List<?> fork
-          && fork.size() > 1
-          && fork.get(0) instanceof Number timeline
-          && timeline.longValue() == own.epoch()
-          && fork.get(1) instanceof Number lsn) {
-        return Optional.of(lsn.longValue());
-      }
-    }
-    return Optional.empty();
   }
 }

@@ -1,12 +1,15 @@
 package io.matriarch.core.internal.election;
 
+import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Epochs.Opening;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.model.Versioned;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -47,7 +50,39 @@ public final class RequiredPosition {
                     fork ->
                         fork.epoch() == required.get().epoch()
                             && fork.offset() >= required.get().offset());
-    return leftEarly || lacks(s, s.position());
+    return leftEarly
+        || required.filter(end -> strayedBefore(s, end)).isPresent()
+        || lacks(s, s.position());
+  }
+
+  /**
+   * The own copy has left the leaders' history before this position. Its timeline is then a
+   * stranger's, even if it has the number of the last leader's.
+   */
+  static boolean strayedBefore(Situation s, Position end) {
+    Optional<Opening> newest = s.epoch().flatMap(Sync::opening);
+    if (newest.isEmpty()
+        || s.copy().filter(own -> own.rank().epoch() < newest.get().epoch()).isEmpty()) {
+      return false;
+    }
+    long shared = Math.min(end.offset(), fork(s.view().orElseThrow(), end).orElse(0L));
+    return s.report().orElseThrow().history().stream()
+        .anyMatch(own -> own.epoch() == end.epoch() && own.offset() < shared);
+  }
+
+  /** Where the store's history leaves this timeline. */
+  static Optional<Long> fork(ClusterView view, Position own) {
+    for (Object line :
+        view.history().map(Versioned::value).flatMap(Json::array).orElse(List.of())) {
+      if (line instanceof List<?> fork
+          && fork.size() > 1
+          && fork.get(0) instanceof Number timeline
+          && timeline.longValue() == own.epoch()
+          && fork.get(1) instanceof Number lsn) {
+        return Optional.of(lsn.longValue());
+      }
+    }
+    return Optional.empty();
   }
 
   /** Confirmed commits are what counts, however much more the leader had written. */

@@ -34,6 +34,9 @@ public final class SyncChecker implements Checker {
   /** Primaries that were replaced by hand, or under a restored document, with their processes. */
   private final Map<Integer, Overruled> overruled = new TreeMap<>();
 
+  /** By node, the server process that ran when another won an asynchronous election. */
+  private final Map<Integer, Long> replacedWithoutMode = new TreeMap<>();
+
   private Optional<Wal> lastCancelled = Optional.empty();
   private boolean inForce;
   private boolean documentRestored;
@@ -71,7 +74,9 @@ public final class SyncChecker implements Checker {
   public void acknowledged(SimNode node, Wal commit) {
     inForce = inForce || (facts.synchronous() && leads(node, facts) && carriesTheModeOut(node));
     // A primary from before the mode was switched on may never have heard of it.
-    boolean told = node.server().standbys().isPresent() || leads(node, facts);
+    boolean replaced =
+        replacedWithoutMode.getOrDefault(node.index(), -1L) == node.server().instance();
+    boolean told = (node.server().standbys().isPresent() && !replaced) || leads(node, facts);
     if (inForce && told && !isOverruled(node)) {
       if (!complete(node)) {
         judgeLeader(node);
@@ -211,6 +216,12 @@ public final class SyncChecker implements Checker {
   public void leaderKeyChanged(StoreImage before, StoreImage after) {
     for (SimNode node : facts.nodes()) {
       if (facts.holdsLock(node) && node.server().hasData()) {
+        if (!facts.synchronous()) {
+          facts.nodes().stream()
+              .filter(other -> other.server().onTheWayToWritable())
+              .forEach(other -> replacedWithoutMode.put(other.index(), other.server().instance()));
+        }
+        replacedWithoutMode.remove(node.index());
         if (claims.byHand(node) || documentRestored) {
           overruleAllBut(node);
         }
