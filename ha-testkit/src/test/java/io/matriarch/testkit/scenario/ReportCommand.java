@@ -17,7 +17,8 @@ import java.util.TreeMap;
  * What the resource is from now on, with a hint: {@code report replica 1:0/5000000 follows a
  * streaming}, {@code report primary 1:0/5000000}; further words: {@code stopped clean starting
  * unresponsive hung realignable spoiled checkpoint-pending source-is-no-leader silently}, {@code
- * system 7…}; or {@code report empty [restorable]}, {@code report inaccessible the reason}.
+ * system 7…}, {@code ended 1 [at 0/100]}; or {@code report empty [restorable]}, {@code report
+ * inaccessible the reason}.
  */
 final class ReportCommand implements Command {
   static final String SYSTEM_ID = "7000000000000000001";
@@ -67,7 +68,13 @@ final class ReportCommand implements Command {
             .map(
                 timeline ->
                     new ResourceReport.HistoryEntry(
-                        Long.parseLong(timeline), offset.orElse(0), "promoted", "today"))
+                        Long.parseLong(timeline),
+                        words
+                            .after("at")
+                            .map(lsn -> Words.position(timeline + ":" + lsn).offset())
+                            .orElse(offset.orElse(0)),
+                        "promoted",
+                        "today"))
             .stream()
             .toList(),
         new TreeMap<>(),

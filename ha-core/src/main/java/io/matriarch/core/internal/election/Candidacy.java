@@ -114,7 +114,9 @@ public final class Candidacy {
   private static boolean hasWhatILeft(Situation s, PeerStatus peer) {
     return SyncMembers.heedsEverybody(s)
         && tellsItsCopy(peer)
-        && peer.position().filter(end -> RequiredPosition.strayedBefore(s, end)).isPresent();
+        && peer.position()
+            .filter(end -> end.epoch() < own(s).epoch() && RequiredPosition.strayedBefore(s, end))
+            .isPresent();
   }
 
   /** A member that has just started needs a moment to find the end of its WAL. */

@@ -60,14 +60,29 @@ public final class RequiredPosition {
    * stranger's, even if it has the number of the last leader's.
    */
   static boolean strayedBefore(Situation s, Position end) {
-    Optional<Opening> newest = s.epoch().flatMap(Sync::opening);
-    if (newest.isEmpty()
-        || s.copy().filter(own -> own.rank().epoch() < newest.get().epoch()).isEmpty()) {
+    Opening newest = s.epoch().flatMap(Sync::opening).orElse(null);
+    if (newest == null
+        || s.copy().filter(own -> own.rank().epoch() < newest.epoch()).isEmpty()
+        || wasElectedSince(s, s.epoch().orElseThrow())) {
       return false;
     }
-    long shared = Math.min(end.offset(), fork(s.view().orElseThrow(), end).orElse(0L));
+    long opened = newest.start().offset() - 1;
+    // A leader writes its opening before its history.
+    long unwritten = s.clusterTimeline() < newest.start().epoch() ? opened : 0;
     return s.report().orElseThrow().history().stream()
-        .anyMatch(own -> own.epoch() == end.epoch() && own.offset() < shared);
+        .filter(own -> own.epoch() <= end.epoch())
+        .map(own -> new Position(own.epoch(), own.offset()))
+        .max(Position::compareTo)
+        .filter(left -> left.offset() < Math.min(end.offset(), opened))
+        .filter(left -> left.offset() < fork(s.view().orElseThrow(), left).orElse(unwritten))
+        .isPresent();
+  }
+
+  /** The document still has an earlier leader's opening, whose commits a failover may give up. */
+  private static boolean wasElectedSince(Situation s, Sync sync) {
+    return !sync.epoch().orElseThrow().open()
+        && sync.leader().equalsIgnoreCase(s.self().value())
+        && Copy.names(sync, s.self(), s.epochs());
   }
 
   /** Where the store's history leaves this timeline. */
