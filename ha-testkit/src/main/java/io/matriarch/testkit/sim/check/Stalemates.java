@@ -1,6 +1,7 @@
 package io.matriarch.testkit.sim.check;
 
 import io.matriarch.core.model.LeaderBeacon;
+import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.wire.FailsafeCodec;
 import io.matriarch.core.wire.HistoryCodec;
@@ -79,10 +80,16 @@ public final class Stalemates {
                 .image()
                 .status()
                 .required()
-                .filter(confirmed -> most.position().compareTo(confirmed) < 0)
+                .filter(confirmed -> lacks(most, confirmed))
                 .isPresent();
     return Optional.of(Exemption.NO_PROOF)
         .filter(any -> lacks || !LivenessChecker.proves(sync, most, members.stream()));
+  }
+
+  /** The log ends before that position, or has left its timeline earlier. */
+  private static boolean lacks(Wal wal, Position confirmed) {
+    return wal.position().compareTo(confirmed) < 0
+        || wal.upTo(confirmed.offset()).branch().timeline() > confirmed.epoch();
   }
 
   private static Wal wal(SimNode node) {
