@@ -66,7 +66,10 @@ public record SyncState(
   private static final Duration AGAIN = Duration.ofSeconds(1);
 
   /** What was acknowledged under any earlier setting lies before this offset. */
-  public record Mark(SyncStandbys setting, long offset) {}
+  public record Mark(SyncStandbys setting, long offset) {
+    /** The offset between an order and the next look, which no replica reaches. */
+    private static final long UNKNOWN = Long.MAX_VALUE;
+  }
 
   public static SyncState initial() {
     return SyncStateBuilder.builder()
@@ -101,7 +104,7 @@ public record SyncState(
     Optional<Mark> next =
         setting.flatMap(
             inForce ->
-                mark.filter(old -> old.setting().equals(inForce))
+                mark.filter(old -> old.setting().equals(inForce) && old.offset() != Mark.UNKNOWN)
                     .or(() -> report.position().map(at -> new Mark(inForce, at.offset()))));
     long confirmed =
         setting
@@ -114,6 +117,11 @@ public record SyncState(
                     Optional.of(byEnough(at.setting(), report.confirmations().get().reached()))
                         .filter(offset -> offset > at.offset()))
             .orElse(0L);
+    if (required > 0 && mark.isPresent() && next.isPresent()) {
+      // Commits since the last look may have been confirmed under the setting of that time.
+      long before = byEnough(mark.get().setting(), report.confirmations().get().reached());
+      reached = Math.max(reached, Math.min(before, next.get().offset()));
+    }
     return next.equals(mark)
             && confirmed <= acknowledged
             && reached <= required
@@ -161,7 +169,7 @@ public record SyncState(
   /** An order ended; whom the resource waits for its next report says. */
   public SyncState ordered(boolean done, MonoTime now) {
     return with()
-        .mark(Optional.empty())
+        .mark(mark.map(old -> new Mark(old.setting(), Mark.UNKNOWN)))
         .ordering(Optional.empty())
         .orderedAt(now)
         .orderAt(done ? now : now.plus(AGAIN))

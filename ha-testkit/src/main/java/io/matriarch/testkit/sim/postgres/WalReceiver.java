@@ -168,7 +168,9 @@ final class WalReceiver {
         && !stream.get().wal().equals(received)) {
       delivering = true;
       Wal sent = stream.get().wal().orElseThrow();
-      later(replica.pace().delivery(), () -> deliver(sent, 0));
+      // The timeout of a connection also runs while a slow piece is on its way.
+      Duration way = replica.pace().delivery();
+      later(way, () -> deliver(sent, (int) way.toSeconds()));
     }
   }
 
