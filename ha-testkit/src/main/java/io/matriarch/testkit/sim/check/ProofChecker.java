@@ -58,7 +58,9 @@ public final class ProofChecker implements Checker {
             Invariant.S19, node + " unlists the former leader before its own promotion");
       }
       boolean empties = next.filter(it -> it.standbys().isEmpty()).isPresent();
+      // A document that returns after the mode was off is no proof: the server has not waited.
       if (empties
+          && node.server().standbys().isPresent()
           && sync.leader().equals(node.name().value())
           && isWhole(sync)
           && hasSuccessor(step, sync)) {
