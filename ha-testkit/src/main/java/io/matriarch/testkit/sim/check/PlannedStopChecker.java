@@ -22,13 +22,14 @@ import java.util.TreeSet;
  * S15: a planned stop or a switchover loses nothing, in any mode. After a leader has shut down
  * cleanly and given the lock up, no node leads without its last commit while it can supply that.
  * The manual names the exceptions: a failover by hand, a release that the store did not take in
- * time, a candidate with another timeline of the same number, and the end of the wait for that
- * leader.
+ * time, a synchronous standby on a restored disk, a candidate with another timeline of the same
+ * number, and the end of the wait for that leader.
  */
 public final class PlannedStopChecker implements Checker {
   private final Findings findings;
   private final ClusterFacts facts;
   private final Claims claims;
+  private final SyncChecker commits;
   private final Map<Integer, Wal> lastCommits = new TreeMap<>();
   private final Map<Integer, MonoTime> releasing = new TreeMap<>();
   private final Map<Integer, MonoTime> validUntil = new TreeMap<>();
@@ -48,10 +49,12 @@ public final class PlannedStopChecker implements Checker {
     }
   }
 
-  public PlannedStopChecker(Findings findings, ClusterFacts facts, Claims claims) {
+  public PlannedStopChecker(
+      Findings findings, ClusterFacts facts, Claims claims, SyncChecker commits) {
     this.findings = findings;
     this.facts = facts;
     this.claims = claims;
+    this.commits = commits;
   }
 
   @Override
@@ -159,6 +162,9 @@ public final class PlannedStopChecker implements Checker {
     boolean twin = !made.synchronous() && claims.seemedToHave(successor, made.lastCommit());
     made.excused(Exemption.FAILOVER_BY_HAND, claims.byHand(successor))
         .excused(Exemption.TWIN_TIMELINE, twin)
+        .excused(
+            Exemption.UNNOTICED_RESTORE,
+            made.synchronous() && commits.lostWithADisk(successor, made.lastCommit()))
         .exemption()
         .ifPresentOrElse(
             why -> findings.excused(Invariant.S15, why),

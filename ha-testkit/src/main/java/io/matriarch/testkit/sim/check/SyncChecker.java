@@ -275,6 +275,12 @@ public final class SyncChecker implements Checker {
     overruleAllBut(node);
   }
 
+  /** A restored disk has lost the commit, and nothing could tell that leader of it. */
+  boolean lostWithADisk(SimNode leader, Wal commit) {
+    return restores.stream().anyMatch(restore -> restore.took(commit))
+        && forgottenUnseen(leader, commit);
+  }
+
   private boolean forgottenUnseen(SimNode leader, Wal commit) {
     return (documentRestored || restores.stream().anyMatch(restore -> restore.took(commit)))
         && !claims.readOf(leader, commit)

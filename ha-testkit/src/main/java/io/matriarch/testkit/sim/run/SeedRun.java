@@ -115,7 +115,7 @@ public final class SeedRun {
             succession,
             sites,
             new RollingChecker(findings, facts, unrest),
-            new PlannedStopChecker(findings, facts, claims),
+            new PlannedStopChecker(findings, facts, claims, commits),
             new StallChecker(findings, facts, unrest),
             new LivenessChecker(findings, facts, commits, unrest),
             new AgreementChecker(findings, cluster.nodes()),
