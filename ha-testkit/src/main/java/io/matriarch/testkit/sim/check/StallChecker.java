@@ -57,10 +57,27 @@ public final class StallChecker implements Checker {
     return facts.nodes().stream()
         .filter(other -> other.server().streaming() && other.server().pace().lags())
         .filter(other -> facts.linked(leader, other, Duration.ofSeconds(1)))
-        .filter(other -> facts.sync().filter(sync -> sync.lists(other.name())).isEmpty())
+        .filter(
+            other ->
+                facts
+                    .sync()
+                    .filter(
+                        sync ->
+                            sync.lists(other.name()) && (sync.quorum() == 0 || anyKeepsUp(leader)))
+                    .isEmpty())
         .anyMatch(
             other ->
                 leader.server().standbys().orElseThrow().names().contains(other.name().value()));
+  }
+
+  private boolean anyKeepsUp(SimNode leader) {
+    return facts.nodes().stream().anyMatch(other -> keepsUp(leader, other));
+  }
+
+  private boolean keepsUp(SimNode leader, SimNode other) {
+    return other.server().streaming()
+        && !other.server().pace().lags()
+        && facts.linked(leader, other, Duration.ofSeconds(1));
   }
 
   /** The standbys that it waits for and still reaches cannot confirm a commit. */
@@ -86,10 +103,6 @@ public final class StallChecker implements Checker {
   private boolean allOthersKeepUp(SimNode leader) {
     return facts.nodes().stream()
         .filter(other -> other.index() != leader.index() && other.up())
-        .allMatch(
-            other ->
-                other.server().streaming()
-                    && !other.server().pace().lags()
-                    && facts.linked(leader, other, Duration.ofSeconds(1)));
+        .allMatch(other -> keepsUp(leader, other));
   }
 }
