@@ -68,9 +68,12 @@ public final class RequiredPosition {
     }
     long opened = newest.start().offset() - 1;
     // A leader writes its opening before its history.
-    long unwritten = s.clusterTimeline() < newest.start().epoch() ? opened : 0;
+    long unwritten =
+        Math.max(s.clusterTimeline(), end.epoch()) < newest.start().epoch() ? opened : 0;
+    // Each fork before a noted opening was a leader's.
+    long noted = s.epochs().joined().map(at -> at.start().epoch()).orElse(0L);
     return s.report().orElseThrow().history().stream()
-        .filter(own -> own.epoch() <= end.epoch())
+        .filter(own -> own.epoch() >= noted && own.epoch() <= end.epoch())
         .map(own -> new Position(own.epoch(), own.offset()))
         .max(Position::compareTo)
         .filter(left -> left.offset() < Math.min(end.offset(), opened))
@@ -151,10 +154,28 @@ public final class RequiredPosition {
 
   /** A fork beyond the stop's end is from another timeline that had the same number. */
   private static boolean continues(Situation s, Position end) {
-    return s.report().stream()
-        .flatMap(report -> report.history().stream())
-        .filter(fork -> fork.epoch() == end.epoch() && fork.offset() >= end.offset())
-        .anyMatch(fork -> fork.offset() - end.offset() <= SHUTDOWN_RECORD_BYTES);
+    return !wasAheadOfLeader(s, end.epoch())
+        && s.report().stream()
+            .flatMap(report -> report.history().stream())
+            .filter(fork -> fork.epoch() == end.epoch() && fork.offset() >= end.offset())
+            .anyMatch(fork -> fork.offset() - end.offset() <= SHUTDOWN_RECORD_BYTES);
+  }
+
+  /** This member already had a higher timeline while the primary of this one led. */
+  private static boolean wasAheadOfLeader(Situation s, long timeline) {
+    return s.state()
+        .leadership()
+        .lastViewWithLeader()
+        .filter(
+            view ->
+                view.member(s.self())
+                    .filter(own -> own.timeline().orElse(0) > timeline)
+                    .isPresent())
+        .flatMap(view -> view.leader().flatMap(lock -> view.member(lock.holder())))
+        .filter(
+            leader ->
+                leader.role() != Role.REPLICA && leader.timeline().orElse(timeline) == timeline)
+        .isPresent();
   }
 
   /** The leader saw this node stream on the timeline that it is on, so the two have one history. */

@@ -97,6 +97,10 @@ final class Surveyor {
           .filter(epochs -> !isOwnEpoch(draft, epochs.seen()))
           .ifPresent(epochs -> draft.sync = draft.sync.heardOf(epochs.seen()));
       heed(draft);
+      if (event.status().primary() && draft.situation().leader().isEmpty()) {
+        // That member may have taken the lock since the last read, and may stop before the next.
+        draft.store = draft.store.old();
+      }
     }
   }
 
