@@ -77,7 +77,12 @@ public final class RequiredPosition {
         .map(own -> new Position(own.epoch(), own.offset()))
         .max(Position::compareTo)
         .filter(left -> left.offset() < Math.min(end.offset(), opened))
-        .filter(left -> left.offset() < fork(s.view().orElseThrow(), left).orElse(unwritten))
+        .filter(
+            left -> {
+              long fork = fork(s.view().orElseThrow(), left).orElse(unwritten);
+              // The store may still have a twin's fork, unless the opening agrees with it.
+              return left.offset() < fork && (left.epoch() == end.epoch() || fork == opened);
+            })
         .isPresent();
   }
 
@@ -174,7 +179,7 @@ public final class RequiredPosition {
         .flatMap(view -> view.leader().flatMap(lock -> view.member(lock.holder())))
         .filter(
             leader ->
-                leader.role() != Role.REPLICA && leader.timeline().orElse(timeline) == timeline)
+                leader.role() == Role.PRIMARY && leader.timeline().orElse(timeline) == timeline)
         .isPresent();
   }
 

@@ -99,7 +99,8 @@ final class Surveyor {
       heed(draft);
       if (event.status().primary() && draft.situation().leader().isEmpty()) {
         // That member may have taken the lock since the last read, and may stop before the next.
-        draft.store = draft.store.old();
+        draft.store =
+            draft.store.reading().isPresent() ? draft.store.dirty(draft.now) : draft.store.old();
       }
     }
   }

@@ -69,6 +69,10 @@ public record SyncState(
   public record Mark(SyncStandbys setting, long offset) {
     /** The offset between an order and the next look, which no replica reaches. */
     private static final long UNKNOWN = Long.MAX_VALUE;
+
+    private Mark spent() {
+      return new Mark(setting, UNKNOWN);
+    }
   }
 
   public static SyncState initial() {
@@ -122,6 +126,9 @@ public record SyncState(
       long before = byEnough(mark.get().setting(), report.confirmations().get().reached());
       reached = Math.max(reached, Math.min(before, next.get().offset()));
     }
+    if (report.confirmations().isEmpty()) {
+      next = mark.map(Mark::spent);
+    }
     return next.equals(mark)
             && confirmed <= acknowledged
             && reached <= required
@@ -169,7 +176,7 @@ public record SyncState(
   /** An order ended; whom the resource waits for its next report says. */
   public SyncState ordered(boolean done, MonoTime now) {
     return with()
-        .mark(mark.map(old -> new Mark(old.setting(), Mark.UNKNOWN)))
+        .mark(mark.map(Mark::spent))
         .ordering(Optional.empty())
         .orderedAt(now)
         .orderAt(done ? now : now.plus(AGAIN))

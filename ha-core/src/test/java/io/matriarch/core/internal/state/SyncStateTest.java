@@ -8,6 +8,7 @@ import io.matriarch.core.model.Role;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.resource.Confirmations;
 import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.ResourceReportBuilder;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,6 +23,7 @@ class SyncStateTest {
             .seen(waitingFor(List.of("a", "b"), 100), MonoTime.MIN)
             .seen(waitingFor(List.of("a", "b"), 200), MonoTime.MIN)
             .ordered(true, MonoTime.MIN)
+            .seen(primary(250).build(), MonoTime.MIN)
             .seen(waitingFor(List.of("b"), 300), MonoTime.MIN);
 
     assertThat(state.required()).isEqualTo(300);
@@ -30,13 +32,17 @@ class SyncStateTest {
 
   /** The standby a keeps up, and b stands still. */
   private static ResourceReport waitingFor(List<String> anyOf, long offset) {
-    return ResourceReport.builder(
-            ResourceReport.DataState.PRESENT, ResourceReport.RunPhase.RUNNING, Role.PRIMARY)
-        .position(new Position(1, offset))
+    return primary(offset)
         .confirmations(
             new Confirmations(
                 Optional.of(new SyncStandbys(true, 1, SyncStandbys.names(anyOf))),
                 new TreeMap<>(Map.of("a", offset, "b", 100L))))
         .build();
+  }
+
+  private static ResourceReportBuilder primary(long offset) {
+    return ResourceReport.builder(
+            ResourceReport.DataState.PRESENT, ResourceReport.RunPhase.RUNNING, Role.PRIMARY)
+        .position(new Position(1, offset));
   }
 }

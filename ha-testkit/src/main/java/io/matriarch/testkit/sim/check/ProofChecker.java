@@ -60,7 +60,7 @@ public final class ProofChecker implements Checker {
       boolean empties = next.filter(it -> it.standbys().isEmpty()).isPresent();
       // A document that returns after the mode was off is no proof: the server has not waited.
       if (empties
-          && node.server().standbys().isPresent()
+          && (node.server().standbys().isPresent() || !commits.documentRestored())
           && sync.leader().equals(node.name().value())
           && isWhole(sync)
           && hasSuccessor(step, sync)) {

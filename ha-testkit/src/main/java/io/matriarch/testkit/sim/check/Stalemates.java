@@ -86,10 +86,11 @@ public final class Stalemates {
         .filter(any -> lacks || !LivenessChecker.proves(sync, most, members.stream()));
   }
 
-  /** The log ends before that position, or has left its timeline earlier. */
-  private static boolean lacks(Wal wal, Position confirmed) {
+  /** The log ends before that position, or has left its timeline earlier after a restore. */
+  private boolean lacks(Wal wal, Position confirmed) {
     return wal.position().compareTo(confirmed) < 0
-        || wal.upTo(confirmed.offset()).branch().timeline() > confirmed.epoch();
+        || (commits.restoredAfter(confirmed)
+            && wal.upTo(confirmed.offset()).branch().timeline() > confirmed.epoch());
   }
 
   private static Wal wal(SimNode node) {

@@ -1,6 +1,7 @@
 package io.matriarch.testkit.sim.check;
 
 import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.model.Position;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import io.matriarch.testkit.sim.node.SimNode;
@@ -273,6 +274,16 @@ public final class SyncChecker implements Checker {
     }
     promised.removeIf(commit -> !has(node, commit));
     overruleAllBut(node);
+  }
+
+  /** The document may be one that a restore of the store has brought back. */
+  boolean documentRestored() {
+    return documentRestored;
+  }
+
+  /** A restored disk once had the WAL up to this position. */
+  boolean restoredAfter(Position position) {
+    return restores.stream().anyMatch(restore -> restore.had().position().compareTo(position) >= 0);
   }
 
   /** A restored disk has lost the commit, and nothing could tell that leader of it. */
