@@ -21,6 +21,8 @@ public enum Signal {
   DETACHED(Boolean.class),
   /** Flag: the member's higher timeline lacks the last commits of a planned stop. */
   ABANDONED_TIMELINE(Boolean.class),
+  /** Flag: the replica's own promotion began its timeline, and the leader's has the same number. */
+  TWIN_TIMELINE(Boolean.class),
   /** Flag: the replica streams from a primary that does not hold the leader lock. */
   STREAMS_FROM_PRIMARY(Boolean.class),
   /** Object: the epochs that the copy remembers, and its rank. */

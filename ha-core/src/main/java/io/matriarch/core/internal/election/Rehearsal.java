@@ -254,6 +254,9 @@ public final class Rehearsal {
    * from elsewhere.
    */
   private boolean mayBeTwin(PeerStatus member) {
+    if (member.signals().has(Signal.TWIN_TIMELINE)) {
+      return true;
+    }
     long timeline = member.position().map(Position::epoch).orElse(0L);
     return !member.streaming().orElse(true)
         && EpochsCodec.decode(member.signals().values().get(Signal.EPOCHS))

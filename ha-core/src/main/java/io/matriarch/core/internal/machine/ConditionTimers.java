@@ -3,6 +3,7 @@ package io.matriarch.core.internal.machine;
 import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Hangs;
 import io.matriarch.core.internal.election.Identity;
+import io.matriarch.core.internal.election.PromotionCause;
 import io.matriarch.core.internal.election.RequiredPosition;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
@@ -41,6 +42,12 @@ final class ConditionTimers {
     Continuity continuity = Witness.next(draft.situation());
     if (!continuity.equals(draft.sync.continuity())) {
       draft.sync = draft.sync.withContinuity(continuity);
+    }
+    if (PromotionCause.sharesNumberWithLeader(draft.situation())
+        && (draft.situation().report().orElseThrow().streaming()
+            || draft.situation().isInLineWith(draft.situation().otherLeader().orElseThrow()))) {
+      // The timeline is the leader's: the own claim failed, or its timeline was rewound.
+      draft.leadership = draft.leadership.withPromotion(Optional.empty());
     }
     Situation situation = draft.situation();
     HealthState healthBefore = draft.health;

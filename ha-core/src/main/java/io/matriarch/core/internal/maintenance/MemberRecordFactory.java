@@ -4,6 +4,7 @@ import io.matriarch.core.config.ConfigProblem;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.election.Copy;
+import io.matriarch.core.internal.election.PromotionCause;
 import io.matriarch.core.internal.election.RequiredPosition;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
@@ -129,6 +130,7 @@ public final class MemberRecordFactory {
         .with(Signal.STREAMS_FROM_PRIMARY, UnledPrimary.feedsThisNode(s))
         .with(Signal.RESTARTED, restarted)
         .with(Signal.ABANDONED_TIMELINE, abandoned)
+        .with(Signal.TWIN_TIMELINE, PromotionCause.sharesNumberWithLeader(s))
         .with(Signal.SPOILED, mustNotLead)
         .addTo(mustNotLead || refused || hung ? with(own, "nofailover", true) : own);
   }
