@@ -8,11 +8,14 @@ import io.matriarch.cli.cluster.Cluster;
 import io.matriarch.core.api.Command.Reinitialize;
 import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.core.model.MemberStatus;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Signal;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -86,27 +89,46 @@ final class ReinitCommand implements Runnable {
   private void await(Cluster cluster, List<Member> begun) {
     session.terminal().line("Waiting for reinitialize to complete on: " + names(begun));
     List<Member> left = new ArrayList<>(begun);
+    List<Member> dropped = new ArrayList<>();
+    Map<NodeName, String> oldStarts = new HashMap<>();
     while (!left.isEmpty()) {
       session.terminal().pause(LOOK_EVERY);
-      left.removeIf(
-          member -> {
-            boolean done = isComplete(cluster, member);
-            if (done) {
-              session.terminal().line("Reinitialize is completed on: " + member.name());
-            }
-            return done;
-          });
+      for (Member member : List.copyOf(left)) {
+        MemberStatus status = status(cluster, member).orElse(null);
+        if (status == null || status.state() == RunState.CREATING_REPLICA) {
+          continue;
+        }
+        if (status.signals().has(Signal.DISCARDING)) {
+          status.startedAt().ifPresent(at -> oldStarts.put(member.name(), at));
+          continue;
+        }
+        left.remove(member);
+        // The data cannot have been replaced under a server that has kept running.
+        if (status.runsAsPrimary()
+            || status
+                .startedAt()
+                .filter(at -> at.equals(oldStarts.get(member.name())))
+                .isPresent()) {
+          dropped.add(member);
+        } else {
+          session.terminal().line("Reinitialize is completed on: " + member.name());
+        }
+      }
+    }
+    if (!dropped.isEmpty()) {
+      throw new CtlException(
+          "reinitialize was cancelled on "
+              + names(dropped)
+              + ", by a request or a promotion; repeat it while the member is a replica");
     }
   }
 
-  private static boolean isComplete(Cluster cluster, Member member) {
+  private static Optional<MemberStatus> status(Cluster cluster, Member member) {
     try {
-      MemberStatus status = cluster.client().status(member);
-      return status.state() != RunState.CREATING_REPLICA
-          && !status.signals().has(Signal.DISCARDING);
+      return Optional.of(cluster.client().status(member));
     } catch (ClusterException e) {
       if (e.httpStatus().isPresent()) {
-        return false;
+        return Optional.empty();
       }
       throw new CtlException(e.getMessage());
     }

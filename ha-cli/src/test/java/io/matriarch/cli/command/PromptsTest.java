@@ -179,6 +179,36 @@ class PromptsTest {
   }
 
   @Test
+  void reinit_fails_if_the_order_ends_and_the_same_server_runs() {
+    String running =
+        "{\"state\": \"running\", \"postmaster_start_time\": \"2026-01-01 00:00:00+00:00\"";
+    batman
+        .api(1)
+        .answers("POST /reinitialize", 200, "reinitialize started")
+        .answers("GET /patroni", 200, running + ", \"tags\": {\"discarding\": true}}")
+        .answers("GET /patroni", 200, running + "}");
+
+    assertThat(asked(run(1, new FakeTerminal(), "reinit", "batman", "pg1", "--force", "--wait")))
+        .contains("Waiting for")
+        .doesNotContain("is completed");
+  }
+
+  @Test
+  void reinit_fails_if_the_member_is_promoted_instead() {
+    batman
+        .api(1)
+        .answers("POST /reinitialize", 200, "reinitialize started")
+        .answers(
+            "GET /patroni",
+            200,
+            "{\"state\": \"running\", \"role\": \"primary\", \"xlog\": {\"location\": 100}}");
+
+    assertThat(asked(run(1, new FakeTerminal(), "reinit", "batman", "pg1", "--force", "--wait")))
+        .contains("Waiting for")
+        .doesNotContain("is completed");
+  }
+
+  @Test
   void an_edited_configuration_is_applied_only_if_that_is_confirmed() {
     String before = config();
 
