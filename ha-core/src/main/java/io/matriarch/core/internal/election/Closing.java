@@ -33,16 +33,20 @@ public final class Closing {
     boolean electing =
         s.lease().isPresent()
             ? !sync.leader().equalsIgnoreCase(s.self().value())
-            : s.leader().isEmpty()
-                && (!s.state().config().paused()
-                    || FailoverRequests.namesMe(s)
-                    || FailoverRequests.namesAnother(s));
+            : s.leader().isEmpty() && mayElect(s);
     return electing
         && !FailoverRequests.decidedFor(s, s.self())
         && s.report()
             .filter(report -> report.running() == RunPhase.RUNNING && report.role() == Role.REPLICA)
             .filter(report -> follows(report) || report.epochs().closed() < sync.number())
             .isPresent();
+  }
+
+  /** In pause there is an election only while a request names a member. */
+  public static boolean mayElect(Situation s) {
+    return !s.state().config().paused()
+        || FailoverRequests.namesMe(s)
+        || FailoverRequests.namesAnother(s);
   }
 
   static boolean follows(ResourceReport report) {

@@ -125,7 +125,10 @@ public final class RequiredPosition {
     if (!lacksOwn(s) && !isOnAbandonedTimeline(s)) {
       return Optional.empty();
     }
-    String gap = "I am at " + s.position().orElseThrow();
+    String gap =
+        "I am at "
+            + s.position().orElseThrow()
+            + (lacks(s, s.position()) ? "" : " on another history");
     if (SyncMembers.inForce(s)) {
       return Optional.of(
           "I lack acknowledged commits: %s, standbys had confirmed %s"

@@ -23,7 +23,7 @@ public final class SyncFacts implements FactFinder {
         .with(Fact.SYNC_PENDING, promotable && !SyncPlanner.mayOpen(s))
         .with(Fact.SYNC_LEAVING, !s.reached(SyncMembers.leavesAt(s.state())))
         .with(Fact.DETACH_DUE, TakeOverVotes.detachDue(s))
-        .with(Fact.CLOSE_DUE, Closing.isDue(s))
+        .with(Fact.CLOSE_DUE, Closing.isDue(s) && Closing.mayElect(s))
         .with(Fact.LEADER_MAY_LIVE, Closing.leaderMayLive(s))
         .with(Fact.COPY_LISTED, SyncMembers.waitsToDiscard(s))
         .with(Fact.SYNC_SUPERSEDED, SyncMembers.superseded(s))

@@ -54,6 +54,19 @@ class RehearsalTest {
     assertThat(Rehearsal.of(view, ClusterConfig.DEFAULT, List.of(lagging)).winners()).isEmpty();
     assertThat(Rehearsal.of(view, ClusterConfig.DEFAULT, List.of(lagging, source)).winners())
         .containsExactly(lagging.name());
+
+    PeerStatus twin =
+        new PeerStatus(
+            lagging.name(),
+            true,
+            false,
+            lagging.position(),
+            lagging.signals().with(Signal.TWIN_TIMELINE).addTo(lagging.tags()),
+            false,
+            Optional.of(false));
+    assertThat(Rehearsal.of(view, ClusterConfig.DEFAULT, List.of(twin, source)).winners())
+        .as("a twin timeline cannot be continued")
+        .isEmpty();
   }
 
   private static List<NodeName> winners(String copyOfB) {
