@@ -47,6 +47,11 @@ public final class Candidacy {
       } else if (hasWhatILeft(s, peer)) {
         objections.add(
             "I may lack acknowledged commits: " + peer.name() + " has more of an earlier timeline");
+      } else if (mayHaveTheTwin(s, peer)) {
+        objections.add(
+            "I may lack acknowledged commits: "
+                + peer.name()
+                + " may have another timeline with the number of the one that I fetched");
       } else if (readsItsWal(s, peer)) {
         objections.add(peer.name() + " does not know yet how far it is");
       }
@@ -117,6 +122,19 @@ public final class Candidacy {
         && peer.position()
             .filter(end -> end.epoch() < own(s).epoch() && RequiredPosition.strayedBefore(s, end))
             .isPresent();
+  }
+
+  /**
+   * This candidate has fetched a timeline that no opening explains, and a copy that its proof rests
+   * on may be an old one. The member's timeline has the same number. If the two differ, nothing
+   * tells which was the leader's.
+   */
+  static boolean mayHaveTheTwin(Situation s, PeerStatus peer) {
+    return !Fetching.succeeded(s, peer)
+        && s.state().sync().fetched().values().stream().anyMatch(last -> last.reached(own(s)))
+        && ranked(s, peer).filter(copy -> s.copy().orElseThrow().mayBeTwinOf(copy)).isPresent()
+        && ((SyncMembers.heedsEverybody(s) && !SyncMembers.passedOver(s, s.self()))
+            || restsOnRestartedVoter(s));
   }
 
   /** A member that has just started needs a moment to find the end of its WAL. */

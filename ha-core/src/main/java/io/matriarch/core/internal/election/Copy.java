@@ -174,6 +174,14 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
         && other.rank.epoch() < sync.number();
   }
 
+  /** Both tails follow the same opening and have one timeline number. */
+  boolean mayBeTwinOf(Copy other) {
+    return hasTail()
+        && other.hasTail()
+        && rank.epoch() == other.rank.epoch()
+        && position.epoch() == other.position.epoch();
+  }
+
   private long noted() {
     return epochs.flatMap(Epochs::joined).map(Opening::epoch).orElse(0L);
   }

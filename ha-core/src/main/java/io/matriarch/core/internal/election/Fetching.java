@@ -51,7 +51,7 @@ public final class Fetching {
 
   private static boolean isDue(Situation s, PeerStatus peer, Copy copy) {
     Optional<Fetched> last = result(s, peer);
-    boolean awaited = awaitsVote(s, copy);
+    boolean awaited = awaitsVote(s, copy) || Candidacy.mayHaveTheTwin(s, peer);
     if (last.isEmpty()) {
       return awaited || (Candidacy.isAhead(s, peer) && isWanted(s, peer, copy));
     }
