@@ -59,7 +59,11 @@ final class ReinitCommand implements Runnable {
     choice.confirm(chosen, Optional.empty());
     MemberRequests requests = new MemberRequests(session, ACTION);
     List<Member> begun = new ArrayList<>();
+    Map<NodeName, String> oldStarts = new HashMap<>();
     for (Member member : chosen) {
+      if (wait) {
+        startOf(cluster, member).ifPresent(at -> oldStarts.put(member.name(), at));
+      }
       Optional<Outcome> answer = request(cluster, requests, member, force);
       if (answer.filter(this::isInTheWay).isPresent()
           && session.questions().confirm("Do you want to cancel it and reinitialize anyway?")) {
@@ -68,7 +72,7 @@ final class ReinitCommand implements Runnable {
       answer.filter(Outcome::isDone).ifPresent(yes -> begun.add(member));
     }
     if (wait && !begun.isEmpty()) {
-      await(cluster, begun);
+      await(cluster, begun, oldStarts);
     }
     requests.finish();
   }
@@ -86,20 +90,18 @@ final class ReinitCommand implements Runnable {
     return !force && answer.cause() == Cause.BUSY;
   }
 
-  private void await(Cluster cluster, List<Member> begun) {
+  private void await(Cluster cluster, List<Member> begun, Map<NodeName, String> oldStarts) {
     session.terminal().line("Waiting for reinitialize to complete on: " + names(begun));
     List<Member> left = new ArrayList<>(begun);
     List<Member> dropped = new ArrayList<>();
-    Map<NodeName, String> oldStarts = new HashMap<>();
+
     while (!left.isEmpty()) {
       session.terminal().pause(LOOK_EVERY);
       for (Member member : List.copyOf(left)) {
         MemberStatus status = status(cluster, member).orElse(null);
-        if (status == null || status.state() == RunState.CREATING_REPLICA) {
-          continue;
-        }
-        if (status.signals().has(Signal.DISCARDING)) {
-          status.startedAt().ifPresent(at -> oldStarts.put(member.name(), at));
+        if (status == null
+            || status.state() == RunState.CREATING_REPLICA
+            || status.signals().has(Signal.DISCARDING)) {
           continue;
         }
         left.remove(member);
@@ -120,6 +122,15 @@ final class ReinitCommand implements Runnable {
           "reinitialize was cancelled on "
               + names(dropped)
               + ", by a request or a promotion; repeat it while the member is a replica");
+    }
+  }
+
+  /** A silent member is reported when it gets its order. */
+  private static Optional<String> startOf(Cluster cluster, Member member) {
+    try {
+      return cluster.client().status(member).startedAt();
+    } catch (ClusterException silent) {
+      return Optional.empty();
     }
   }
 

@@ -157,6 +157,7 @@ class PromptsTest {
     batman
         .api(1)
         .answers("POST /reinitialize", 200, "reinitialize started")
+        .answers("GET /patroni", 200, "{\"state\": \"running\"}")
         .answers("GET /patroni", 200, "{\"state\": \"running\", \"tags\": {\"discarding\": true}}")
         .answers("GET /patroni", 200, "{\"state\": \"creating replica\"}")
         .answers("GET /patroni", 200, "{\"state\": \"running\"}");
@@ -172,6 +173,7 @@ class PromptsTest {
             """);
     assertThat(batman.api(1).requests())
         .containsExactly(
+            "GET /patroni",
             "POST /reinitialize {\"force\":true,\"from_leader\":true}",
             "GET /patroni",
             "GET /patroni",
