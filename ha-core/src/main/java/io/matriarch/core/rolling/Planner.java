@@ -405,7 +405,9 @@ public final class Planner {
   /** A wait, while the synchronous set lacks a replica that it could have. */
   private Optional<Step> unsettled() {
     int possible = replicas(server -> server.ready() && mayConfirm(server)).size();
-    int listed = replicas(server -> server.ready() && server.synchronous()).size();
+    // A listed replica that may no longer confirm is about to be unlisted.
+    int listed =
+        replicas(server -> server.ready() && server.synchronous() && mayConfirm(server)).size();
     int wanted = sync.mode() == Mode.OFF ? 0 : Math.min(sync.standbys(), possible);
     return listed < wanted ? Optional.of(new Step.Wait("a synchronous standby")) : Optional.empty();
   }
