@@ -51,7 +51,8 @@ public final class Candidacy {
         objections.add(
             "I may lack acknowledged commits: "
                 + peer.name()
-                + " may have another timeline with the number of the one that I fetched");
+                + " has a timeline with the number of the one that I fetched"
+                + whyNotFetched(s, peer));
       } else if (readsItsWal(s, peer)) {
         objections.add(peer.name() + " does not know yet how far it is");
       }
@@ -131,7 +132,10 @@ public final class Candidacy {
    */
   static boolean mayHaveTheTwin(Situation s, PeerStatus peer) {
     return !Fetching.succeeded(s, peer)
-        && s.state().sync().fetched().values().stream().anyMatch(last -> last.reached(own(s)))
+        && s.state().sync().fetched().values().stream()
+            .anyMatch(
+                last ->
+                    last.outcome() == Divergence.IN_LINE && last.upTo().epoch() == own(s).epoch())
         && ranked(s, peer).filter(copy -> s.copy().orElseThrow().mayBeTwinOf(copy)).isPresent()
         && ((SyncMembers.heedsEverybody(s) && !SyncMembers.passedOver(s, s.self()))
             || restsOnRestartedVoter(s));

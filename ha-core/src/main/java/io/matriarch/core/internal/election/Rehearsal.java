@@ -225,6 +225,10 @@ public final class Rehearsal {
     List<Position> ahead =
         members.stream()
             .filter(peer -> !peer.primary() && Candidacy.tellsItsCopy(peer))
+            .filter(
+                peer ->
+                    !peer.signals().has(Signal.TWIN_TIMELINE)
+                        || peer.position().filter(end -> end.epoch() == own.epoch()).isEmpty())
             .flatMap(peer -> peer.position().stream())
             .filter(end -> end.compareTo(own) > 0)
             .sorted()

@@ -55,18 +55,18 @@ class RehearsalTest {
     assertThat(Rehearsal.of(view, ClusterConfig.DEFAULT, List.of(lagging, source)).winners())
         .containsExactly(lagging.name());
 
-    PeerStatus twin =
-        new PeerStatus(
-            lagging.name(),
-            true,
-            false,
-            lagging.position(),
-            lagging.signals().with(Signal.TWIN_TIMELINE).addTo(lagging.tags()),
-            false,
-            Optional.of(false));
-    assertThat(Rehearsal.of(view, ClusterConfig.DEFAULT, List.of(twin, source)).winners())
+    assertThat(Rehearsal.of(view, ClusterConfig.DEFAULT, List.of(twin(lagging), source)).winners())
         .as("a twin timeline cannot be continued")
         .isEmpty();
+    assertThat(Rehearsal.of(view, ClusterConfig.DEFAULT, List.of(lagging, twin(source))).winners())
+        .as("a twin timeline continues no other")
+        .isEmpty();
+  }
+
+  private static PeerStatus twin(PeerStatus peer) {
+    Tags tags = peer.signals().with(Signal.TWIN_TIMELINE).addTo(peer.tags());
+    return new PeerStatus(
+        peer.name(), true, false, peer.position(), tags, false, Optional.of(false));
   }
 
   private static List<NodeName> winners(String copyOfB) {
