@@ -432,7 +432,14 @@ final class Holder {
     return !writing
         && s.lease().isPresent()
         && s.view().filter(view -> !view.sentAt().isBefore(viewAfter)).isPresent()
-        && s.reached(writeAt);
+        && (s.reached(writeAt) || (listsVoters(s) && s.reached(viewAfter.plus(times.margin()))));
+  }
+
+  /**
+   * The status calls fast failover in force by this document, so a failed write is repeated soon.
+   */
+  private static boolean listsVoters(Situation s) {
+    return PeerLeases.document(s).filter(document -> !document.voters().isEmpty()).isPresent();
   }
 
   private boolean hasSameTerm(Situation s) {
