@@ -164,7 +164,9 @@ public final class Candidacy {
     boolean ranked = ranked(s, peer).isPresent();
     boolean elsewhere =
         Fetching.result(s, peer).filter(last -> last.outcome() == Divergence.DIVERGED).isPresent();
-    if (ranked && elsewhere && (!outranksMe(s, peer) || hasBegunAnew(s, peer))) {
+    if (ranked
+        && elsewhere
+        && (!outranksMe(s, peer) || hasBegunAnew(s, peer) || wasPromotedWithout(s, peer))) {
       return false;
     }
     return SyncMembers.heedsEverybody(s)
@@ -176,6 +178,16 @@ public final class Candidacy {
     return s.copy()
         .orElseThrow()
         .hasGivenUp(ranked(s, peer).orElseThrow(), s.epoch().orElseThrow());
+  }
+
+  /**
+   * This copy won the last election and was promoted, but fell before it wrote its opening. That
+   * election has shown that nobody was told of the member's further WAL.
+   */
+  private static boolean wasPromotedWithout(Situation s, PeerStatus peer) {
+    return RequiredPosition.wasElectedSince(s, s.epoch().orElseThrow())
+        && SyncMembers.wasLastPrimary(s)
+        && s.copy().orElseThrow().hasLeftTimelineOf(ranked(s, peer).orElseThrow());
   }
 
   /** A voter that was restored has forgotten what it had confirmed. */

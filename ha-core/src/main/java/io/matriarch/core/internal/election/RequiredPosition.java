@@ -87,7 +87,7 @@ public final class RequiredPosition {
   }
 
   /** The document still has an earlier leader's opening, whose commits a failover may give up. */
-  private static boolean wasElectedSince(Situation s, Sync sync) {
+  static boolean wasElectedSince(Situation s, Sync sync) {
     return !sync.epoch().orElseThrow().open()
         && sync.leader().equalsIgnoreCase(s.self().value())
         && Copy.names(sync, s.self(), s.epochs());

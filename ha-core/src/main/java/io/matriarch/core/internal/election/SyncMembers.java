@@ -319,7 +319,7 @@ public final class SyncMembers {
         && s.leaderlessFor(LISTED_FIRST);
   }
 
-  private static boolean wasLastPrimary(Situation s) {
+  static boolean wasLastPrimary(Situation s) {
     long written = continuity(s).writtenTimeline();
     return written > 0
         && written >= s.clusterTimeline()
