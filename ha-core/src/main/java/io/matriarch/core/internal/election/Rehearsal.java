@@ -42,6 +42,7 @@ import java.util.TreeSet;
  * knowledge is put together from its answer, and judged by the code of the real election.
  */
 public final class Rehearsal {
+  private static final String LAST_PRIMARY = "last_primary";
   private static final StoreTraits ANY_STORE =
       new StoreTraits("any", StoreTraits.ExpirySide.SERVER, Duration.ofHours(1));
 
@@ -183,7 +184,8 @@ public final class Rehearsal {
     }
     boolean intact = !self.signals().has(Signal.RESTARTED);
     Continuity continuity =
-        new Continuity(intact, 0, false, view.sync(), Optional.empty(), Optional.empty());
+        new Continuity(
+            intact, writtenTimeline(self), false, view.sync(), Optional.empty(), Optional.empty());
     return new Situation(
         empty
             .with()
@@ -197,6 +199,21 @@ public final class Rehearsal {
             .sync(empty.sync().heardOf(seenEpoch()).withContinuity(continuity).withFetched(fetched))
             .build(),
         now);
+  }
+
+  /** A member's {@link Signal#EPOCHS}. Only its agent knows whether it was the last primary. */
+  public static Map<String, Object> told(Situation s, Copy own) {
+    Map<String, Object> fields = own.tag();
+    if (s.running(Role.REPLICA) && SyncMembers.wasLastPrimary(s)) {
+      fields.put(LAST_PRIMARY, true);
+    }
+    return fields;
+  }
+
+  private static long writtenTimeline(PeerStatus member) {
+    return member.signals().object(Signal.EPOCHS).containsKey(LAST_PRIMARY)
+        ? member.position().map(Position::epoch).orElse(0L)
+        : 0;
   }
 
   /** By the records alone: an answer may tell of a document that was written after the read. */

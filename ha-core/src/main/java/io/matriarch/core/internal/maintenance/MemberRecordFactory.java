@@ -5,6 +5,7 @@ import io.matriarch.core.config.Json;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.election.Copy;
 import io.matriarch.core.internal.election.PromotionCause;
+import io.matriarch.core.internal.election.Rehearsal;
 import io.matriarch.core.internal.election.RequiredPosition;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
@@ -126,7 +127,7 @@ public final class MemberRecordFactory {
     return (copyDue ? published(state).with(Signal.DISCARDING) : published(state))
         .with(Signal.VOTING, voting)
         .with(Signal.DETACHED, voting && TakeOverVotes.detached(s))
-        .with(Signal.EPOCHS, copy.map(Copy::tag).orElse(null))
+        .with(Signal.EPOCHS, copy.map(it -> Rehearsal.told(s, it)).orElse(null))
         .with(Signal.STREAMS_FROM_PRIMARY, UnledPrimary.feedsThisNode(s))
         .with(Signal.RESTARTED, restarted)
         .with(Signal.ABANDONED_TIMELINE, abandoned)
