@@ -405,9 +405,14 @@ public final class Planner {
   /** A wait, while the synchronous set lacks a replica that it could have. */
   private Optional<Step> unsettled() {
     int possible = replicas(server -> server.ready() && mayConfirm(server)).size();
-    // A listed replica that may no longer confirm is about to be unlisted.
+    // A listed replica whose source is back is about to cascade, and to be unlisted.
     int listed =
-        replicas(server -> server.ready() && server.synchronous() && mayConfirm(server)).size();
+        replicas(
+                server ->
+                    server.ready()
+                        && server.synchronous()
+                        && source(server).filter(Server::running).isEmpty())
+            .size();
     int wanted = sync.mode() == Mode.OFF ? 0 : Math.min(sync.standbys(), possible);
     return listed < wanted ? Optional.of(new Step.Wait("a synchronous standby")) : Optional.empty();
   }
@@ -520,13 +525,17 @@ public final class Planner {
   }
 
   private boolean cascades(Server replica) {
+    return source(replica)
+        .filter(source -> source.running() || source.state() == RunState.UNKNOWN)
+        .isPresent();
+  }
+
+  private Optional<Server> source(Server replica) {
     return replica
         .tags()
         .replicatefrom()
         .flatMap(cluster::server)
-        .filter(
-            source -> !source.leader() && (source.running() || source.state() == RunState.UNKNOWN))
-        .isPresent();
+        .filter(source -> !source.leader());
   }
 
   private boolean isStandby() {

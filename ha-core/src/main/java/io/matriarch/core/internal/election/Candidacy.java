@@ -187,6 +187,12 @@ public final class Candidacy {
   private static boolean wasPromotedWithout(Situation s, PeerStatus peer) {
     return RequiredPosition.wasElectedSince(s, s.epoch().orElseThrow())
         && SyncMembers.wasLastPrimary(s)
+        // Without this agent's claim, the promotion may have been by hand, on a restored disk.
+        && s.state()
+            .leadership()
+            .promotion()
+            .filter(claim -> claim.timeline() + 1 == own(s).epoch())
+            .isPresent()
         && s.copy().orElseThrow().hasLeftTimelineOf(ranked(s, peer).orElseThrow());
   }
 

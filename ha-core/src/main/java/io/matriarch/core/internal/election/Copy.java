@@ -174,9 +174,9 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
         && other.rank.epoch() < sync.number();
   }
 
-  /** Both contain the same opening, and this one has branched off since. */
+  /** Both contain the same opening, and only this one has branched off since. */
   boolean hasLeftTimelineOf(Copy other) {
-    return hasTail() && rank.epoch() == other.rank.epoch();
+    return hasTail() && !other.hasTail() && rank.epoch() == other.rank.epoch();
   }
 
   /** Both tails follow the same opening and have one timeline number. */

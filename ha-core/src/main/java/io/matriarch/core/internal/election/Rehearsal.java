@@ -210,10 +210,15 @@ public final class Rehearsal {
     return fields;
   }
 
-  private static long writtenTimeline(PeerStatus member) {
-    return member.signals().object(Signal.EPOCHS).containsKey(LAST_PRIMARY)
-        ? member.position().map(Position::epoch).orElse(0L)
-        : 0;
+  /** A member on a later timeline shows a newer leader, which the store may have forgotten. */
+  private long writtenTimeline(PeerStatus member) {
+    long own = member.position().map(Position::epoch).orElse(0L);
+    boolean newest =
+        members.stream()
+            .filter(Candidacy::tellsItsCopy)
+            .flatMap(peer -> peer.position().stream())
+            .allMatch(end -> end.epoch() <= own);
+    return newest && member.signals().object(Signal.EPOCHS).containsKey(LAST_PRIMARY) ? own : 0;
   }
 
   /** By the records alone: an answer may tell of a document that was written after the read. */
