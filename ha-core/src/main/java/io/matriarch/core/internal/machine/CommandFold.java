@@ -105,7 +105,9 @@ final class CommandFold {
             || draft.lease instanceof LeaseState.Claiming
             || draft.lease instanceof LeaseState.Doubtful;
     boolean becoming = draft.tasks.running().filter(task -> task.spec().makesPrimary()).isPresent();
-    return leaseOpen || becoming || ResourceFacts.mayBeWritable(draft.freeze());
+    // A suspended primary of an earlier process resumes only when this one adopts its lock.
+    boolean resuming = draft.suspension.bound();
+    return leaseOpen || becoming || resuming || ResourceFacts.mayBeWritable(draft.freeze());
   }
 
   /** The store can be read, and somebody else leads by it. */
