@@ -146,7 +146,7 @@ public final class Planner {
           : restart(next, false);
     }
     if (!due.test(leader)) {
-      return unsettled().orElseGet(Step.Done::new);
+      return unsettled().or(() -> lostCandidate(leader, run)).orElseGet(Step.Done::new);
     }
     List<Server> lower = replicas(server -> server.raisesLimit() && leader.raisesLimit());
     if (!lower.isEmpty()) {
@@ -171,6 +171,14 @@ public final class Planner {
     return run.request().members().stream()
         .sorted()
         .filter(name -> cluster.server(name).isEmpty())
+        .findFirst()
+        .map(name -> new Step.Wait(name + " to come back"));
+  }
+
+  /** A member has vanished since its restart, and no other could take over. */
+  private Optional<Step> lostCandidate(Server leader, Run run) {
+    return run.restarted().stream()
+        .filter(name -> cluster.server(name).isEmpty() && candidates(leader).isEmpty())
         .findFirst()
         .map(name -> new Step.Wait(name + " to come back"));
   }
