@@ -198,7 +198,8 @@ final class ConditionTimers {
 
   /** A replica's report does not show whether it is being promoted. */
   private static boolean tells(ResourceReport report) {
-    return report.role() != Role.REPLICA || report.running() == RunPhase.STOPPED;
+    return !WatchdogManager.isBlind(report)
+        && (report.role() != Role.REPLICA || report.running() == RunPhase.STOPPED);
   }
 
   /** Until the cluster exists, or somebody else may have taken the right over. */

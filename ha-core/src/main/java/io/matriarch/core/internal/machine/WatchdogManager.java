@@ -8,6 +8,7 @@ import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.internal.state.WatchdogState;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.resource.ResourceReport;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -41,9 +42,18 @@ final class WatchdogManager {
 
   /** An earlier process may have told it something, and nobody knows yet what runs here. */
   private static boolean unseen(Draft draft) {
-    return draft.resource.report().isEmpty()
+    return draft
+            .resource
+            .report()
+            .filter(it -> !(draft.watchdog.inherited() && isBlind(it)))
+            .isEmpty()
         && GuardPlan.right(draft).isEmpty()
         && !draft.config.paused();
+  }
+
+  /** A server of an earlier process cannot be found while its data is out of reach. */
+  static boolean isBlind(ResourceReport report) {
+    return report.data() == ResourceReport.DataState.INACCESSIBLE && !report.running().alive();
   }
 
   /** Whoever has no right to be writable may shorten what was said before, never lengthen it. */
