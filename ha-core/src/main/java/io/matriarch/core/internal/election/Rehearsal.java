@@ -239,7 +239,7 @@ public final class Rehearsal {
       return own;
     }
     boolean beforeFork =
-        RequiredPosition.fork(view, own).filter(lsn -> lsn >= own.offset()).isPresent();
+        StoredHistory.fork(view, own).filter(lsn -> lsn >= own.offset()).isPresent();
     long latest =
         beforeFork
             ? HistoryCodec.clusterTimeline(view.history().map(Versioned::value))
@@ -269,7 +269,7 @@ public final class Rehearsal {
     }
     return self.position()
             .filter(own -> own.epoch() < end.epoch())
-            .flatMap(own -> RequiredPosition.fork(view, own).filter(lsn -> lsn < own.offset()))
+            .flatMap(own -> StoredHistory.fork(view, own).filter(lsn -> lsn < own.offset()))
             .isPresent()
         ? Divergence.DIVERGED
         : Divergence.IN_LINE;

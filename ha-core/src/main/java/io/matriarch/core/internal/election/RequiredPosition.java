@@ -1,15 +1,12 @@
 package io.matriarch.core.internal.election;
 
-import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Epochs.Opening;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
-import io.matriarch.core.model.Versioned;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -79,7 +76,7 @@ public final class RequiredPosition {
         .filter(left -> left.offset() < Math.min(end.offset(), opened))
         .filter(
             left -> {
-              long fork = fork(s.view().orElseThrow(), left).orElse(unwritten);
+              long fork = StoredHistory.fork(s.view().orElseThrow(), left).orElse(unwritten);
               // The store may still have a twin's fork, unless the opening agrees with it.
               return left.offset() < fork && (left.epoch() == end.epoch() || fork == opened);
             })
@@ -91,21 +88,6 @@ public final class RequiredPosition {
     return !sync.epoch().orElseThrow().open()
         && sync.leader().equalsIgnoreCase(s.self().value())
         && Copy.names(sync, s.self(), s.epochs());
-  }
-
-  /** Where the store's history leaves this timeline. */
-  static Optional<Long> fork(ClusterView view, Position own) {
-    for (Object line :
-        view.history().map(Versioned::value).flatMap(Json::array).orElse(List.of())) {
-      if (line instanceof List<?> fork
-          && fork.size() > 1
-          && fork.get(0) instanceof Number timeline
-          && timeline.longValue() == own.epoch()
-          && fork.get(1) instanceof Number lsn) {
-        return Optional.of(lsn.longValue());
-      }
-    }
-    return Optional.empty();
   }
 
   /** Confirmed commits are what counts, however much more the leader had written. */

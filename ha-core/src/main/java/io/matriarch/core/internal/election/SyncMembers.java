@@ -323,6 +323,7 @@ public final class SyncMembers {
     long written = continuity(s).writtenTimeline();
     return written > 0
         && written >= s.clusterTimeline()
+        && (s.sync().isPresent() || !StoredHistory.anotherBegan(s, written))
         && s.position().filter(own -> own.epoch() == written).isPresent();
   }
 

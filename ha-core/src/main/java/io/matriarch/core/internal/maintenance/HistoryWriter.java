@@ -1,6 +1,7 @@
 package io.matriarch.core.internal.maintenance;
 
 import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.StoredHistory;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
@@ -24,11 +25,16 @@ public final class HistoryWriter implements WritePlanner {
       return Optional.empty();
     }
     long timeline = primary.flatMap(ResourceReport::position).map(Position::epoch).orElse(0L);
-    if (timeline == s.state().store().documents().historyTold()) {
+    boolean twin =
+        s.state().leadership().promotion().filter(own -> own.timeline() < timeline).isPresent()
+            && StoredHistory.anotherBegan(s, timeline);
+    if (!twin && timeline == s.state().store().documents().historyTold()) {
       return Optional.empty();
     }
     return HistoryCodec.next(
-            view.get().history().map(Versioned::value),
+            twin
+                ? view.map(StoredHistory::withoutLastLine)
+                : view.get().history().map(Versioned::value),
             timeline,
             primary.get().history().stream().map(entry -> marked(entry, s)).toList(),
             s.self(),

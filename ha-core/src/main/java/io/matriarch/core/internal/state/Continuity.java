@@ -11,7 +11,7 @@ import java.util.Optional;
  *
  * @param intact the copy has not been out of sight since it was listed, or since it caught up
  * @param writtenTimeline the copy was a primary's on this timeline and has followed nobody since;
- *     else 0
+ *     else 0, or {@link #REPLACED}
  * @param asynchronous the mode was off, and no document has been written since
  * @param document the document as it was last seen
  * @param wentBackAt when that one turned out older than the one seen before it
@@ -24,6 +24,9 @@ public record Continuity(
     Optional<Versioned> document,
     Optional<MonoTime> wentBackAt,
     Optional<Versioned> electedUnder) {
+  /** A successor was seen since the server last ran, although its files may still say primary. */
+  public static final long REPLACED = -1;
+
   static final Continuity NONE =
       new Continuity(false, 0, false, Optional.empty(), Optional.empty(), Optional.empty());
 }

@@ -1,0 +1,54 @@
+package io.matriarch.core.internal.election;
+
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.Position;
+import io.matriarch.core.model.Versioned;
+import java.util.List;
+import java.util.Optional;
+
+/** Tells two timelines with one number apart, by the fork and the name in the store's history. */
+public final class StoredHistory {
+  private static final int NEW_LEADER = 4;
+
+  private StoredHistory() {}
+
+  /** Where the history leaves this timeline. */
+  static Optional<Long> fork(ClusterView view, Position own) {
+    for (Object line : lines(view)) {
+      if (line instanceof List<?> fork
+          && fork.size() > 1
+          && fork.get(0) instanceof Number timeline
+          && timeline.longValue() == own.epoch()
+          && fork.get(1) instanceof Number lsn) {
+        return Optional.of(lsn.longValue());
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** The history ends with another member's promotion to this timeline. */
+  public static boolean anotherBegan(Situation s, long timeline) {
+    String text = s.view().flatMap(ClusterView::history).map(Versioned::value).orElse("");
+    // A leader asks in every step, so its own document is not parsed.
+    if (timeline != s.clusterTimeline() || text.endsWith("\"" + s.self() + "\"]]")) {
+      return false;
+    }
+    List<Object> lines = Json.array(text).orElse(List.of());
+    return !lines.isEmpty()
+        && lines.get(lines.size() - 1) instanceof List<?> last
+        && last.size() > NEW_LEADER
+        && last.get(NEW_LEADER) instanceof String name
+        && !name.equalsIgnoreCase(s.self().value());
+  }
+
+  /** The document without its last line, which it must have. */
+  public static String withoutLastLine(ClusterView view) {
+    List<Object> lines = lines(view);
+    return Json.compact(lines.subList(0, lines.size() - 1));
+  }
+
+  private static List<Object> lines(ClusterView view) {
+    return view.history().map(Versioned::value).flatMap(Json::array).orElse(List.of());
+  }
+}
