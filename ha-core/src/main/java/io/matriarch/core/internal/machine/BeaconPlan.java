@@ -145,8 +145,13 @@ final class BeaconPlan {
 
   /** A synchronous candidate needs only what was acknowledged, and proves that by itself. */
   private static boolean isPlanned(Draft draft) {
+    // A stop stays a planned one after the wait for its candidate was given up.
     boolean handingOver =
-        draft.switchover.returning().filter(Returning::handingOver).isPresent()
+        draft
+                .switchover
+                .returning()
+                .filter(stop -> stop.handingOver() || stop.end().isPresent())
+                .isPresent()
             || draft
                 .tasks
                 .running()
