@@ -145,8 +145,12 @@ public final class Planner {
           ? new Step.Wait(next.name() + " to replay the restart of the primary")
           : restart(next, false);
     }
+    Optional<Step> lost = lostCandidate(leader, run);
+    if (lost.isPresent()) {
+      return lost.get();
+    }
     if (!due.test(leader)) {
-      return unsettled().or(() -> lostCandidate(leader, run)).orElseGet(Step.Done::new);
+      return unsettled().orElseGet(Step.Done::new);
     }
     List<Server> lower = replicas(server -> server.raisesLimit() && leader.raisesLimit());
     if (!lower.isEmpty()) {

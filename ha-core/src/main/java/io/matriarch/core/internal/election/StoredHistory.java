@@ -42,6 +42,16 @@ public final class StoredHistory {
         && !name.equalsIgnoreCase(s.self().value());
   }
 
+  /** The own copy began this timeline at another LSN than the history says. */
+  public static boolean forksElsewhere(Situation s, long timeline) {
+    Optional<Long> stored = fork(s.view().orElseThrow(), new Position(timeline - 1, 0));
+    return s.report().orElseThrow().history().stream()
+        .anyMatch(
+            own ->
+                own.epoch() == timeline - 1
+                    && stored.filter(lsn -> lsn != own.offset()).isPresent());
+  }
+
   /** The document without its last line, which it must have. */
   public static String withoutLastLine(ClusterView view) {
     List<Object> lines = lines(view);

@@ -46,7 +46,7 @@ public final class Witness {
     return new Continuity(
         copyInSight(s) && storeInSight && (before.intact() || caughtUp),
         (wentBackAt.isEmpty() || s.epoch().isPresent()) && SyncMembers.replaced(s)
-            ? (s.epoch().isPresent() && !runs(s) ? Continuity.REPLACED : 0)
+            ? (s.epoch().isPresent() && !hasMovedOn(s) ? Continuity.REPLACED : 0)
             : writtenTimeline(s, before.writtenTimeline()),
         s.view().isPresent()
             && (s.state().config().synchronous().mode() == Mode.OFF || before.asynchronous())
@@ -113,12 +113,12 @@ public final class Witness {
         : s.position().orElseThrow().offset() >= s.view().orElseThrow().status().position();
   }
 
-  private static boolean runs(Situation s) {
-    return s.running(Role.PRIMARY) || s.running(Role.REPLICA);
+  private static boolean hasMovedOn(Situation s) {
+    return s.running(Role.REPLICA) || (s.running(Role.PRIMARY) && s.lease().isPresent());
   }
 
   private static long writtenTimeline(Situation s, long before) {
-    if (before == Continuity.REPLACED && !runs(s)) {
+    if (before == Continuity.REPLACED && !hasMovedOn(s)) {
       return before;
     }
     if (s.source().isPresent() || s.running(Role.REPLICA) && s.clusterTimeline() > before) {

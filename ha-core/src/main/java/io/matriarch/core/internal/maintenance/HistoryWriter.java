@@ -26,8 +26,13 @@ public final class HistoryWriter implements WritePlanner {
     }
     long timeline = primary.flatMap(ResourceReport::position).map(Position::epoch).orElse(0L);
     boolean twin =
-        s.state().leadership().promotion().filter(own -> own.timeline() < timeline).isPresent()
-            && StoredHistory.anotherBegan(s, timeline);
+        StoredHistory.anotherBegan(s, timeline)
+            && (s.state()
+                    .leadership()
+                    .promotion()
+                    .filter(own -> own.timeline() < timeline)
+                    .isPresent()
+                || StoredHistory.forksElsewhere(s, timeline));
     if (!twin && timeline == s.state().store().documents().historyTold()) {
       return Optional.empty();
     }

@@ -24,7 +24,7 @@ public record Continuity(
     Optional<Versioned> document,
     Optional<MonoTime> wentBackAt,
     Optional<Versioned> electedUnder) {
-  /** A successor was seen since the server last ran, although its files may still say primary. */
+  /** A successor was seen, although the copy's files may still say primary. */
   public static final long REPLACED = -1;
 
   static final Continuity NONE =
