@@ -46,6 +46,15 @@ class PlannerTest {
   }
 
   @Test
+  void theLeaderDoesNotRestartInPlaceBecauseItsRestartedReplicaHasVanished() {
+    Model model = new Model(2, "{}");
+    Run run = Run.of("id", ALL).back(model.snapshot().replicas().get(0));
+    model.nodes.remove(model.node("n2"));
+    assertThat(Planner.next(model.snapshot(), run, Set.of()))
+        .isEqualTo(new Step.Wait("n2 to come back"));
+  }
+
+  @Test
   void everyRunEndsWithTheNewValuesAndHarmsNothingOnItsWay() {
     int done = 0;
     for (int seed = 0; seed < 2000; seed++) {
