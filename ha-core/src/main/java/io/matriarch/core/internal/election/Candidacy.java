@@ -169,9 +169,19 @@ public final class Candidacy {
         && (!outranksMe(s, peer) || hasBegunAnew(s, peer) || wasPromotedWithout(s, peer))) {
       return false;
     }
+    if (!elsewhere && lacksOnlyItsNote(s, peer)) {
+      return false;
+    }
     return SyncMembers.heedsEverybody(s)
         || (!ranked && theirs(peer, own(s)).epoch() > own(s).epoch())
         || restsOnRestartedVoter(s);
+  }
+
+  /** This new copy was listed before it had noted any opening, and ends where the member's does. */
+  private static boolean lacksOnlyItsNote(Situation s, PeerStatus peer) {
+    return s.epochs().joined().isEmpty()
+        && !SyncMembers.passedOver(s, s.self())
+        && peer.position().equals(s.position());
   }
 
   private static boolean hasBegunAnew(Situation s, PeerStatus peer) {
