@@ -3,6 +3,9 @@ package io.matriarch.testkit.sim.check;
 import io.matriarch.core.api.FastFailover;
 import io.matriarch.core.api.Succession;
 import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.internal.event.Event;
+import io.matriarch.core.internal.event.SuspensionEvent;
+import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.model.Term;
 import io.matriarch.testkit.sim.fault.Fault;
@@ -52,6 +55,9 @@ public final class InForceChecker implements Checker {
   private final SimNetwork network;
   private final boolean slowMessages;
 
+  /** The leader ended its peer lease in this second, before any fault began. */
+  private boolean givenUp;
+
   private long changes;
   private int calmSeconds;
   private int inForceSeconds;
@@ -81,6 +87,15 @@ public final class InForceChecker implements Checker {
   }
 
   @Override
+  public void stepped(SimNode node, Event event, Step step) {
+    if (event instanceof SuspensionEvent told
+        && unrest.changes() == changes
+        && leader.equals(Optional.of(node))) {
+      givenUp |= !told.suspension().bound();
+    }
+  }
+
+  @Override
   public void losingSite(String site) {
     Succession.Loss said =
         inForceSeconds > 0
@@ -93,6 +108,10 @@ public final class InForceChecker implements Checker {
   public void secondPassed() {
     long changed = unrest.changes() - changes;
     changes += changed;
+    if (givenUp && !FastFailover.of(Optional.of(facts.view()), config).inForce()) {
+      inForceSeconds = 0;
+    }
+    givenUp = false;
     boolean ready =
         !slowMessages
             && inForceSeconds >= IN_FORCE_SECONDS
