@@ -285,10 +285,15 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
     return s.state().sync().openedAt().filter(since -> !s.reached(since.plus(time))).isPresent();
   }
 
-  /** A member that is on the new timeline before it streams has it from another promotion. */
+  /**
+   * A member that is on the new timeline before it streams has it from another promotion. Its
+   * record can tell of the stream before this node's server has.
+   */
   private static boolean mayFollow(Situation s, MemberRecord member) {
     long own = s.position().map(Position::epoch).orElse(0L);
-    return !s.state().sync().promoted() || member.timeline().orElse(0) < own;
+    return !s.state().sync().promoted()
+        || member.timeline().orElse(0) < own
+        || member.replicationState().equals(Optional.of("streaming"));
   }
 
   /** It runs as a replica, and did not leave the last question unanswered. */
