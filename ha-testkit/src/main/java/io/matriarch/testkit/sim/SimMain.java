@@ -12,6 +12,7 @@ import io.matriarch.testkit.sim.run.TracedRun;
 import io.matriarch.testkit.sim.shrink.CaseFile;
 import io.matriarch.testkit.sim.shrink.CaseKeeper;
 import java.io.IOException;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -95,20 +96,34 @@ public final class SimMain {
   }
 
   private static int replay(Path file) throws IOException {
-    Replay replay = Replay.of(Files.readAllLines(file), HaMachine.standard());
+    Replay replay =
+        Replay.of(
+            text(file, "what matriarchctl recording has saved").lines().toList(),
+            HaMachine.standard());
     System.out.println(replay.text());
     return replay.difference().isPresent() ? 1 : 0;
   }
 
   private static int runCase(Path file, SimOptions options) throws IOException {
     TracedRun run =
-        CaseFile.read(file.toString(), Files.readString(file)).run(HaMachine.standard());
+        CaseFile.read(file.toString(), text(file, "a .case file")).run(HaMachine.standard());
     System.out.print(Report.trace(run, options.lines(SOME_LINES)));
     System.out.println(
         run.violation()
             .map(found -> "FAILED " + file + ": " + found)
-            .orElse(file + ": nothing is wrong"));
+            .orElse(file + ": " + Report.passed(run)));
     return run.violation().isPresent() ? 1 : 0;
+  }
+
+  static String text(Path file, String wanted) throws IOException {
+    if (Files.isDirectory(file)) {
+      throw new IOException(file + " is a folder; name " + wanted);
+    }
+    try {
+      return Files.readString(file);
+    } catch (CharacterCodingException e) {
+      throw new IOException(file + " is not text in UTF-8; name " + wanted, e);
+    }
   }
 
   private static int report(Path file, SimOptions options) throws IOException {

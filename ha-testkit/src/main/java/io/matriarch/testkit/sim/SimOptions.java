@@ -67,6 +67,11 @@ final class SimOptions {
   }
 
   private void seeds(long first, long end) {
+    if (end <= first) {
+      throw new IllegalArgumentException(
+          "--seeds %d:%d has no seed: TO is not included, so make it greater than FROM"
+              .formatted(first, end));
+    }
     firstSeed = first;
     endSeed = end;
   }

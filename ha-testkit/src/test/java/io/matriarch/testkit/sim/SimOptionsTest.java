@@ -47,6 +47,12 @@ class SimOptionsTest {
     assertThatThrownBy(() -> parse("--seed")).hasMessageContaining("needs a value");
   }
 
+  @Test
+  void aRangeWithoutASeedIsRefused() {
+    assertThatThrownBy(() -> parse("--seeds", "9:3")).hasMessageContaining("9:3 has no seed");
+    assertThatThrownBy(() -> parse("--seeds", "5:5")).hasMessageContaining("5:5 has no seed");
+  }
+
   private static SimOptions parse(String... words) {
     return SimOptions.parse(words);
   }

@@ -1,6 +1,7 @@
 package io.matriarch.testkit.sim.run;
 
 import io.matriarch.testkit.sim.check.CheckCounts;
+import io.matriarch.testkit.sim.check.Exemption;
 import io.matriarch.testkit.sim.check.RowCoverage;
 import io.matriarch.testkit.sim.election.ElectionRun;
 import java.time.Duration;
@@ -118,6 +119,18 @@ public record Report(ClusterTotals clusters, ElectionTotals elections, Duration 
         + line("FAILED seed %d: %s", run.seed(), run.violation().orElseThrow())
         + line("  make-up: %s", run.swarm().summary())
         + line("  again:   ./verify --seed %d", run.seed());
+  }
+
+  /** The verdict on a run without a finding, with the exemptions that it used. */
+  public static String passed(TracedRun run) {
+    String used =
+        Stream.of(Exemption.values())
+            .filter(exemption -> run.counts().runsWith(exemption) > 0)
+            .map(Exemption::title)
+            .collect(Collectors.joining(", "));
+    return used.isEmpty()
+        ? "nothing is wrong"
+        : "no finding; exemptions used: " + used + " (see ha-testkit/spec/simulator.md)";
   }
 
   /** The end of a run's trace. */

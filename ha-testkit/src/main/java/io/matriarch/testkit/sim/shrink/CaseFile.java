@@ -21,6 +21,8 @@ public final class CaseFile {
    */
   public static KeptCase read(String name, String text) {
     CaseText read = CaseText.read(name, text);
-    return ElectionText.is(read) ? ElectionText.read(read) : ClusterText.read(read);
+    KeptCase kept = ElectionText.is(read) ? ElectionText.read(read) : ClusterText.read(read);
+    read.settings().refuseUnknown();
+    return kept;
   }
 }

@@ -12,6 +12,9 @@ import java.util.Optional;
  * is a note.
  */
 final class CaseText {
+  /** Each is named by a letter. */
+  static final int MOST_NODES = 26;
+
   private static final String LEADER = "leader";
   private static final int WHOEVER_LEADS = -1;
 
@@ -62,37 +65,45 @@ final class CaseText {
   /**
    * @param example of a kind, for complaints
    */
-  <F> List<F> faults(FaultReader<F> reader, Enum<?> example) {
-    return faults.stream().map(line -> fault(line, reader, example)).toList();
+  <F> List<F> faults(int nodes, FaultReader<F> reader, Enum<?> example) {
+    return faults.stream().map(line -> fault(line, nodes, reader, example)).toList();
   }
 
-  private <F> F fault(FaultLine line, FaultReader<F> reader, Enum<?> example) {
+  private <F> F fault(FaultLine line, int nodes, FaultReader<F> reader, Enum<?> example) {
     String[] words = line.words();
     try {
-      int node = node(words[5]);
+      int node = node(words[5], nodes);
       return reader.fault(
           time(words[1]),
           time(words[3]),
           words[4],
           node,
           words.length > 6 ? Optional.of(words[7]) : Optional.empty());
-    } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException e) {
+    } catch (IllegalArgumentException | ArithmeticException | ArrayIndexOutOfBoundsException e) {
       throw new IllegalArgumentException(
-          "%s:%d: '%s' is no fault; write: at 12.5s for 3s %s leader"
-              .formatted(file, line.number(), String.join(" ", words), example),
+          "%s:%d: '%s' is no fault; write: at 12.5s for 3s %s leader (or a node from a to %c)"
+              .formatted(file, line.number(), String.join(" ", words), example, 'a' + nodes - 1),
           e);
     }
   }
 
-  private static int node(String word) {
+  private static int node(String word, int nodes) {
     if (word.startsWith(LEADER + "+")) {
       return WHOEVER_LEADS - Integer.parseUnsignedInt(word.substring(LEADER.length() + 1));
     }
-    return word.equals(LEADER) ? WHOEVER_LEADS : word.charAt(0) - 'a';
+    if (word.equals(LEADER)) {
+      return WHOEVER_LEADS;
+    }
+    int node = word.charAt(0) - 'a';
+    if (word.length() > 1 || node < 0 || node >= nodes) {
+      throw new IllegalArgumentException("there is no node " + word);
+    }
+    return node;
   }
 
   static Duration time(String text) {
-    String seconds = text.endsWith("s") ? text.substring(0, text.length() - 1) : "";
+    String seconds =
+        text.endsWith("s") && !text.startsWith("-") ? text.substring(0, text.length() - 1) : "";
     return Duration.ofNanos(new BigDecimal(seconds).movePointRight(9).longValueExact());
   }
 

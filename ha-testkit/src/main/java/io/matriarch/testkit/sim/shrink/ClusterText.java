@@ -53,31 +53,33 @@ final class ClusterText {
 
   static SimCase read(CaseText text) {
     Settings settings = text.settings();
+    int nodes = settings.count("nodes", 1, CaseText.MOST_NODES);
     Swarm swarm =
         new Swarm(
-            settings.get("nodes", Integer::parseInt),
-            settings.get("store", StoreFlavour::valueOf),
-            settings.get("guarded", Boolean::parseBoolean),
-            settings.get("ttl", CaseText::time),
-            settings.get("loop_wait", CaseText::time),
-            settings.get("retry_timeout", CaseText::time),
-            settings.get("maximum_lag", Long::parseLong),
-            settings.get("check_timeline", Boolean::parseBoolean),
-            settings.get("failsafe_mode", Boolean::parseBoolean),
+            nodes,
+            settings.choice("store", StoreFlavour.class),
+            settings.flag("guarded"),
+            settings.period("ttl"),
+            settings.period("loop_wait"),
+            settings.period("retry_timeout"),
+            settings.number("maximum_lag"),
+            settings.flag("check_timeline"),
+            settings.flag("failsafe_mode"),
             settings.has("replication")
-                ? settings.get("replication", Replication::valueOf)
+                ? settings.choice("replication", Replication.class)
                 : Replication.ASYNC,
-            settings.get("rewinds", Boolean::parseBoolean),
-            settings.get("primary_start_timeout", CaseText::time),
-            settings.get("clock_drift", Double::parseDouble),
-            settings.get("slow_messages", Double::parseDouble),
-            settings.get("write_every", CaseText::time),
-            settings.get("largest_commit", Integer::parseInt),
+            settings.flag("rewinds"),
+            settings.time("primary_start_timeout"),
+            settings.share("clock_drift"),
+            settings.share("slow_messages"),
+            settings.period("write_every"),
+            settings.count("largest_commit", 64, Integer.MAX_VALUE),
             settings.has("fast_failover_scale")
-                ? settings.get("fast_failover_scale", Integer::parseInt)
+                ? settings.count("fast_failover_scale", 0, Integer.MAX_VALUE)
                 : 0,
-            settings.get("disturbed_for", CaseText::time),
+            settings.time("disturbed_for"),
             text.faults(
+                nodes,
                 (at, lasts, kind, node, during) ->
                     new PlannedFault(
                         at,
@@ -86,10 +88,10 @@ final class ClusterText {
                         node,
                         during.map(Moment::valueOf).orElse(Moment.ANY)),
                 Fault.AGENT_PAUSE),
-            settings.has("sites") ? settings.get("sites", Sites::parse) : Sites.NONE);
+            settings.has("sites")
+                ? settings.get("sites", "a layout such as xxy/PREFER_REMOTE", Sites::parse)
+                : Sites.NONE);
     return new SimCase(
-        settings.get("seed", Long::parseLong),
-        settings.get("beginning", StartupScenario::valueOf),
-        swarm);
+        settings.number("seed"), settings.choice("beginning", StartupScenario.class), swarm);
   }
 }

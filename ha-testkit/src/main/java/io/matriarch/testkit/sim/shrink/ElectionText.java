@@ -44,18 +44,17 @@ final class ElectionText {
 
   static ElectionCase read(CaseText text) {
     Settings settings = text.settings();
+    int participants = settings.count(PARTICIPANTS, 1, CaseText.MOST_NODES);
     ElectionSwarm swarm =
         new ElectionSwarm(
-            settings.get(PARTICIPANTS, Integer::parseInt),
-            settings.get("store", StoreFlavour::valueOf),
-            ElectionPolicy.of(
-                settings.get("ttl", CaseText::time),
-                settings.get("minimum_between", CaseText::time)),
-            settings.get("clock_drift", Double::parseDouble),
-            settings.get("slow_messages", Double::parseDouble),
-            settings.get("disturbed_for", CaseText::time),
-            text.faults(ElectionText::trouble, Trouble.PROCESS_STOPPED));
-    return new ElectionCase(settings.get("seed", Long::parseLong), swarm);
+            participants,
+            settings.choice("store", StoreFlavour.class),
+            ElectionPolicy.of(settings.period("ttl"), settings.time("minimum_between")),
+            settings.share("clock_drift"),
+            settings.share("slow_messages"),
+            settings.time("disturbed_for"),
+            text.faults(participants, ElectionText::trouble, Trouble.PROCESS_STOPPED));
+    return new ElectionCase(settings.number("seed"), swarm);
   }
 
   private static Planned trouble(

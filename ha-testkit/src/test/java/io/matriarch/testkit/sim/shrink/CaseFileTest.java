@@ -10,7 +10,7 @@ class CaseFileTest {
 
   @Test
   void whatIsWrittenIsReadAgain() {
-    for (long seed = 1; seed <= 50; seed++) {
+    for (long seed = 1; seed <= 1000; seed++) {
       SimCase drawn = SimCase.of(seed);
 
       assertThat(CaseFile.read("any", CaseFile.write(drawn, List.of("a note")))).isEqualTo(drawn);
@@ -19,7 +19,7 @@ class CaseFileTest {
 
   @Test
   void soIsAnElection() {
-    for (long seed = 1; seed <= 50; seed++) {
+    for (long seed = 1; seed <= 1000; seed++) {
       ElectionCase drawn = ElectionCase.of(seed);
 
       assertThat(CaseFile.read("any", CaseFile.write(drawn, List.of("a note")))).isEqualTo(drawn);
@@ -46,5 +46,32 @@ class CaseFileTest {
     String election = CaseFile.write(ElectionCase.of(1), List.of());
     assertThatThrownBy(() -> CaseFile.read("x.case", election + "at 1s for 3s DATA_LOST a\n"))
         .hasMessageContaining("is no fault; write: at 12.5s for 3s PROCESS_STOPPED leader");
+  }
+
+  @Test
+  void aBadSettingGetsARemedy() {
+    refused("guarded yes", "bad value 'yes' for guarded; write true or false");
+    refused("write_every 0s", "bad value '0s' for write_every; write 0.001s or more");
+    refused("nodes 0", "bad value '0' for nodes; write a number from 1 to 26");
+    refused("disturbed_for -1s", "bad value '-1s' for disturbed_for; write seconds");
+    refused("colour red", "unknown setting 'colour'; write one of [beginning, ");
+    assertThatThrownBy(() -> CaseFile.read("x.case", "seed 1\nseed 2"))
+        .hasMessage("x.case:2: 'seed' is already set in line 1; remove one of them");
+  }
+
+  @Test
+  void aFaultNeedsANodeThatIsThere() {
+    for (String node : List.of("z", "A", "all")) {
+      String line = "at 1s for 3s CUT_OFF " + node;
+      refused(line, "'" + line + "' is no fault");
+    }
+  }
+
+  private static void refused(String line, String complaint) {
+    String others =
+        CaseFile.write(SimCase.of(1), List.of())
+            .replaceAll("(?m)^" + line.split(" ", 2)[0] + " .*", "");
+    assertThatThrownBy(() -> CaseFile.read("x.case", line + "\n" + others))
+        .hasMessageStartingWith("x.case:1: " + complaint);
   }
 }

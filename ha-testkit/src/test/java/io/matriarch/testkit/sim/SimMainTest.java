@@ -1,0 +1,37 @@
+package io.matriarch.testkit.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.matriarch.core.internal.machine.HaMachine;
+import io.matriarch.testkit.sim.run.Report;
+import io.matriarch.testkit.sim.shrink.CaseFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SimMainTest {
+  @Test
+  void whatIsNotTextIsNamed(@TempDir Path folder) throws IOException {
+    Path binary = Files.write(folder.resolve("binary"), new byte[] {-1});
+
+    assertThatThrownBy(() -> SimMain.text(folder, "a case"))
+        .hasMessage(folder + " is a folder; name a case");
+    assertThatThrownBy(() -> SimMain.text(binary, "a case"))
+        .hasMessage(binary + " is not text in UTF-8; name a case");
+  }
+
+  @Test
+  void aVerdictNamesTheExemptionsUsed() throws IOException {
+    String text = Files.readString(Path.of("src/test/resources/exemptions/pause.case"));
+
+    assertThat(verdict(text)).contains("exemptions used: pause");
+    assertThat(verdict(text.replaceAll("(?m)^at .*", ""))).isEqualTo("nothing is wrong");
+  }
+
+  private static String verdict(String text) {
+    return Report.passed(CaseFile.read("any", text).quietly(HaMachine.standard()));
+  }
+}
