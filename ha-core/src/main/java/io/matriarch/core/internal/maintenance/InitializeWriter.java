@@ -45,6 +45,8 @@ public final class InitializeWriter implements WritePlanner {
     return !creation.unfinished()
         && !ResourceFacts.mayBeWritable(s.state())
         && s.state().tasks().running().isEmpty()
+        // A write over another's claim would fail, and be repeated at once.
+        && creation.standsIn(s.view().orElseThrow())
         && s.reached(creation.from())
         && s.report()
             .filter(report -> report.role() == Role.PRIMARY && !report.running().alive())
