@@ -60,4 +60,16 @@ public final class EpochsCodec {
   private static long number(Object field) {
     return Fields.number(field, 0).orElse(0);
   }
+
+  /**
+   * {@return a copy's rank; empty if the value is none}
+   *
+   * @param value an array of the opening's epoch and an offset
+   */
+  public static Optional<Position> rank(Object value) {
+    List<?> parts = Json.asArray(value).orElse(List.of());
+    return parts.size() == 2 && parts.get(0) instanceof Number e && parts.get(1) instanceof Number o
+        ? Optional.of(new Position(Math.max(0, e.longValue()), Math.max(0, o.longValue())))
+        : Optional.empty();
+  }
 }

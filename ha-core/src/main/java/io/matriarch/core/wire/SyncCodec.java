@@ -5,6 +5,7 @@ import io.matriarch.core.config.SynchronousReplication.CrossSite;
 import io.matriarch.core.config.Values;
 import io.matriarch.core.model.Epochs.Opening;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Position;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -90,9 +91,27 @@ public final class SyncCodec {
    * @param open that is the present leader; false until it has been promoted
    * @param copies the copy of the leader and of each standby, by the member's name; an empty text
    *     for a member that knows nothing of epochs
+   * @param elected the rank with which the leader has won its election; empty once it has opened
    */
   public record Epoch(
-      long number, Optional<Opening> opening, boolean open, SortedMap<String, String> copies) {
+      long number,
+      Optional<Opening> opening,
+      boolean open,
+      SortedMap<String, String> copies,
+      Optional<Position> elected) {
+    /**
+     * An epoch that tells of no election.
+     *
+     * @param number rises with each change of the state
+     * @param opening where the last leader that has published it began to write
+     * @param open that is the present leader
+     * @param copies the copy of the leader and of each standby
+     */
+    public Epoch(
+        long number, Optional<Opening> opening, boolean open, SortedMap<String, String> copies) {
+      this(number, opening, open, copies, Optional.empty());
+    }
+
     /** Keeps a copy that does not tell the names' case apart. */
     public Epoch {
       SortedMap<String, String> byName = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
@@ -136,6 +155,7 @@ public final class SyncCodec {
     fields.put("number", epoch.number());
     fields.put("copies", epoch.copies());
     fields.put("open", epoch.open());
+    epoch.elected().ifPresent(rank -> fields.put("elected", List.of(rank.epoch(), rank.offset())));
     epoch.opening().ifPresent(opening -> fields.put("opening", EpochsCodec.encode(opening)));
     return fields;
   }
@@ -175,7 +195,8 @@ public final class SyncCodec {
             Fields.number(fields.get("number"), 0).orElse(0),
             EpochsCodec.opening(fields.get("opening")),
             Boolean.TRUE.equals(fields.get("open")),
-            copies);
+            copies,
+            EpochsCodec.rank(fields.get("elected")));
     boolean belongs =
         leader.equals(fields.get("leader"))
             && copies.size() == standbys.size() + 1

@@ -121,8 +121,23 @@ public final class Candidacy {
     return SyncMembers.heedsEverybody(s)
         && tellsItsCopy(peer)
         && peer.position()
-            .filter(end -> end.epoch() < own(s).epoch() && RequiredPosition.strayedBefore(s, end))
+            .filter(end -> end.epoch() < own(s).epoch())
+            .filter(
+                end -> RequiredPosition.strayedBefore(s, end) || leftLastLeaderBefore(s, peer, end))
             .isPresent();
+  }
+
+  /** No election explains this copy's fork, and the member has no rank that would show it ahead. */
+  private static boolean leftLastLeaderBefore(Situation s, PeerStatus peer, Position end) {
+    return s.epoch()
+            .filter(
+                sync ->
+                    sync.epoch().orElseThrow().open() && sync.opening().equals(s.epochs().joined()))
+            .isPresent()
+        && ranked(s, peer)
+            .filter(copy -> copy.rank().compareTo(s.copy().orElseThrow().rank()) <= 0)
+            .isPresent()
+        && s.copy().orElseThrow().forksBefore(end);
   }
 
   /**
@@ -132,6 +147,7 @@ public final class Candidacy {
    */
   static boolean mayHaveTheTwin(Situation s, PeerStatus peer) {
     return !Fetching.succeeded(s, peer)
+        && peer.position().filter(end -> RequiredPosition.rulesOut(s, end)).isEmpty()
         && s.state().sync().fetched().values().stream()
             .anyMatch(
                 last ->
@@ -196,14 +212,26 @@ public final class Candidacy {
    */
   private static boolean wasPromotedWithout(Situation s, PeerStatus peer) {
     return RequiredPosition.wasElectedSince(s, s.epoch().orElseThrow())
-        && SyncMembers.wasLastPrimary(s)
-        // Without this agent's claim, the promotion may have been by hand, on a restored disk.
-        && s.state()
-            .leadership()
-            .promotion()
-            .filter(claim -> claim.timeline() + 1 == own(s).epoch())
-            .isPresent()
+        && hasWhatWasElected(s)
         && s.copy().orElseThrow().hasLeftTimelineOf(ranked(s, peer).orElseThrow());
+  }
+
+  /**
+   * This is no restored disk that was promoted by hand. The document's rank shows that, or this
+   * agent's own claim: a promotion drops half a record at the end, and so lowers the rank.
+   */
+  private static boolean hasWhatWasElected(Situation s) {
+    Position rank = s.copy().orElseThrow().rank();
+    return s.epoch()
+            .flatMap(sync -> sync.epoch().orElseThrow().elected())
+            .filter(won -> won.epoch() == rank.epoch() && won.offset() <= rank.offset())
+            .isPresent()
+        || (SyncMembers.wasLastPrimary(s)
+            && s.state()
+                .leadership()
+                .promotion()
+                .filter(claim -> claim.timeline() + 1 == own(s).epoch())
+                .isPresent());
   }
 
   /** A voter that was restored has forgotten what it had confirmed. */

@@ -76,10 +76,7 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
   }
 
   private static Position rank(Object tag) {
-    List<?> parts = Json.asObject(tag).flatMap(t -> Json.asArray(t.get(RANK))).orElse(List.of());
-    return parts.size() == 2 && parts.get(0) instanceof Number e && parts.get(1) instanceof Number o
-        ? new Position(Math.max(0, e.longValue()), Math.max(0, o.longValue()))
-        : NO_RANK;
+    return Json.asObject(tag).flatMap(t -> EpochsCodec.rank(t.get(RANK))).orElse(NO_RANK);
   }
 
   private static Position rank(Opening joined, Position position, List<HistoryEntry> history) {
@@ -177,6 +174,19 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
   /** Both contain the same opening, and only this one has branched off since. */
   boolean hasLeftTimelineOf(Copy other) {
     return hasTail() && !other.hasTail() && rank.epoch() == other.rank.epoch();
+  }
+
+  /** Where this copy has left the timeline of the opening that it has noted. */
+  Optional<Position> fork() {
+    return epochs
+        .flatMap(Epochs::joined)
+        .filter(at -> at.epoch() == rank.epoch() && at.start().epoch() < position.epoch())
+        .map(at -> new Position(at.start().epoch(), rank.offset()));
+  }
+
+  /** This copy has left that timeline before that LSN. */
+  boolean forksBefore(Position end) {
+    return fork().filter(at -> at.epoch() == end.epoch() && at.offset() < end.offset()).isPresent();
   }
 
   /** Both tails follow the same opening and have one timeline number. */

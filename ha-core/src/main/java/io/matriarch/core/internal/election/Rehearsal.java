@@ -22,6 +22,7 @@ import io.matriarch.core.model.Versioned;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.ResourceReport.HistoryEntry;
 import io.matriarch.core.resource.ResourceReportBuilder;
 import io.matriarch.core.store.StoreTraits;
 import io.matriarch.core.wire.EpochsCodec;
@@ -173,6 +174,13 @@ public final class Rehearsal {
     self.position()
         .map(own -> epochs.isPresent() && !mayBeTwin(self) ? afterFetching(own) : own)
         .ifPresent(report::position);
+    // An answer has no history, but its rank tells where a twin begins.
+    self.position()
+        .filter(any -> mayBeTwin(self))
+        .flatMap(own -> Copy.of(self, own))
+        .flatMap(Copy::fork)
+        .ifPresent(
+            fork -> report.history(List.of(new HistoryEntry(fork.epoch(), fork.offset(), "", ""))));
     report.identity(view.initialize().map(Versioned::value));
     SurveyState survey = SurveyState.begun(1, new TreeSet<>(), now, now);
     Map<NodeName, Fetched> fetched = new TreeMap<>();
@@ -180,7 +188,8 @@ public final class Rehearsal {
       survey = peer.name().equals(self.name()) ? survey : survey.answered(peer, now);
       peer.position()
           .filter(any -> epochs.isPresent())
-          .ifPresent(end -> fetched.put(peer.name(), new Fetched(end, fetching(self, end), now)));
+          .ifPresent(
+              end -> fetched.put(peer.name(), new Fetched(end, fetching(self, peer, end), now)));
     }
     boolean intact = !self.signals().has(Signal.RESTARTED);
     Continuity continuity =
@@ -246,7 +255,8 @@ public final class Rehearsal {
             : own.epoch();
     List<Position> ahead =
         members.stream()
-            .filter(peer -> !peer.primary() && Candidacy.tellsItsCopy(peer))
+            .filter(
+                peer -> !peer.primary() && Candidacy.tellsItsCopy(peer) && !forksBefore(peer, own))
             .filter(
                 peer ->
                     !peer.signals().has(Signal.TWIN_TIMELINE)
@@ -262,9 +272,14 @@ public final class Rehearsal {
     return fetched;
   }
 
+  private static boolean forksBefore(PeerStatus member, Position end) {
+    return Copy.of(member, end).filter(copy -> copy.forksBefore(end)).isPresent();
+  }
+
   /** A copy that has gone past a fork cannot fetch a later timeline. */
-  private Divergence fetching(PeerStatus self, Position end) {
-    if (mayBeTwin(self) && end.epoch() == self.position().orElseThrow().epoch()) {
+  private Divergence fetching(PeerStatus self, PeerStatus peer, Position end) {
+    if ((mayBeTwin(self) && end.epoch() == self.position().orElseThrow().epoch())
+        || self.position().filter(own -> forksBefore(peer, own)).isPresent()) {
       return Divergence.DIVERGED;
     }
     return self.position()

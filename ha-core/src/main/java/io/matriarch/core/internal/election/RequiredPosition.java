@@ -83,6 +83,16 @@ public final class RequiredPosition {
         .isPresent();
   }
 
+  /**
+   * No elected leader began this later timeline: it ends before what was confirmed on an earlier
+   * one.
+   */
+  static boolean rulesOut(Situation s, Position end) {
+    return required(s)
+        .filter(last -> last.epoch() < end.epoch() && end.offset() < last.offset())
+        .isPresent();
+  }
+
   /** The document still has an earlier leader's opening, whose commits a failover may give up. */
   static boolean wasElectedSince(Situation s, Sync sync) {
     return !sync.epoch().orElseThrow().open()

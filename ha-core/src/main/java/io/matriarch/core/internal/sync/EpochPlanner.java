@@ -1,6 +1,7 @@
 package io.matriarch.core.internal.sync;
 
 import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.internal.election.Copy;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.Epochs.Opening;
@@ -77,7 +78,19 @@ public final class EpochPlanner {
         next.leader(),
         next.standbys(),
         next.quorum(),
-        Optional.of(new Epoch(number, opening, open, copies)));
+        Optional.of(
+            new Epoch(
+                number, opening, open, copies, open ? Optional.empty() : elected(s, before))));
+  }
+
+  /** The rank at the first write after the election. WAL that arrives later causes no other. */
+  private static Optional<Position> elected(Situation s, Optional<Sync> before) {
+    return before
+        .filter(sync -> sync.leader().equalsIgnoreCase(s.self().value()))
+        .flatMap(Sync::epoch)
+        .filter(epoch -> !epoch.open())
+        .map(Epoch::elected)
+        .orElseGet(() -> s.copy().map(Copy::rank).filter(rank -> rank.epoch() > 0));
   }
 
   /** This leader's document needs a new epoch, though its standbys stay the same. */
@@ -90,7 +103,7 @@ public final class EpochPlanner {
   }
 
   private static Epoch numbered(Epoch epoch, long number) {
-    return new Epoch(number, epoch.opening(), epoch.open(), epoch.copies());
+    return new Epoch(number, epoch.opening(), epoch.open(), epoch.copies(), epoch.elected());
   }
 
   /** A promotion opens at its fork. A primary that was not promoted opens where it is now. */

@@ -28,6 +28,19 @@ class SyncCodecEpochTest {
   }
 
   @Test
+  void theRankOfTheElectedCopyIsReadAsItWasWritten() {
+    Epoch epoch =
+        new Epoch(
+            7,
+            OPEN.opening(),
+            false,
+            OPEN.epoch().orElseThrow().copies(),
+            Optional.of(new Position(5, 5_000_000_120L)));
+    Sync sync = new Sync("a", List.of("b", "c"), 1, Optional.of(epoch));
+    assertThat(SyncCodec.decode(SyncCodec.encode(sync))).contains(sync);
+  }
+
+  @Test
   void aDocumentWithoutAnEpochIsWrittenAsPatroniDoes() {
     assertThat(SyncCodec.encode(new Sync("a", List.of("c", "b"), 1)))
         .isEqualTo("{\"leader\":\"a\",\"quorum\":1,\"sync_standby\":\"b,c\"}");

@@ -177,7 +177,7 @@ final class SyncBugs {
         honest.leader(),
         List.copyOf(names),
         honest.quorum(),
-        honest.epoch().map(e -> new Epoch(e.number(), e.opening(), e.open(), copies)));
+        honest.epoch().map(e -> new Epoch(e.number(), e.opening(), e.open(), copies, e.elected())));
   }
 
   private static String unnumbered(Sync sync) {
