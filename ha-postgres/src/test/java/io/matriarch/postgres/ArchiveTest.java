@@ -137,6 +137,30 @@ class ArchiveTest {
   }
 
   @Test
+  void aReplicaStreamsAfterTwoPromotionsInOneSegment() throws Exception {
+    TestNode b = replicaOf(a, "b");
+    TestNode c = replicaOf(a, "c");
+    TestNode away = replicaOf(a, "away");
+    away.stop(StopMode.FAST);
+    a.sql("INSERT INTO t VALUES (1)");
+    until(() -> "1".equals(b.ask(ROWS)));
+    failOver(a, b);
+    b.retainFor("c");
+    c.resource.follow(new FollowRequest(b.asSource(), c.cluster), new TestTask());
+    b.sql("INSERT INTO t VALUES (2)");
+    until(() -> "2".equals(c.ask(ROWS)));
+    String between = b.ask("SELECT pg_walfile_name(pg_current_wal_lsn())");
+    failOver(b, c);
+    c.retainFor("away");
+    c.look();
+    away.startFollowing(c);
+    until(() -> c.look() != null && "2".equals(away.ask(ROWS)));
+    c.sql("CHECKPOINT");
+    archived(c);
+    assertThat(archive.resolve(between)).as("it is no whole segment").doesNotExist();
+  }
+
+  @Test
   void aGapBeyondTheForkIsNone() throws Exception {
     TestNode b = replicaOf(a, "b");
     hearsOfGap(b, 1L << 30, 2L << 30);

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -54,6 +55,7 @@ public final class ArchiveKeeper implements AutoCloseable {
   private volatile Optional<Server> server = Optional.empty();
   private volatile boolean mayLead = true;
   private volatile long leaderLsn;
+  private volatile long servedTimeline;
 
   public ArchiveKeeper(Instance instance) {
     this.instance = instance;
@@ -105,6 +107,9 @@ public final class ArchiveKeeper implements AutoCloseable {
         return Map.of();
       }
       takeOver();
+      if (servedTimeline != timeline) {
+        background.run(() -> serveShortTimelines(now));
+      }
       if (stateFile.read().hasGap()) {
         long needless = Math.max(settings().dismissed().bytes(), newestBackup(now));
         stateFile.change(state -> needless >= state.gapTo() ? state.wholeUpTo(needless) : state);
@@ -288,6 +293,36 @@ public final class ArchiveKeeper implements AutoCloseable {
     }
   }
 
+  /**
+   * A promotion renames the old timeline's last segment to {@code .partial}. If that timeline also
+   * began there, a walsender needs the file under its plain name for a replica that is on the
+   * timeline before. A link would not do: a checkpoint would recycle one file as two segments.
+   */
+  private void serveShortTimelines(Server primary) throws IOException {
+    servedTimeline = primary.timeline();
+    for (Lineage.Span span : primary.lineage().spans()) {
+      String first = primary.segments().name(span.timeline(), span.begin().bytes());
+      Path partial = primary.wal(first + ".partial");
+      if (Files.exists(partial) && Files.notExists(primary.wal(first))) {
+        Path fresh = primary.wal("pgsql_tmp.matriarch.partial");
+        try {
+          Files.copy(
+              partial,
+              fresh,
+              StandardCopyOption.REPLACE_EXISTING,
+              StandardCopyOption.COPY_ATTRIBUTES);
+          // The mark keeps the copy out of the archive, where it would pass for a whole segment.
+          Path done = primary.wal("archive_status/" + first + ".done");
+          instance.user().own(Files.write(done, new byte[0]));
+          Disk.sync(primary.wal("archive_status"));
+          Disk.replace(fresh, primary.wal(first));
+        } finally {
+          Files.deleteIfExists(fresh);
+        }
+      }
+    }
+  }
+
   /** Where the newest backup of this primary started; 0 if there is none. */
   private long newestBackup(Server primary) throws IOException {
     long newest = 0;
@@ -316,6 +351,7 @@ public final class ArchiveKeeper implements AutoCloseable {
   public void close() {
     server = Optional.empty();
     leaderLsn = 0;
+    servedTimeline = 0;
     background.interrupt(ASKING);
   }
 }
