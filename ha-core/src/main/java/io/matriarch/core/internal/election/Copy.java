@@ -211,7 +211,8 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
         && (sync.epoch().orElseThrow().open() || isListedIn(sync));
   }
 
-  private boolean hasTail() {
+  /** It has WAL that its rank does not explain. */
+  public boolean hasTail() {
     return rank.offset() != position.offset();
   }
 }

@@ -88,7 +88,14 @@ public final class RequiredPosition {
    * one.
    */
   static boolean rulesOut(Situation s, Position end) {
+    // A failover by hand may begin earlier, so the document must show that none has followed.
+    Optional<Long> newest =
+        s.epoch()
+            .filter(sync -> sync.epoch().orElseThrow().open())
+            .flatMap(Sync::opening)
+            .map(at -> at.start().epoch());
     return required(s)
+        .filter(last -> newest.equals(Optional.of(last.epoch())))
         .filter(last -> last.epoch() < end.epoch() && end.offset() < last.offset())
         .isPresent();
   }

@@ -83,14 +83,17 @@ public final class EpochPlanner {
                 number, opening, open, copies, open ? Optional.empty() : elected(s, before))));
   }
 
-  /** The rank at the first write after the election. WAL that arrives later causes no other. */
+  /**
+   * The rank at the first write after the election. WAL that arrives later causes no other. A copy
+   * with a tail has more than its rank says, and names none.
+   */
   private static Optional<Position> elected(Situation s, Optional<Sync> before) {
     return before
         .filter(sync -> sync.leader().equalsIgnoreCase(s.self().value()))
         .flatMap(Sync::epoch)
         .filter(epoch -> !epoch.open())
         .map(Epoch::elected)
-        .orElseGet(() -> s.copy().map(Copy::rank).filter(rank -> rank.epoch() > 0));
+        .orElseGet(() -> s.copy().filter(own -> !own.hasTail()).map(Copy::rank));
   }
 
   /** This leader's document needs a new epoch, though its standbys stay the same. */
