@@ -9,6 +9,7 @@ import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Position;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.wire.SyncCodec;
 import java.util.Collection;
@@ -130,7 +131,7 @@ public record Succession(List<NodeName> winners, SortedMap<NodeName, String> obj
         new TreeSet<>(lost),
         true,
         next,
-        synchronous && haveAllCommits(view, alive),
+        synchronous && haveAllCommits(view, alive) && reachConfirmed(view, rest),
         elects && next.winners().stream().allMatch(winner -> commits(view, config, winner, alive)),
         elects && votersElect && voters.size() > fast.voters().size() - grants);
   }
@@ -224,6 +225,14 @@ public record Succession(List<NodeName> winners, SortedMap<NodeName, String> obj
                         .count()
                     > sync.quorum())
         .isPresent();
+  }
+
+  /** A listed copy that was restored from a snapshot lacks what it had confirmed. */
+  private static boolean reachConfirmed(ClusterView view, List<PeerStatus> answers) {
+    long confirmed = view.status().required().map(Position::offset).orElse(0L);
+    return answers.stream()
+        .flatMap(peer -> peer.position().stream())
+        .anyMatch(end -> end.offset() >= confirmed);
   }
 
   private static Optional<SyncCodec.Sync> sync(ClusterView view) {
