@@ -9,6 +9,7 @@ import io.matriarch.core.model.Tags;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
+import io.matriarch.core.wire.SyncCodec.Sync;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -182,7 +183,10 @@ public final class Candidacy {
         Fetching.result(s, peer).filter(last -> last.outcome() == Divergence.DIVERGED).isPresent();
     if (ranked
         && elsewhere
-        && (!outranksMe(s, peer) || hasBegunAnew(s, peer) || wasPromotedWithout(s, peer))) {
+        && (!outranksMe(s, peer)
+            || hasBegunAnew(s, peer)
+            || wasPromotedWithout(s, peer)
+            || isOnUnconfirmedTwin(s, peer))) {
       return false;
     }
     if (!elsewhere && lacksOnlyItsNote(s, peer)) {
@@ -198,6 +202,17 @@ public final class Candidacy {
     return s.epochs().joined().isEmpty()
         && !SyncMembers.passedOver(s, s.self())
         && peer.position().equals(s.position());
+  }
+
+  /** Every commit of the last leader waited for this copy, which could not follow it. */
+  private static boolean isOnUnconfirmedTwin(Situation s, PeerStatus peer) {
+    Copy own = s.copy().orElseThrow();
+    Sync sync = s.epoch().orElseThrow();
+    return own.isListedIn(sync)
+        && sync.quorum() == 0
+        && !sync.leader().equalsIgnoreCase(s.self().value())
+        && own.hasYoungerTwin(sync)
+        && theirs(peer, own(s)).epoch() == own(s).epoch();
   }
 
   private static boolean hasBegunAnew(Situation s, PeerStatus peer) {

@@ -197,6 +197,19 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
         && position.epoch() == other.position.epoch();
   }
 
+  /**
+   * A later leader has begun this copy's timeline a second time, at the same LSN. No rewind leads
+   * from one twin to the other, so this copy has never confirmed anything on the other one.
+   */
+  boolean hasYoungerTwin(Sync sync) {
+    Epochs own = epochs.orElseThrow();
+    return !hasTail()
+        && sync.opening()
+            .filter(newest -> noted() < newest.epoch() && newest.epoch() <= own.seen())
+            .flatMap(newest -> own.joined().filter(at -> at.start().equals(newest.start())))
+            .isPresent();
+  }
+
   private long noted() {
     return epochs.flatMap(Epochs::joined).map(Opening::epoch).orElse(0L);
   }
