@@ -463,7 +463,12 @@ public final class SimCluster implements FaultTargets {
         swarm.faults().stream()
             .map(PlannedFault::fault)
             .anyMatch(
-                Set.of(Fault.MEMBER_REPLACED, Fault.DATA_LOST, Fault.COPY_EXCHANGED)::contains);
+                Set.of(
+                        Fault.MEMBER_REPLACED,
+                        Fault.DATA_LOST,
+                        Fault.COPY_EXCHANGED,
+                        Fault.DISK_RESTORED)
+                    ::contains);
     return swarm
         .longestTtl()
         .plusSeconds(60)
