@@ -225,6 +225,8 @@ public final class FactConstraints {
       List.of(
           whenever(STANDBY_CLUSTER).neither(PERMIT_VALID, INITIALIZATION_IS_OURS, STATELESS),
           whenever(FIRST_MEMBER).then(STANDBY_CLUSTER, VIEW_KNOWN),
+          whenever(ONLY_REMOTE_LEFT).then(STANDBY_CLUSTER, VIEW_KNOWN),
+          whenever(ONLY_REMOTE_LEFT).neither(LEADER_KNOWN),
           whenever(FOLLOWS_REMOTE).then(STANDBY_CLUSTER, ALIVE),
           whenever(REMOTE_COMPARED).then(STANDBY_CLUSTER, LEASE_HELD),
           whenever(REMOTE_DIVERGED).then(REMOTE_COMPARED));

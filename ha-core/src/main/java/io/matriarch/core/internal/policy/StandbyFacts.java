@@ -5,6 +5,7 @@ import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.FactSet;
 import io.matriarch.core.internal.state.ResourceState;
 import io.matriarch.core.internal.state.StandingClaim;
+import io.matriarch.core.model.RunState;
 import io.matriarch.core.resource.Divergence;
 import java.util.Optional;
 
@@ -27,10 +28,27 @@ public final class StandbyFacts implements FactFinder {
     return FactSet.found()
         .with(Fact.STANDBY_CLUSTER, true)
         .with(Fact.FIRST_MEMBER, isFirst(s))
+        .with(Fact.ONLY_REMOTE_LEFT, isOnlyRemoteLeft(s))
         .with(Fact.FOLLOWS_REMOTE, s.followsRemote())
         .with(Fact.REMOTE_COMPARED, compared.isPresent())
         .with(Fact.REMOTE_DIVERGED, compared.equals(Optional.of(Divergence.DIVERGED)))
         .toSet();
+  }
+
+  private static boolean isOnlyRemoteLeft(Situation s) {
+    return s.view().isPresent()
+        && s.leader().isEmpty()
+        && s.leaderlessFor(s.ttl())
+        && !s.state().settings().tags().nofailover()
+        && !anotherRuns(s);
+  }
+
+  private static boolean anotherRuns(Situation s) {
+    return s.view().stream()
+        .flatMap(view -> view.members().values().stream())
+        .filter(member -> !member.name().equals(s.self()))
+        .anyMatch(
+            member -> member.state() == RunState.RUNNING || member.state() == RunState.STARTING);
   }
 
   private static boolean isFirst(Situation s) {

@@ -143,7 +143,7 @@ public enum Fault {
       20,
       120,
       (field, node) -> field.configure("standby_cluster", Optional.of(RemoteSite.SECTION)),
-      (field, node) -> field.configure("standby_cluster", Optional.empty())),
+      (field, node) -> Operator.promoteCluster(field)),
   /** An operator switches synchronous replication on or off. */
   SYNCHRONOUS_TURNED(
       20,
@@ -261,8 +261,7 @@ public enum Fault {
       (field, node) -> Operator.loseCluster(field),
       (field, node) -> Operator.demoteCluster(field)),
   /** An operator promotes the standby cluster. */
-  CLUSTER_PROMOTED(
-      1, 1, (field, node) -> field.configure("standby_cluster", Optional.empty()), Fault::nothing),
+  CLUSTER_PROMOTED(1, 1, (field, node) -> Operator.promoteCluster(field), Fault::nothing),
   /** The remote site fails over and loses WAL. */
   REMOTE_FAILOVER(1, 1, (field, node) -> field.remote().failOver(), Fault::nothing),
   /** The node reaches the remote site no more. */

@@ -103,6 +103,14 @@ final class Operator {
     }
   }
 
+  /** The remote site is not given up while it has the last whole copy. */
+  static void promoteCluster(FaultTargets field) {
+    if (field.nodes().stream()
+        .anyMatch(node -> node.server().hasData() && !node.server().broken())) {
+      field.configure("standby_cluster", Optional.empty());
+    }
+  }
+
   /** A member that has not finished leaving keeps its disk. */
   static void join(FaultTargets field, SimNode node) {
     if (!node.up()) {

@@ -197,6 +197,11 @@ public final class SimPostgres {
     return hasData() && !data.broken() && (alive() || accessible());
   }
 
+  /** A rewind or clone has begun on its data, and has not succeeded. */
+  public boolean broken() {
+    return data.broken();
+  }
+
   /** Runs, or would run, as a replica. */
   public boolean standby() {
     return data.standby();

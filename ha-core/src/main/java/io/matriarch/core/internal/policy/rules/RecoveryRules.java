@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.policy.rules;
 
+import static io.matriarch.core.internal.plan.LeaseGoal.CLAIM;
 import static io.matriarch.core.internal.plan.LeaseGoal.KEEP;
 import static io.matriarch.core.internal.plan.LeaseGoal.NONE;
 import static io.matriarch.core.internal.plan.LeaseGoal.RELEASE;
@@ -49,6 +50,9 @@ final class RecoveryRules {
           row("500.07", "It must not lead without a watchdog: leave the lead to others")
               .when(Fact.LEASE_HELD, Fact.WATCHDOG_MISSING)
               .then(s -> Plan.hold(RELEASE, "released leader key: " + LeadingRules.noWatchdog(s))),
+          row("500.08", "The standby cluster was promoted while its leader had no usable data")
+              .when(Fact.LEASE_HELD, Fact.REALIGN_FAILED)
+              .then(s -> Plan.hold(RELEASE, "released leader key: the rewind failed")),
           row("500.10", "It can never start: leave the lead to others")
               .when(Fact.TASK_HOPELESS, Fact.LEASE_HELD)
               .then(s -> Plan.hold(RELEASE, "released leader key: " + failure(s))),
@@ -106,6 +110,14 @@ final class RecoveryRules {
           row("500.45", "The rewind failed: reinitialize")
               .when(Fact.SOURCE_KNOWN, Fact.REALIGN_FAILED)
               .then(s -> rebuild(s)),
+          row("500.47", "The rewind failed, and only the remote cluster can be cloned")
+              .when(Fact.REALIGN_FAILED, Fact.ONLY_REMOTE_LEFT)
+              .unless(Fact.MODE_NOT_BUILT)
+              .then(
+                  s ->
+                      Plan.hold(
+                          CLAIM,
+                          "the rewind failed and no member runs: acquiring the leader lock to clone the remote cluster")),
           row("500.50", "Has the timeline diverged from the leader's?")
               .when(Fact.SOURCE_KNOWN)
               .unless(Fact.DIVERGENCE_KNOWN)
