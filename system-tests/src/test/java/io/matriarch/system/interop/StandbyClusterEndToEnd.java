@@ -122,6 +122,38 @@ class StandbyClusterEndToEnd {
     write(west);
   }
 
+  @Test
+  void theLastCopyIsClonedAgainAfterAnInterruptedRewind() throws Exception {
+    interruptRewindOfLastCopy();
+    west.get(0).start();
+    leader(west, "/standby-leader");
+    assertThat(west.get(0).spec().log()).content().contains("to clone the remote cluster");
+    sql(east, "INSERT INTO t VALUES (2)");
+    Wait.until(
+        "the stream", SOON, () -> mixed.value(west.get(0), "SELECT count(*) FROM t").equals("2"));
+  }
+
+  /** Leaves both members of the west down: the first spoiled, the second whole. */
+  private void interruptRewindOfLastCopy() throws Exception {
+    prepare(StoreKind.ZOOKEEPER, 1, List.of(Neighbours.ours(), Neighbours.ours()));
+    start("{host: '%s'}".formatted(hosts(east)));
+    west.get(1).kill();
+    ctl(west, "promote-cluster", "--force");
+    sql(west, "INSERT INTO t SELECT generate_series(1, 100)");
+    sql(east, "CREATE TABLE ballast AS SELECT generate_series(1, 300000); CHECKPOINT");
+    String ballast = mixed.value(east.get(0), "SELECT pg_relation_filepath('ballast')");
+    DemoNode last = west.get(0);
+    ProcessHandle agent = ProcessHandle.of(last.agentPid()).orElseThrow();
+    MixedCluster.patch(last, "{\"standby_cluster\": {\"host\": \"%s\"}}".formatted(hosts(east)));
+    long limit = System.nanoTime() + SOON.toNanos();
+    while (!Files.exists(last.spec().dataDirectory().resolve(ballast))) {
+      assertThat(limit - System.nanoTime()).as("time left for the rewind to begin").isPositive();
+      Thread.sleep(2);
+    }
+    agent.destroyForcibly();
+    last.awaitExit(SOON);
+  }
+
   private void prepare(StoreKind store, int inEast, List<AgentProgram> inWest) throws Exception {
     List<AgentProgram> programs = new ArrayList<>(Collections.nCopies(inEast, Neighbours.ours()));
     programs.addAll(inWest);
