@@ -189,6 +189,10 @@ final class Maintenance {
                     || EpochPlanner.hasSkippedOpening(draft.situation()))
         .ifPresent(
             epochs -> {
+              if (EpochPlanner.needsNewerView(draft.situation(), epochs)) {
+                draft.store = draft.store.old();
+                return;
+              }
               Call call = draft.call(MAINTENANCE_TIMEOUT);
               draft.sync = draft.sync.withRemembering(epochs).withRememberAt(call.deadline());
               draft.wakeAt(call.deadline());

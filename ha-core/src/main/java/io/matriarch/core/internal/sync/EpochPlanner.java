@@ -151,6 +151,17 @@ public final class EpochPlanner {
   }
 
   /**
+   * A replica notes an opening only if the store called its source a primary after the stream was
+   * seen. A restored leader returns as a replica, and may serve a twin from the archive.
+   */
+  public static boolean needsNewerView(Situation s, Epochs note) {
+    return s.running(Role.REPLICA)
+        && joined(s).isPresent()
+        && !note.joined().equals(s.epochs().joined())
+        && s.view().orElseThrow().sentAt().isBefore(s.state().resource().askedAt());
+  }
+
+  /**
    * This copy is more than one timeline beyond the opening that it has noted. Its fork no longer
    * shows its rank, so the note must not be put off.
    */
