@@ -229,10 +229,11 @@ public record Succession(List<NodeName> winners, SortedMap<NodeName, String> obj
 
   /** A listed copy that was restored from a snapshot lacks what it had confirmed. */
   private static boolean reachConfirmed(ClusterView view, List<PeerStatus> answers) {
-    long confirmed = view.status().required().map(Position::offset).orElse(0L);
+    Position confirmed = view.status().required().orElse(new Position(0, 0));
     return answers.stream()
         .flatMap(peer -> peer.position().stream())
-        .anyMatch(end -> end.offset() >= confirmed);
+        .filter(end -> end.epoch() == 0 || end.epoch() >= confirmed.epoch())
+        .anyMatch(end -> end.offset() >= confirmed.offset());
   }
 
   private static Optional<SyncCodec.Sync> sync(ClusterView view) {
