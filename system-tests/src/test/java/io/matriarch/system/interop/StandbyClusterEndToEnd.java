@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -145,10 +146,11 @@ class StandbyClusterEndToEnd {
     DemoNode last = west.get(0);
     ProcessHandle agent = ProcessHandle.of(last.agentPid()).orElseThrow();
     MixedCluster.patch(last, "{\"standby_cluster\": {\"host\": \"%s\"}}".formatted(hosts(east)));
+    // The rewind could end between two looks of Wait.until.
     long limit = System.nanoTime() + SOON.toNanos();
     while (!Files.exists(last.spec().dataDirectory().resolve(ballast))) {
       assertThat(limit - System.nanoTime()).as("time left for the rewind to begin").isPositive();
-      Thread.sleep(2);
+      Wait.pause(Duration.ofMillis(2));
     }
     agent.destroyForcibly();
     last.awaitExit(SOON);

@@ -8,6 +8,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Signal;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.ResourceReport;
@@ -29,6 +30,18 @@ public final class OtherCandidates {
         .filter(peer -> mayLead(s, peer))
         .filter(peer -> !peer.signals().has(Signal.DISK_FULL))
         .anyMatch(peer -> farEnough(s, peer));
+  }
+
+  /** By its record, another member runs, may lead and is within the lag limit. */
+  public static boolean anyByRecord(Situation s) {
+    long published = s.view().map(view -> view.status().position()).orElse(0L);
+    long least = published - s.state().config().failover().maximumLag();
+    return s.view().stream()
+        .flatMap(view -> view.members().values().stream())
+        .filter(member -> !member.name().equals(s.self()) && member.state() == RunState.RUNNING)
+        .filter(member -> !member.tags().nofailover())
+        .filter(member -> !Eligibility.excludedByFailsafe(s, member.name()))
+        .anyMatch(member -> member.position().orElse(0) >= least);
   }
 
   /** Its position does not keep it from being elected. */

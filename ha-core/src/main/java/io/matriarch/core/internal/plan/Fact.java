@@ -262,8 +262,10 @@ public enum Fact {
   STANDBY_CLUSTER,
   /** No other member has data or is making some. */
   FIRST_MEMBER,
-  /** Nobody has led for a ttl, no other member's server runs, and this node may lead. */
+  /** Nobody has led for a ttl, no other member could, and this node may. */
   ONLY_REMOTE_LEFT,
+  /** The last clone has failed, and another member could lead. */
+  CLONE_BLOCKS_CANDIDATE,
   /** The replica is set to follow the remote cluster. */
   FOLLOWS_REMOTE,
   /** Under this lease the remote cluster was asked for its history, whether it answered or not. */

@@ -227,6 +227,7 @@ public final class FactConstraints {
           whenever(FIRST_MEMBER).then(STANDBY_CLUSTER, VIEW_KNOWN),
           whenever(ONLY_REMOTE_LEFT).then(STANDBY_CLUSTER, VIEW_KNOWN),
           whenever(ONLY_REMOTE_LEFT).neither(LEADER_KNOWN),
+          whenever(CLONE_BLOCKS_CANDIDATE).then(STANDBY_CLUSTER, VIEW_KNOWN),
           whenever(FOLLOWS_REMOTE).then(STANDBY_CLUSTER, ALIVE),
           whenever(REMOTE_COMPARED).then(STANDBY_CLUSTER, LEASE_HELD),
           whenever(REMOTE_DIVERGED).then(REMOTE_COMPARED));

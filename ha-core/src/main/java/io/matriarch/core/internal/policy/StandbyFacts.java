@@ -1,11 +1,12 @@
 package io.matriarch.core.internal.policy;
 
+import io.matriarch.core.internal.election.OtherCandidates;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.FactSet;
+import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.ResourceState;
 import io.matriarch.core.internal.state.StandingClaim;
-import io.matriarch.core.model.RunState;
 import io.matriarch.core.resource.Divergence;
 import java.util.Optional;
 
@@ -29,6 +30,7 @@ public final class StandbyFacts implements FactFinder {
         .with(Fact.STANDBY_CLUSTER, true)
         .with(Fact.FIRST_MEMBER, isFirst(s))
         .with(Fact.ONLY_REMOTE_LEFT, isOnlyRemoteLeft(s))
+        .with(Fact.CLONE_BLOCKS_CANDIDATE, cloneFailed(s) && OtherCandidates.anyByRecord(s))
         .with(Fact.FOLLOWS_REMOTE, s.followsRemote())
         .with(Fact.REMOTE_COMPARED, compared.isPresent())
         .with(Fact.REMOTE_DIVERGED, compared.equals(Optional.of(Divergence.DIVERGED)))
@@ -40,15 +42,15 @@ public final class StandbyFacts implements FactFinder {
         && s.leader().isEmpty()
         && s.leaderlessFor(s.ttl())
         && !s.state().settings().tags().nofailover()
-        && !anotherRuns(s);
+        && !OtherCandidates.anyByRecord(s);
   }
 
-  private static boolean anotherRuns(Situation s) {
-    return s.view().stream()
-        .flatMap(view -> view.members().values().stream())
-        .filter(member -> !member.name().equals(s.self()))
-        .anyMatch(
-            member -> member.state() == RunState.RUNNING || member.state() == RunState.STARTING);
+  private static boolean cloneFailed(Situation s) {
+    return s.state()
+        .tasks()
+        .failures()
+        .filter(last -> last.of(TaskSpec.Reinitialize.class))
+        .isPresent();
   }
 
   private static boolean isFirst(Situation s) {

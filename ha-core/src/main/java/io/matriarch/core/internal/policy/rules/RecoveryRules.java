@@ -117,7 +117,7 @@ final class RecoveryRules {
                   s ->
                       Plan.hold(
                           CLAIM,
-                          "the rewind failed and no member runs: acquiring the leader lock to clone the remote cluster")),
+                          "the rewind failed and no other member can lead: acquiring the leader lock to clone the remote cluster")),
           row("500.50", "Has the timeline diverged from the leader's?")
               .when(Fact.SOURCE_KNOWN)
               .unless(Fact.DIVERGENCE_KNOWN)

@@ -49,6 +49,9 @@ final class StandbyRules {
               .when(Fact.DATA_EMPTY, Fact.INITIALIZED)
               .then(s -> Plan.hold(RELEASE, "released leader key: the data directory is empty")),
           row("740.30", "Clone the remote cluster").when(Fact.DATA_EMPTY).then(StandbyRules::copy),
+          row("740.33", "Neither rewind nor clone succeeds here: leave the lead to others")
+              .when(Fact.REALIGN_FAILED, Fact.CLONE_BLOCKS_CANDIDATE)
+              .then(s -> Plan.hold(RELEASE, "released leader key: " + RecoveryRules.failure(s))),
           row("740.35", "The rewind failed: reinitialize")
               .when(Fact.REALIGN_FAILED)
               .then(StandbyRules::copy),

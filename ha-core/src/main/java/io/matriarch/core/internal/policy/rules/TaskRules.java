@@ -128,6 +128,15 @@ final class TaskRules {
                           KEEP,
                           new Intent.Cancel("the claim to create the cluster is lost"),
                           "the claim to create the cluster is lost: ending the bootstrap")),
+          row("200.29", "The standby cluster was promoted while its leader rewinds or clones")
+              .when(Fact.LEASE_HELD, Fact.REALIGN_FAILED)
+              .unless(
+                  Fact.STANDBY_CLUSTER,
+                  Fact.PRIMARY,
+                  Fact.TASK_MAKES_PRIMARY,
+                  Fact.PAUSED,
+                  Fact.UPGRADING)
+              .then(s -> Plan.hold(RELEASE, "released leader key: my data is not usable yet")),
           row("200.30", "A cluster is being created")
               .when(Fact.TASK_IS_BOOTSTRAP)
               .then(s -> Plan.hold(KEEP, "bootstrap in progress")),
