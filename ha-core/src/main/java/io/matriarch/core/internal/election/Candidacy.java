@@ -250,7 +250,7 @@ public final class Candidacy {
   }
 
   /** A voter that was restored has forgotten what it had confirmed. */
-  private static boolean restsOnRestartedVoter(Situation s) {
+  static boolean restsOnRestartedVoter(Situation s) {
     List<PeerStatus> sure =
         s.survey().answers().values().stream()
             .filter(peer -> !peer.signals().has(Signal.RESTARTED))

@@ -248,7 +248,8 @@ public final class SyncMembers {
     return !heedsEverybody(s)
         && s.position().isPresent()
         && !RequiredPosition.lacksOwn(s)
-        && missingVotes(s).isEmpty();
+        && missingVotes(s).isEmpty()
+        && !Candidacy.restsOnRestartedVoter(s);
   }
 
   static Optional<String> objection(Situation s) {
