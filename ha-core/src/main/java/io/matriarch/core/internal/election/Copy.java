@@ -61,8 +61,19 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
                         || epochs.joined().isEmpty()
                         || noted.offset() + 1 == at.start().offset())
             .map(at -> new Position(at.epoch(), at.start().offset()))
+            .or(() -> sync.filter(any -> wroteIt).flatMap(it -> reopened(it, epochs, position)))
             .orElse(noted);
     return new Copy(name, position, Optional.of(epochs), rank);
+  }
+
+  /** The rank of a leader that has opened again on its own timeline, and fell before the note. */
+  private static Optional<Position> reopened(Sync sync, Epochs epochs, Position end) {
+    Opening noted = epochs.joined().orElse(Opening.NONE);
+    return sync.opening()
+        .filter(at -> sync.epoch().orElseThrow().open() && at.epoch() > noted.epoch())
+        .filter(at -> noted.start().epoch() == end.epoch())
+        .filter(at -> noted.start().compareTo(at.start()) < 0 && at.start().compareTo(end) <= 0)
+        .map(at -> new Position(at.epoch(), end.offset()));
   }
 
   /** Empty if the answer tells of no usable WAL. */
