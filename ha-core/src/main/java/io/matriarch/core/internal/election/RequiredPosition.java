@@ -42,6 +42,7 @@ public final class RequiredPosition {
             && timeline > opening.get().start().epoch()
             && rank.epoch() > 0
             && rank.epoch() <= opening.get().epoch()
+            && !wasElectedAt(s, rank)
             && s.report().orElseThrow().history().stream()
                 .noneMatch(
                     fork ->
@@ -105,6 +106,13 @@ public final class RequiredPosition {
     return !sync.epoch().orElseThrow().open()
         && sync.leader().equalsIgnoreCase(s.self().value())
         && Copy.names(sync, s.self(), s.epochs());
+  }
+
+  /** This copy took over where it forks. A failover by hand has given up what lay beyond. */
+  private static boolean wasElectedAt(Situation s, Position rank) {
+    Sync sync = s.epoch().orElseThrow();
+    return wasElectedSince(s, sync)
+        && sync.epoch().orElseThrow().elected().equals(Optional.of(rank));
   }
 
   /** Confirmed commits are what counts, however much more the leader had written. */
