@@ -227,13 +227,25 @@ public record Succession(List<NodeName> winners, SortedMap<NodeName, String> obj
         .isPresent();
   }
 
-  /** A listed copy that was restored from a snapshot lacks what it had confirmed. */
+  /**
+   * A listed copy that was restored from a snapshot lacks what it had confirmed. The last leader
+   * may not have published that, but its successor began with it.
+   */
   private static boolean reachConfirmed(ClusterView view, List<PeerStatus> answers) {
     Position confirmed = view.status().required().orElse(new Position(0, 0));
+    long inherited =
+        sync(view)
+            .flatMap(SyncCodec.Sync::epoch)
+            .flatMap(
+                epoch ->
+                    epoch.open()
+                        ? epoch.opening().map(at -> at.start().offset() - 1)
+                        : epoch.elected().map(Position::offset))
+            .orElse(0L);
     return answers.stream()
         .flatMap(peer -> peer.position().stream())
         .filter(end -> end.epoch() == 0 || end.epoch() >= confirmed.epoch())
-        .anyMatch(end -> end.offset() >= confirmed.offset());
+        .anyMatch(end -> end.offset() >= Math.max(confirmed.offset(), inherited));
   }
 
   private static Optional<SyncCodec.Sync> sync(ClusterView view) {
