@@ -273,8 +273,19 @@ public final class Candidacy {
   /** It may have WAL that continues the own. */
   static boolean isAhead(Situation s, PeerStatus peer) {
     return ranked(s, peer)
-        .map(copy -> s.copy().orElseThrow().isBehind(copy, s.epoch().orElseThrow()))
+        .map(
+            copy ->
+                s.copy().orElseThrow().isBehind(copy, s.epoch().orElseThrow())
+                    || mayHaveUnopenedTimeline(s, copy))
         .orElseGet(() -> tellsItsCopy(peer) && (ahead(peer, own(s)) || hadNewerLeader(s, peer)));
+  }
+
+  /** A leader can commit before its opening is written, and this copy may have forgotten that. */
+  private static boolean mayHaveUnopenedTimeline(Situation s, Copy copy) {
+    return SyncMembers.heedsEverybody(s)
+        && !s.epoch().orElseThrow().epoch().orElseThrow().open()
+        && copy.hasTail()
+        && copy.position().compareTo(own(s)) > 0;
   }
 
   /** Without a current document, what the copies remember still shows who has led last. */
