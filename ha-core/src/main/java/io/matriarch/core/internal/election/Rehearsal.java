@@ -292,7 +292,7 @@ public final class Rehearsal {
 
   /**
    * A listed member notes the leader's timeline as soon as it streams it. This one has that number
-   * from elsewhere, unless it led and fell before its note.
+   * from elsewhere, unless a later leader has begun exactly at its end.
    */
   private boolean mayBeTwin(PeerStatus member) {
     if (member.signals().has(Signal.TWIN_TIMELINE)) {
@@ -300,7 +300,10 @@ public final class Rehearsal {
     }
     long timeline = member.position().map(Position::epoch).orElse(0L);
     return !member.streaming().orElse(true)
-        && !StoredHistory.onceLed(view, member.name(), timeline)
+        && member
+            .position()
+            .filter(end -> StoredHistory.fork(view, end).equals(Optional.of(end.offset())))
+            .isEmpty()
         && EpochsCodec.decode(member.signals().values().get(Signal.EPOCHS))
             .flatMap(Epochs::joined)
             .filter(noted -> noted.start().epoch() < timeline)

@@ -2,7 +2,6 @@ package io.matriarch.core.internal.election;
 
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterView;
-import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Versioned;
 import java.util.List;
@@ -26,19 +25,6 @@ public final class StoredHistory {
       }
     }
     return Optional.empty();
-  }
-
-  /** The history names this member as the leader of this timeline, which has ended since. */
-  static boolean onceLed(ClusterView view, NodeName member, long timeline) {
-    return fork(view, new Position(timeline, 0)).isPresent()
-        && lines(view).stream()
-            .anyMatch(
-                line ->
-                    line instanceof List<?> fork
-                        && fork.size() > NEW_LEADER
-                        && fork.get(0) instanceof Number left
-                        && left.longValue() + 1 == timeline
-                        && member.value().equals(fork.get(NEW_LEADER)));
   }
 
   /** The history ends with another member's promotion to this timeline. */
