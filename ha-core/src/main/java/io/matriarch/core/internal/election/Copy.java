@@ -187,6 +187,20 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
     return hasTail() && !other.hasTail() && rank.epoch() == other.rank.epoch();
   }
 
+  /**
+   * The other copy forks where the last leader did, and this one has gone on along the timeline
+   * before. It has confirmed nothing to that leader, and nobody was told of its further WAL.
+   */
+  boolean hasMissedForkOf(Copy other, Sync sync) {
+    return !hasTail()
+        && sync.epoch().orElseThrow().open()
+        && sync.opening()
+            .filter(at -> at.epoch() == other.rank.epoch() && noted() < at.epoch())
+            .map(Opening::start)
+            .filter(at -> position.epoch() < at.epoch() && position.offset() >= at.offset())
+            .isPresent();
+  }
+
   /** Where this copy has left the timeline of the opening that it has noted. */
   Optional<Position> fork() {
     return epochs
