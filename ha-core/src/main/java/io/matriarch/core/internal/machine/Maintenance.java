@@ -191,6 +191,7 @@ final class Maintenance {
             epochs -> {
               if (EpochPlanner.needsNewerView(draft.situation(), epochs)) {
                 draft.store = draft.store.old();
+                ObservationScheduler.schedule(draft);
                 return;
               }
               Call call = draft.call(MAINTENANCE_TIMEOUT);
