@@ -245,7 +245,8 @@ public class LeaseManager {
             .sawLeader(held.token().term(), draft.now);
     draft.isolation = draft.isolation.withUnrenewedSince(Optional.empty());
     draft.failsafe = FailsafeState.NONE;
-    draft.tasks = draft.tasks.forgetting(TaskSpec.Promote.class);
+    draft.tasks =
+        draft.tasks.forgetting(TaskSpec.Promote.class).forgetting(TaskSpec.Reinitialize.class);
     draft.store = draft.store.old();
     boolean another =
         claiming.resumed().filter(term -> !term.equals(held.token().term())).isPresent();

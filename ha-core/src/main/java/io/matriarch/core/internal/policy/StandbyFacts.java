@@ -37,12 +37,12 @@ public final class StandbyFacts implements FactFinder {
         .toSet();
   }
 
+  /** A record does not show all that bars a member, so none is waited for without end. */
   private static boolean isOnlyRemoteLeft(Situation s) {
     return s.view().isPresent()
         && s.leader().isEmpty()
-        && s.leaderlessFor(s.ttl())
         && !s.state().settings().tags().nofailover()
-        && !OtherCandidates.anyByRecord(s);
+        && s.leaderlessFor(s.ttl().multipliedBy(OtherCandidates.anyByRecord(s) ? 3 : 1));
   }
 
   private static boolean cloneFailed(Situation s) {
