@@ -10,6 +10,7 @@ import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.wire.SyncCodec;
 import java.util.Collection;
@@ -243,6 +244,7 @@ public record Succession(List<NodeName> winners, SortedMap<NodeName, String> obj
                         : epoch.elected().map(Position::offset))
             .orElse(0L);
     return answers.stream()
+        .filter(peer -> !peer.signals().has(Signal.SPOILED))
         .flatMap(peer -> peer.position().stream())
         .filter(end -> end.epoch() == 0 || end.epoch() >= confirmed.epoch())
         .anyMatch(end -> end.offset() >= Math.max(confirmed.offset(), inherited));

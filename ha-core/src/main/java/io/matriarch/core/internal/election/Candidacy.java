@@ -235,7 +235,7 @@ public final class Candidacy {
    * This is no restored disk that was promoted by hand. The document's rank shows that, or this
    * agent's own claim: a promotion drops half a record at the end, and so lowers the rank.
    */
-  private static boolean hasWhatWasElected(Situation s) {
+  static boolean hasWhatWasElected(Situation s) {
     Position rank = s.copy().orElseThrow().rank();
     return s.epoch()
             .flatMap(sync -> sync.epoch().orElseThrow().elected())

@@ -69,8 +69,10 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
   /** The rank of a leader that has opened again on its own timeline, and fell before the note. */
   private static Optional<Position> reopened(Sync sync, Epochs epochs, Position end) {
     Opening noted = epochs.joined().orElse(Opening.NONE);
+    long elected = sync.epoch().flatMap(it -> it.elected()).map(Position::epoch).orElse(0L);
     return sync.opening()
-        .filter(at -> sync.epoch().orElseThrow().open() && at.epoch() > noted.epoch())
+        .filter(at -> at.epoch() > noted.epoch())
+        .filter(at -> sync.epoch().orElseThrow().open() || at.epoch() == elected)
         .filter(at -> noted.start().epoch() == end.epoch())
         .filter(at -> noted.start().compareTo(at.start()) < 0 && at.start().compareTo(end) <= 0)
         .map(at -> new Position(at.epoch(), end.offset()));

@@ -42,7 +42,8 @@ public final class RequiredPosition {
             && timeline > opening.get().start().epoch()
             && rank.epoch() > 0
             && rank.epoch() <= opening.get().epoch()
-            && !wasElectedAt(s, rank)
+            // A failover by hand has given up what lay beyond the fork.
+            && !(wasElectedSince(s, s.epoch().orElseThrow()) && Candidacy.hasWhatWasElected(s))
             && s.report().orElseThrow().history().stream()
                 .noneMatch(
                     fork ->
@@ -106,13 +107,6 @@ public final class RequiredPosition {
     return !sync.epoch().orElseThrow().open()
         && sync.leader().equalsIgnoreCase(s.self().value())
         && Copy.names(sync, s.self(), s.epochs());
-  }
-
-  /** This copy took over where it forks. A failover by hand has given up what lay beyond. */
-  private static boolean wasElectedAt(Situation s, Position rank) {
-    Sync sync = s.epoch().orElseThrow();
-    return wasElectedSince(s, sync)
-        && sync.epoch().orElseThrow().elected().equals(Optional.of(rank));
   }
 
   /** Confirmed commits are what counts, however much more the leader had written. */
