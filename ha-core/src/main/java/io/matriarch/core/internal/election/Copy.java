@@ -194,12 +194,13 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
    * before. It has confirmed nothing to that leader, and nobody was told of its further WAL.
    */
   boolean hasMissedForkOf(Copy other, Sync sync) {
-    return !hasTail()
+    Position end = fork().orElse(position);
+    return (!hasTail() || fork().isPresent())
         && sync.epoch().orElseThrow().open()
         && sync.opening()
             .filter(at -> at.epoch() == other.rank.epoch() && noted() < at.epoch())
             .map(Opening::start)
-            .filter(at -> position.epoch() < at.epoch() && position.offset() >= at.offset())
+            .filter(at -> end.epoch() < at.epoch() && end.offset() >= at.offset())
             .isPresent();
   }
 
