@@ -10,6 +10,7 @@ import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.ResourceReport;
@@ -183,7 +184,7 @@ public final class FailoverRequests {
         task != null
             && task.spec() instanceof TaskSpec.Stop stop
             && stop.handingOver()
-            && !s.survey().doneAt().isAfter(task.startedAt());
+            && (!s.survey().doneAt().isAfter(task.startedAt()) || answersFromOldLook(s));
     return due(s)
         && s.surveyDone()
         && !actedOn
@@ -193,6 +194,11 @@ public final class FailoverRequests {
             .moveDueSince()
             .filter(since -> s.reached(since.plus(timeout(s))))
             .isPresent();
+  }
+
+  private static boolean answersFromOldLook(Situation s) {
+    return s.survey().answers().values().stream()
+        .anyMatch(peer -> wanted(s, peer) && peer.signals().has(Signal.STALE));
   }
 
   /** Longer if somebody lacks nothing but a stream. */
