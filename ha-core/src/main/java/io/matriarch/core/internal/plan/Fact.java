@@ -262,7 +262,7 @@ public enum Fact {
   STANDBY_CLUSTER,
   /** No other member has data or is making some. */
   FIRST_MEMBER,
-  /** Nobody has led for a ttl, no other member could, and this node may. */
+  /** This node may lead, and nobody has for a ttl; for three if another member seems able to. */
   ONLY_REMOTE_LEFT,
   /** The last clone has failed, and another member could lead. */
   CLONE_BLOCKS_CANDIDATE,
