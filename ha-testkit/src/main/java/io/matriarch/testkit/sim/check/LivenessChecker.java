@@ -185,6 +185,7 @@ public final class LivenessChecker implements Checker {
     return sync != null
         && others.stream().allMatch(other -> isNoObstacle(wal(other), most))
         && commits.complete(most)
+        && !commits.isContestedTwin(sync, most, others)
         && hasWhatIsPublished(most)
         && proves(
             sync,

@@ -76,6 +76,7 @@ public final class Stalemates {
     }
     boolean lacks =
         !commits.complete(most)
+            || commits.isContestedTwin(sync, most, members)
             || facts
                 .image()
                 .status()

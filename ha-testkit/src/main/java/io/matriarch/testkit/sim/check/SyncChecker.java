@@ -281,6 +281,26 @@ public final class SyncChecker implements Checker {
     return documentRestored;
   }
 
+  /**
+   * A restore has taken the document's leader off its timeline, this log is on a twin of that one,
+   * and another has WAL that it lacks. No member can tell which of the two has the commits.
+   */
+  boolean isContestedTwin(Sync sync, Wal wal, List<SimNode> members) {
+    List<Wal> logs = members.stream().map(node -> node.server().wal().orElseThrow()).toList();
+    return logs.stream().anyMatch(other -> !other.isPrefixOf(wal))
+        && restores.stream()
+            .filter(restore -> restore.node().name().value().equals(sync.leader()))
+            .map(restore -> restore.had().branch())
+            .filter(lost -> lost.timeline() == wal.branch().timeline())
+            .filter(
+                lost ->
+                    sync.opening().filter(at -> at.start().epoch() == lost.timeline()).isPresent())
+            .anyMatch(
+                lost ->
+                    !lost.equals(wal.branch())
+                        && logs.stream().map(Wal::branch).noneMatch(lost::equals));
+  }
+
   /** A restored disk once had the WAL up to this position. */
   boolean restoredAfter(Position position) {
     return restores.stream().anyMatch(restore -> restore.had().position().compareTo(position) >= 0);
