@@ -291,14 +291,15 @@ public final class Rehearsal {
   }
 
   /**
-   * A listed member notes the leader's timeline as soon as it streams it. This one has that number
-   * from elsewhere, unless a later leader has begun exactly at its end.
+   * A member notes the leader's timeline as soon as it streams it from the leader. This one has
+   * that number from elsewhere, unless a later leader has begun exactly at its end.
    */
   private boolean mayBeTwin(PeerStatus member) {
     if (member.signals().has(Signal.TWIN_TIMELINE)) {
       return true;
     }
     long timeline = member.position().map(Position::epoch).orElse(0L);
+    boolean direct = member.tags().replicatefrom().isEmpty() && !member.tags().nostream();
     return !member.streaming().orElse(true)
         && member
             .position()
@@ -311,7 +312,7 @@ public final class Rehearsal {
         && view.sync()
             .map(Versioned::value)
             .flatMap(SyncCodec::decode)
-            .filter(sync -> sync.lists(member.name()))
+            .filter(sync -> direct || sync.lists(member.name()))
             .isPresent();
   }
 }
