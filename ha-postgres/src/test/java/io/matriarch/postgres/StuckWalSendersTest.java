@@ -16,8 +16,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.PGConnection;
 
 /** Clients that open a stream and then neither read nor answer, as if their machine were gone. */
@@ -25,6 +28,8 @@ class StuckWalSendersTest {
   private static final Duration SOON = Duration.ofSeconds(30);
   private static final String FILLS_SOCKETS =
       "CREATE TABLE big AS SELECT repeat('x', 1000) FROM generate_series(1, 20000)";
+  private static final String CURRENT =
+      "SELECT count(*) FROM pg_stat_replication WHERE write_lsn >= pg_current_wal_flush_lsn()";
 
   @RegisterExtension final PostgresHarness harness = new PostgresHarness();
 
@@ -56,31 +61,69 @@ class StuckWalSendersTest {
     }
   }
 
-  @Test
-  void aPlannedStopWaitsForItsOnlySuccessorThoughAnotherClientHasEverything() throws Exception {
+  /** Only a full socket holds up the shutdown checkpoint. */
+  @ParameterizedTest
+  @ValueSource(strings = {FILLS_SOCKETS, "CREATE TABLE small AS SELECT generate_series(1, 2000)"})
+  void aPlannedStopWaitsForItsOnlySuccessorThoughAnotherClientHasEverything(String load)
+      throws Exception {
     TestNode a = harness.node("a").primary();
     TestNode mayNotLead = harness.node("c").cloneFrom(a);
     try (Connection successor = stream(a, "b", "true", fromNow(a))) {
-      a.sql(FILLS_SOCKETS);
-      String current =
-          "SELECT count(*) FROM pg_stat_replication WHERE write_lsn >= pg_current_wal_flush_lsn()";
-      await().atMost(SOON).until(() -> mayNotLead.streams() && a.ask(current).equals("1"));
-      long sender =
-          Long.parseLong(a.ask("SELECT pid FROM pg_stat_replication WHERE application_name = 'b'"));
-      TestTask task =
-          new TestTask(Duration.ofSeconds(4)) {
-            @Override
-            public List<NodeName> successors() {
-              return List.of(NodeName.of("b"));
-            }
-          };
+      a.sql(load);
+      await().atMost(SOON).until(() -> mayNotLead.streams() && a.ask(CURRENT).equals("1"));
 
-      assertThatThrownBy(() -> a.resource.stop(StopMode.FAST, task))
-          .hasMessageContaining("did not stop in time");
+      assertWaitsForB(a, "b");
 
-      assertThat(ProcessHandle.of(sender)).isPresent();
       assertThat(successor.isClosed()).isFalse();
     }
+  }
+
+  @Test
+  void aPlannedStopDoesNotRelyOnASuccessorThatHasJustVanished() throws Exception {
+    TestNode a = harness.node("a").primary();
+    try (Connection behind = stream(a, "b", "true", fromNow(a))) {
+      a.sql(FILLS_SOCKETS);
+      try (Connection justGone = stream(a, "c", "true", fromNow(a))) {
+        assertWaitsForB(a, "b", "c");
+
+        assertThat(behind.isClosed() || justGone.isClosed()).isFalse();
+      }
+    }
+  }
+
+  @Test
+  void aPlannedStopNeedsOnlyOneSuccessorThatAnswers() throws Exception {
+    TestNode a = harness.node("a").primary();
+    TestNode c = harness.node("c").cloneFrom(a);
+    try (Connection behind = stream(a, "b", "true", fromNow(a))) {
+      a.sql(FILLS_SOCKETS);
+      await().atMost(SOON).until(() -> c.streams() && a.ask(CURRENT).equals("1"));
+
+      a.resource.stop(StopMode.FAST, plannedStop(SOON, "b", "c"));
+
+      assertThat(c.look().position().orElseThrow())
+          .isGreaterThanOrEqualTo(a.look().position().orElseThrow());
+      assertThat(behind.isClosed()).isFalse();
+    }
+  }
+
+  private static void assertWaitsForB(TestNode leader, String... successors) throws SQLException {
+    String sender = leader.ask("SELECT pid FROM pg_stat_replication WHERE application_name = 'b'");
+    TestTask task = plannedStop(Duration.ofSeconds(4), successors);
+
+    assertThatThrownBy(() -> leader.resource.stop(StopMode.FAST, task))
+        .hasMessageContaining("did not stop in time");
+
+    assertThat(ProcessHandle.of(Long.parseLong(sender))).isPresent();
+  }
+
+  private static TestTask plannedStop(Duration limit, String... successors) {
+    return new TestTask(limit) {
+      @Override
+      public List<NodeName> successors() {
+        return Stream.of(successors).map(NodeName::of).toList();
+      }
+    };
   }
 
   @Test

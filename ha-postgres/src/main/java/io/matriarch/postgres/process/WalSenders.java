@@ -3,6 +3,9 @@ package io.matriarch.postgres.process;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.TaskCancelled;
+import io.matriarch.postgres.os.Poll;
 import io.matriarch.postgres.os.Signals;
 import io.matriarch.postgres.os.Signals.Signal;
 import io.matriarch.postgres.parameters.StandbyNames;
@@ -45,6 +48,13 @@ public final class WalSenders {
         FROM pg_stat_replication
       """;
 
+  // A standby leader can write nothing, and its successor fetches from the remote cluster.
+  private static final String NEW_RECORD =
+      """
+      SELECT CASE WHEN pg_is_in_recovery() THEN '0/0'
+                  WHEN txid_current() > 0 THEN pg_current_wal_flush_lsn() END
+      """;
+
   /** How far the shutdown has come. */
   public enum Phase {
     BEFORE_CHECKPOINT,
@@ -64,6 +74,7 @@ public final class WalSenders {
   private final Optional<NodeName> candidate;
   private final List<NodeName> successors;
   private final List<Sender> left = new ArrayList<>();
+  private boolean hasCurrentSuccessor;
   private Phase phase = Phase.BEFORE_CHECKPOINT;
   private MonoTime phaseSince = MonoTime.MAX;
 
@@ -74,7 +85,8 @@ public final class WalSenders {
   }
 
   /** To be called just before the stop. Without an answer, each client counts as a candidate. */
-  public void askWhoStreams(AdminConnection admin) {
+  public void askWhoStreams(AdminConnection admin)
+      throws ResourceException, TaskCancelled, InterruptedException {
     try {
       admin.query(
           ticker.now().plus(ASK_WITHIN),
@@ -86,9 +98,34 @@ public final class WalSenders {
                       StandbyNames.member(row.getString(2)),
                       row.getBoolean(3),
                       row.getBoolean(4))));
+      hasCurrentSuccessor =
+          hasSuccessor(false) && (!hasSuccessor(true) || successorConfirms(admin));
     } catch (SQLException e) {
       LOG.debug("cannot see who streams: {}", e.getMessage());
     }
+  }
+
+  /**
+   * A replica that has just vanished still looks current, so one must confirm a new record before
+   * another is given up. A commit without changes waits for no standby.
+   */
+  private boolean successorConfirms(AdminConnection admin)
+      throws SQLException, ResourceException, TaskCancelled, InterruptedException {
+    MonoTime limit = ticker.now().plus(SHORT_WAIT);
+    String before = admin.query(limit, NEW_RECORD, row -> row.getString(1)).get(0);
+    String sql = "SELECT pid FROM pg_stat_replication WHERE write_lsn > '" + before + "'";
+    return Poll.until(
+        () -> {
+          try {
+            return admin.query(ticker.now().plus(ASK_WITHIN), sql, row -> row.getLong(1)).stream()
+                .map(pid -> clients.getOrDefault(pid, Client.UNKNOWN))
+                .anyMatch(client -> isSuccessor(client) && !client.behind());
+          } catch (SQLException noAnswer) {
+            return false;
+          }
+        },
+        limit,
+        ticker);
   }
 
   /** To be called once the server is stopping: no walsender comes after that. */
@@ -105,6 +142,11 @@ public final class WalSenders {
   /** True if the candidate's walsender has ended; all of them, if the candidate is not known. */
   public boolean delivered() {
     return left.stream().noneMatch(sender -> !knowsCandidate() || isCandidate(sender.client));
+  }
+
+  /** True while a plain stop still sends to a replica that the next primary may depend on. */
+  public boolean servesSuccessor() {
+    return left.stream().anyMatch(sender -> isAwaited(sender.client));
   }
 
   /** Ends those whose time is over. */
@@ -130,15 +172,13 @@ public final class WalSenders {
     if (client.behind() && knowsCandidate() && !isCandidate(client)) {
       return true;
     }
-    // A switchover is called off if its candidate lacks WAL. A plain stop is not, and would lose
-    // it.
-    if (candidate.isEmpty() && phase != Phase.NOT_NEEDED && isNeeded(client)) {
+    if (isAwaited(client)) {
       return false;
     }
     return switch (phase) {
       case BEFORE_CHECKPOINT ->
           client.behind()
-              && lasts(sender.asleepSince, hasCurrentSuccessor() ? SHORT_WAIT : LONG_WAIT);
+              && lasts(sender.asleepSince, hasCurrentSuccessor ? SHORT_WAIT : LONG_WAIT);
       case CHECKPOINT -> false;
       case AFTER_CHECKPOINT -> lasts(MonoTime.later(sender.asleepSince, phaseSince), LONG_WAIT);
       case NOT_NEEDED ->
@@ -147,15 +187,21 @@ public final class WalSenders {
     };
   }
 
+  /** A switchover is called off if its candidate lacks WAL. A plain stop would lose that WAL. */
+  private boolean isAwaited(Client client) {
+    return candidate.isEmpty() && phase != Phase.NOT_NEEDED && isNeeded(client);
+  }
+
   /** A successor that is behind can be spared only if another one is not. */
   private boolean isNeeded(Client client) {
     return client.equals(Client.UNKNOWN)
         ? !successors.isEmpty()
-        : isSuccessor(client) && !(client.behind() && hasCurrentSuccessor());
+        : isSuccessor(client) && !(client.behind() && hasCurrentSuccessor);
   }
 
-  private boolean hasCurrentSuccessor() {
-    return clients.values().stream().anyMatch(client -> isSuccessor(client) && !client.behind());
+  private boolean hasSuccessor(boolean behind) {
+    return clients.values().stream()
+        .anyMatch(client -> isSuccessor(client) && client.behind() == behind);
   }
 
   private boolean isSuccessor(Client client) {

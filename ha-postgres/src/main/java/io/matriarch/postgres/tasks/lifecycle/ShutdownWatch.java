@@ -76,13 +76,14 @@ final class ShutdownWatch {
     return successorNeeded && !task.handedOver() ? Phase.AFTER_CHECKPOINT : Phase.NOT_NEEDED;
   }
 
+  /** Everything is saved, and no successor is still being sent to. */
   boolean isFinal() {
-    return done;
+    return done && !senders.servesSuccessor();
   }
 
   /** True if the server has had its time for archiving after everything was saved. */
   boolean isOverdue() {
     Duration timeout = instance.settings().pgCtlTimeout();
-    return done && instance.ticker().now().hasReached(finalSince.plus(timeout));
+    return isFinal() && instance.ticker().now().hasReached(finalSince.plus(timeout));
   }
 }
