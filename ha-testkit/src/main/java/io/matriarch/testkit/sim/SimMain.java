@@ -11,6 +11,8 @@ import io.matriarch.testkit.sim.run.SeedRun;
 import io.matriarch.testkit.sim.run.TracedRun;
 import io.matriarch.testkit.sim.shrink.CaseFile;
 import io.matriarch.testkit.sim.shrink.CaseKeeper;
+import io.matriarch.testkit.sim.shrink.KeptCase;
+import io.matriarch.testkit.sim.shrink.SimCase;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
@@ -18,6 +20,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 
 /** Runs seeds from the command line; see {@link SimOptions}. */
@@ -62,7 +65,9 @@ public final class SimMain {
         new Campaign(HaMachine::standard, options.threads(), options.failures())
             .withElectionEvery(4)
             .run(options.firstSeed(), options.endSeed(), options.budget(), System.out::println);
-    System.out.print(report.pairs() + "\n" + report.text() + "\n");
+    Path pairs = Files.createDirectories(options.cases()).resolve("coverage.md");
+    Files.writeString(pairs, report.pairs());
+    System.out.println(report.text() + "rules and faults that never met: " + pairs + "\n");
     CaseKeeper keeper = new CaseKeeper(options.cases(), HaMachine::standard);
     // Shrinking takes a minute, so only the first finding of each invariant gets it.
     Set<String> shown = new HashSet<>();
@@ -71,10 +76,11 @@ public final class SimMain {
         continue;
       }
       System.out.print(Report.failure(aloud(failed.seed()), options.lines(SOME_LINES)));
+      System.out.println("  shrinking the seed, which can take several minutes");
       tellOf(keeper.keep(failed));
     }
     if (report.failed().isEmpty() && options.alone()) {
-      System.out.print(Report.trace(aloud(options.firstSeed()), options.lines(0)));
+      System.out.print(Report.trace(aloud(options.firstSeed()), options.lines(SOME_LINES)));
     }
     for (ElectionRun.Result failed : report.failedElections()) {
       if (!shown.add("election " + failed.violation().orElseThrow().invariant())) {
@@ -105,14 +111,28 @@ public final class SimMain {
   }
 
   private static int runCase(Path file, SimOptions options) throws IOException {
-    TracedRun run =
-        CaseFile.read(file.toString(), text(file, "a .case file")).run(HaMachine.standard());
+    KeptCase kept = CaseFile.read(file.toString(), text(file, "a .case file"));
+    TracedRun run = kept.run(HaMachine.standard());
     System.out.print(Report.trace(run, options.lines(SOME_LINES)));
+    lateFaults(kept).forEach(warning -> System.out.println(file + ": " + warning));
     System.out.println(
         run.violation()
             .map(found -> "FAILED " + file + ": " + found)
             .orElse(file + ": " + Report.passed(run)));
     return run.violation().isPresent() ? 1 : 0;
+  }
+
+  /** A warning for each fault that comes too late to happen. */
+  static List<String> lateFaults(KeptCase kept) {
+    return kept instanceof SimCase cluster
+        ? cluster.swarm().faults().stream()
+            .filter(planned -> planned.at().compareTo(cluster.swarm().disturbance()) > 0)
+            .map(
+                planned ->
+                    "%s at %ds never began; raise disturbed_for"
+                        .formatted(planned.fault(), planned.at().toSeconds()))
+            .toList()
+        : List.of();
   }
 
   static String text(Path file, String wanted) throws IOException {

@@ -31,6 +31,14 @@ class SimMainTest {
     assertThat(verdict(text.replaceAll("(?m)^at .*", ""))).isEqualTo("nothing is wrong");
   }
 
+  @Test
+  void aFaultThatNeverBeginsIsNamed() throws IOException {
+    String text = Files.readString(Path.of("src/test/resources/exemptions/no-leash.case"));
+
+    assertThat(SimMain.lateFaults(CaseFile.read("any", text + "at 50s for 1s PAUSE a")))
+        .containsExactly("PAUSE at 50s never began; raise disturbed_for");
+  }
+
   private static String verdict(String text) {
     return Report.passed(CaseFile.read("any", text).quietly(HaMachine.standard()));
   }

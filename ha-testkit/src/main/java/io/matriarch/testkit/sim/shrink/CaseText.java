@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The lines that a case is made of: one per setting, then one per fault; what follows a {@code #}
@@ -71,6 +72,12 @@ final class CaseText {
 
   private <F> F fault(FaultLine line, int nodes, FaultReader<F> reader, Enum<?> example) {
     String[] words = line.words();
+    List<String> kinds =
+        Stream.of(example.getDeclaringClass().getEnumConstants())
+            .map(Object::toString)
+            .sorted()
+            .toList();
+    String known = words.length > 4 && !kinds.contains(words[4]) ? "; the faults are " + kinds : "";
     try {
       int node = node(words[5], nodes);
       return reader.fault(
@@ -81,8 +88,9 @@ final class CaseText {
           words.length > 6 ? Optional.of(words[7]) : Optional.empty());
     } catch (IllegalArgumentException | ArithmeticException | ArrayIndexOutOfBoundsException e) {
       throw new IllegalArgumentException(
-          "%s:%d: '%s' is no fault; write: at 12.5s for 3s %s leader (or a node from a to %c)"
-              .formatted(file, line.number(), String.join(" ", words), example, 'a' + nodes - 1),
+          "%s:%d: '%s' is no fault; write: at 12.5s for 3s %s leader (or a node from a to %c)%s"
+              .formatted(
+                  file, line.number(), String.join(" ", words), example, 'a' + nodes - 1, known),
           e);
     }
   }

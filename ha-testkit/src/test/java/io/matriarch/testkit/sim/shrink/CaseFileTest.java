@@ -45,7 +45,8 @@ class CaseFileTest {
         .hasMessageContaining("x.case: there is no 'store'");
     String election = CaseFile.write(ElectionCase.of(1), List.of());
     assertThatThrownBy(() -> CaseFile.read("x.case", election + "at 1s for 3s DATA_LOST a\n"))
-        .hasMessageContaining("is no fault; write: at 12.5s for 3s PROCESS_STOPPED leader");
+        .hasMessageContaining("is no fault; write: at 12.5s for 3s PROCESS_STOPPED leader")
+        .hasMessageContaining("; the faults are [");
   }
 
   @Test
