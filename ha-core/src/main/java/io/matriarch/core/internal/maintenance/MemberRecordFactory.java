@@ -153,9 +153,20 @@ public final class MemberRecordFactory {
         tags = with(tags, tag, true);
       }
     }
-    return state.sync().leavingSince().isPresent()
+    return state.sync().leavingSince().isPresent() || hasLeftToStop(state)
         ? with(with(tags, "nosync", true), "sync_priority", 0)
         : tags;
+  }
+
+  /** An unlisted replica streams until its server stops, and the leader would list it again. */
+  private static boolean hasLeftToStop(NodeState state) {
+    RunState runState = runState(state);
+    return (runState == RunState.RESTARTING || runState == RunState.STOPPING)
+        && role(state) == Role.REPLICA
+        && new Situation(state, state.now())
+            .sync()
+            .filter(it -> !it.lists(state.self()))
+            .isPresent();
   }
 
   private static Tags with(Tags tags, String name, Object value) {

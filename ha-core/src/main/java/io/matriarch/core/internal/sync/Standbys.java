@@ -95,7 +95,7 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
           isThere(s, member)
               && (opening || inGrace(s, name) && awaited.contains(name) && mayFollow(s, member));
       expected |= awaited.contains(name) && UpgradeStanding.awaitsFirstStream(s, member.name());
-      if (mayConfirm(s, member) && !hasLeftToStop(s, member) && (streams && !opening || expected)) {
+      if (mayConfirm(s, member) && (streams && !opening || expected)) {
         long confirmed = seen.confirmed().getOrDefault(name, 0L);
         candidates.add(
             new Candidate(
@@ -235,13 +235,6 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
                 .filter(m -> !isPreferred(s, m) && awaited.contains(m.name().value()))
                 .count()
             >= seen.standbys().orElse(SyncStandbys.NONE).count();
-  }
-
-  /** A replica drops its {@code nosync} once it is unlisted, and streams until its server stops. */
-  private static boolean hasLeftToStop(Situation s, MemberRecord member) {
-    return (member.state() == RunState.RESTARTING || member.state() == RunState.STOPPING)
-        && member.role() == Role.REPLICA
-        && s.sync().filter(sync -> sync.lists(member.name())).isEmpty();
   }
 
   private static boolean mayConfirm(Situation s, MemberRecord member) {
