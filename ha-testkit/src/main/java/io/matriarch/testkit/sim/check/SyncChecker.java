@@ -178,6 +178,10 @@ public final class SyncChecker implements Checker {
 
   /** Its leader waits for those that it lists, and they have everything. */
   private boolean isTrue(Sync sync) {
+    if (sync.epoch().isPresent() && !isCurrent(sync)) {
+      // The order that goes with the newer document may still be on its way to the server.
+      return false;
+    }
     Optional<SyncStandbys> awaited =
         facts.nodes().stream()
             .filter(node -> node.name().value().equals(sync.leader()))
