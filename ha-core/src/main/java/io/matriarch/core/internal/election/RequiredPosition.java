@@ -118,7 +118,7 @@ public final class RequiredPosition {
   static boolean hasEndOfPlannedStop(Situation s) {
     return plannedStop(s)
         .flatMap(end -> s.position().filter(own -> own.epoch() == end.epoch()))
-        .filter(own -> !lacks(s, Optional.of(own)))
+        .filter(own -> !lacks(s, Optional.of(own)) && !isOnAbandonedTimeline(s))
         .isPresent();
   }
 
@@ -157,8 +157,20 @@ public final class RequiredPosition {
     return !SyncMembers.inForce(s)
         && plannedStop(s)
             .filter(end -> end.epoch() == s.clusterTimeline() && !continues(s, end))
-            .flatMap(end -> s.position().filter(own -> own.epoch() > end.epoch()))
+            .flatMap(
+                end ->
+                    s.position().filter(own -> own.epoch() > end.epoch() || isOnTwin(s, own, end)))
             .isPresent();
+  }
+
+  /**
+   * The own timeline only shares its number with the stopped leader's: it is longer, and began
+   * elsewhere. Neither sign is enough alone, because the store may lack that leader's last writes.
+   */
+  private static boolean isOnTwin(Situation s, Position own, Position end) {
+    return own.epoch() == end.epoch()
+        && own.offset() - end.offset() > SHUTDOWN_RECORD_BYTES
+        && StoredHistory.forksElsewhere(s, end.epoch());
   }
 
   /** A fork beyond the stop's end is from another timeline that had the same number. */
