@@ -4,6 +4,7 @@ import io.matriarch.core.resource.ResourceException;
 import io.matriarch.postgres.control.PostmasterFile;
 import io.matriarch.postgres.os.OsUser;
 import io.matriarch.postgres.os.ProcessFiles;
+import io.matriarch.postgres.os.Signals;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -95,6 +96,10 @@ final class LeashProcess {
     long deadline = System.nanoTime() + GONE.toNanos();
     List<ProcessHandle> old = findAllBut(socket, spared);
     for (int round = 1; !old.isEmpty(); round++) {
+      if (round > 1) {
+        // The survivor was faster than the second kill. A stopped process makes no other.
+        old.forEach(process -> Signals.send(Signals.Signal.STOP, process.pid()));
+      }
       old.forEach(ProcessHandle::destroyForcibly);
       // The end of a process that is nobody's child is announced to nobody.
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));

@@ -22,7 +22,9 @@ public final class Signals {
     /** For a walsender or a WAL receiver: end. */
     TERM,
     /** Go on after SIGSTOP. */
-    CONT
+    CONT,
+    /** Stand still. */
+    STOP
   }
 
   private Signals() {}

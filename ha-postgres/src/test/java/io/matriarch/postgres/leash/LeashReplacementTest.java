@@ -3,6 +3,7 @@ package io.matriarch.postgres.leash;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.matriarch.core.api.SystemTicker;
 import io.matriarch.core.model.MonoTime;
@@ -14,9 +15,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -83,6 +87,36 @@ class LeashReplacementTest {
     leash.close();
 
     assertThat(LeashProcess.find(socket)).isNotEmpty().doesNotContainAnyElementsOf(former);
+  }
+
+  @RepeatedTest(10)
+  @DisplayName(
+      "is killed although each of its processes replaces the other faster than the agent kills")
+  void agentIsSlower() throws Exception {
+    FutureTask<Void> agent =
+        new FutureTask<>(
+            () -> {
+              // On one processor, a thread of the idle class gives way to every process that wakes.
+              String thread =
+                  Files.readSymbolicLink(Path.of("/proc/thread-self")).getFileName().toString();
+              schedule("taskset -pc $(cut -d')' -f2 /proc/$0/stat | cut -d' ' -f38) $0", thread);
+              LeashProcess.start(program, data, socket, WITHIN);
+              awaitProcesses(2);
+              schedule("chrt -i -p 0 $0", thread);
+              LeashProcess.kill(socket);
+              return null;
+            });
+    LeashProcess.inBackground("slow-agent", agent);
+
+    agent.get(2, TimeUnit.MINUTES);
+
+    assertThat(LeashProcess.find(socket)).isEmpty();
+  }
+
+  private static void schedule(String command, String thread) throws Exception {
+    Process tool = new ProcessBuilder("sh", "-c", command, thread).start();
+    assumeTrue(
+        tool.waitFor(20, TimeUnit.SECONDS) && tool.exitValue() == 0, "needs taskset and chrt");
   }
 
   private List<ProcessHandle> awaitProcesses(int count) {
