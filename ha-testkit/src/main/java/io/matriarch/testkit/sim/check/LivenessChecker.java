@@ -83,12 +83,21 @@ public final class LivenessChecker implements Checker {
   /** The document under which the last commits were acknowledged, as far as nodes can tell. */
   private Optional<Sync> proof = Optional.empty();
 
+  private Optional<Branch> lastLed = Optional.empty();
+
   public LivenessChecker(
       Findings findings, ClusterFacts facts, SyncChecker commits, RecentFaults unrest) {
     this.findings = findings;
     this.facts = facts;
     this.commits = commits;
     this.unrest = unrest;
+  }
+
+  @Override
+  public void writable(SimNode node) {
+    if (facts.holdsLock(node)) {
+      lastLed = node.server().wal().map(Wal::branch);
+    }
   }
 
   @Override
@@ -207,7 +216,16 @@ public final class LivenessChecker implements Checker {
     return status
         .required()
         .filter(end -> end.offset() == status.position() && status.streaming().isEmpty())
-        .filter(end -> own.branch().timeline() != end.epoch() && !forksAt(own.branch(), end))
+        .filter(
+            end ->
+                (own.branch().timeline() != end.epoch() || isOnTwin(own))
+                    && !forksAt(own.branch(), end))
+        .isPresent();
+  }
+
+  private boolean isOnTwin(Wal own) {
+    return lastLed
+        .filter(led -> led.timeline() == own.branch().timeline() && !led.equals(own.branch()))
         .isPresent();
   }
 
