@@ -267,7 +267,8 @@ public final class Rehearsal {
             .toList();
     Position fetched = own;
     for (Position end : ahead) {
-      fetched = end.epoch() == own.epoch() || end.epoch() == latest ? end : fetched;
+      boolean between = beforeFork && StoredHistory.fork(view, end).isPresent();
+      fetched = end.epoch() == own.epoch() || between || end.epoch() == latest ? end : fetched;
     }
     return fetched;
   }
