@@ -185,7 +185,7 @@ final class Maintenance {
                 !epochs.equals(draft.sync.remembering()) || draft.reached(draft.sync.rememberAt()))
         .filter(
             any ->
-                !SyncPlanner.isOpening(draft.situation())
+                !SyncPlanner.isOrdering(draft.situation())
                     || EpochPlanner.hasSkippedOpening(draft.situation()))
         .ifPresent(
             epochs -> {

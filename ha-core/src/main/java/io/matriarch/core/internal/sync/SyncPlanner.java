@@ -177,10 +177,13 @@ public final class SyncPlanner {
 
   /** {@return whether this node leads, and its first commits are about to be confirmed} */
   public static boolean isOpening(Situation s) {
+    return isOrdering(s) || (s.lease().isPresent() && Standbys.inGrace(s) && awaits(s));
+  }
+
+  /** {@return whether this node leads, and its promotion or an order to its server is under way} */
+  public static boolean isOrdering(Situation s) {
     return s.lease().isPresent()
-        && (s.running(Role.REPLICA)
-            || s.state().sync().ordering().isPresent()
-            || (Standbys.inGrace(s) && awaits(s)));
+        && (s.running(Role.REPLICA) || s.state().sync().ordering().isPresent());
   }
 
   /**
