@@ -9,6 +9,7 @@ import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.resource.StartRequest;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.TaskStage;
+import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -16,6 +17,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -72,7 +76,7 @@ class StuckWalSendersTest {
       a.sql(load);
       await().atMost(SOON).until(() -> mayNotLead.streams() && a.ask(CURRENT).equals("1"));
 
-      assertWaitsForB(a, "b");
+      assertWaitsForB(a, Duration.ofSeconds(4), "b");
 
       assertThat(successor.isClosed()).isFalse();
     }
@@ -84,7 +88,7 @@ class StuckWalSendersTest {
     try (Connection behind = stream(a, "b", "true", fromNow(a))) {
       a.sql(FILLS_SOCKETS);
       try (Connection justGone = stream(a, "c", "true", fromNow(a))) {
-        assertWaitsForB(a, "b", "c");
+        assertWaitsForB(a, Duration.ofSeconds(8), "b", "c");
 
         assertThat(behind.isClosed() || justGone.isClosed()).isFalse();
       }
@@ -107,9 +111,68 @@ class StuckWalSendersTest {
     }
   }
 
-  private static void assertWaitsForB(TestNode leader, String... successors) throws SQLException {
+  @Test
+  void aPlannedStopDoesNotRelyOnASuccessorThatLeavesMeanwhile() throws Exception {
+    TestNode a = harness.node("a").primary();
+    TestNode c = harness.node("c").cloneFrom(a);
+    try (Connection behind = stream(a, "b", "true", fromNow(a))) {
+      a.sql(FILLS_SOCKETS);
+      await().atMost(SOON).until(() -> c.streams() && a.ask(CURRENT).equals("1"));
+      String sender = a.ask("SELECT pid FROM pg_stat_replication WHERE application_name = 'c'");
+      Future<?> leaving =
+          once(
+              () -> Files.readString(a.dataDir.resolve("postmaster.pid")).contains("stopping"),
+              "TERM",
+              sender);
+
+      assertWaitsForB(a, Duration.ofSeconds(4), "b", "c");
+
+      leaving.get();
+      assertThat(behind.isClosed()).isFalse();
+    }
+  }
+
+  @Test
+  void aPlannedStopReliesOnASuccessorThatCatchesUp() throws Exception {
+    TestNode a = harness.node("a").primary();
+    TestNode c = harness.node("c").cloneFrom(a);
+    await().atMost(SOON).until(c::streams);
+    String receiver = c.ask("SELECT pid FROM pg_stat_wal_receiver");
+    try (Connection behind = stream(a, "b", "true", fromNow(a))) {
+      TestNode.signal("STOP", receiver);
+      a.sql(FILLS_SOCKETS);
+      String asking =
+          "SELECT count(*) FROM pg_stat_activity WHERE query LIKE 'SELECT pid FROM pg_stat_repl%'";
+      Future<?> waking = once(() -> a.ask(asking).equals("1"), "CONT", receiver);
+
+      a.resource.stop(StopMode.FAST, plannedStop(SOON, "b", "c"));
+
+      waking.get();
+      assertThat(c.look().position().orElseThrow())
+          .isGreaterThanOrEqualTo(a.look().position().orElseThrow());
+      assertThat(behind.isClosed()).isFalse();
+    }
+  }
+
+  private static Future<?> once(Callable<Boolean> due, String signal, String pid) {
+    FutureTask<?> task =
+        new FutureTask<>(
+            () -> {
+              try {
+                await().atMost(SOON).until(due);
+              } finally {
+                TestNode.signal(signal, pid);
+              }
+              return null;
+            });
+    new Thread(task).start();
+    return task;
+  }
+
+  private static void assertWaitsForB(TestNode leader, Duration time, String... successors)
+      throws SQLException {
     String sender = leader.ask("SELECT pid FROM pg_stat_replication WHERE application_name = 'b'");
-    TestTask task = plannedStop(Duration.ofSeconds(4), successors);
+    TestTask task = plannedStop(time, successors);
 
     assertThatThrownBy(() -> leader.resource.stop(StopMode.FAST, task))
         .hasMessageContaining("did not stop in time");

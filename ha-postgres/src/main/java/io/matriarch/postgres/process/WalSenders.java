@@ -14,10 +14,12 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,6 +37,9 @@ public final class WalSenders {
 
   /** For a silent client that a next primary may depend on. */
   private static final Duration LONG_WAIT = Duration.ofSeconds(10);
+
+  /** For a successor's answer before a plain stop. The server goes on serving meanwhile. */
+  private static final Duration CONFIRM_WITHIN = Duration.ofSeconds(5);
 
   private static final Duration MOMENT = Duration.ofMillis(100);
 
@@ -74,7 +79,10 @@ public final class WalSenders {
   private final Optional<NodeName> candidate;
   private final List<NodeName> successors;
   private final List<Sender> left = new ArrayList<>();
-  private boolean hasCurrentSuccessor;
+
+  /** The walsenders of successors that were current before the stop, and have not left since. */
+  private final Set<Long> current = new HashSet<>();
+
   private Phase phase = Phase.BEFORE_CHECKPOINT;
   private MonoTime phaseSince = MonoTime.MAX;
 
@@ -98,8 +106,15 @@ public final class WalSenders {
                       StandbyNames.member(row.getString(2)),
                       row.getBoolean(3),
                       row.getBoolean(4))));
-      hasCurrentSuccessor =
-          hasSuccessor(false) && (!hasSuccessor(true) || successorConfirms(admin));
+      List<Client> fit = clients.values().stream().filter(this::isSuccessor).toList();
+      long behind = fit.stream().filter(Client::behind).count();
+      if (behind == 0) {
+        clients.keySet().stream()
+            .filter(pid -> isSuccessor(clients.get(pid)))
+            .forEach(current::add);
+      } else if (behind < fit.size() || (behind > 1 && candidate.isEmpty())) {
+        awaitConfirmation(admin);
+      }
     } catch (SQLException e) {
       LOG.debug("cannot see who streams: {}", e.getMessage());
     }
@@ -109,17 +124,19 @@ public final class WalSenders {
    * A replica that has just vanished still looks current, so one must confirm a new record before
    * another is given up. A commit without changes waits for no standby.
    */
-  private boolean successorConfirms(AdminConnection admin)
+  private void awaitConfirmation(AdminConnection admin)
       throws SQLException, ResourceException, TaskCancelled, InterruptedException {
-    MonoTime limit = ticker.now().plus(SHORT_WAIT);
+    MonoTime limit = ticker.now().plus(candidate.isEmpty() ? CONFIRM_WITHIN : SHORT_WAIT);
     String before = admin.query(limit, NEW_RECORD, row -> row.getString(1)).get(0);
     String sql = "SELECT pid FROM pg_stat_replication WHERE write_lsn > '" + before + "'";
-    return Poll.until(
+    Poll.until(
         () -> {
           try {
-            return admin.query(ticker.now().plus(ASK_WITHIN), sql, row -> row.getLong(1)).stream()
-                .map(pid -> clients.getOrDefault(pid, Client.UNKNOWN))
-                .anyMatch(client -> isSuccessor(client) && !client.behind());
+            admin.query(ticker.now().plus(ASK_WITHIN), sql, row -> row.getLong(1)).stream()
+                .filter(pid -> isSuccessor(clients.getOrDefault(pid, Client.UNKNOWN)))
+                .filter(pid -> !before.equals("0/0") || !clients.get(pid).behind())
+                .forEach(current::add);
+            return !current.isEmpty();
           } catch (SQLException noAnswer) {
             return false;
           }
@@ -146,7 +163,7 @@ public final class WalSenders {
 
   /** True while a plain stop still sends to a replica that the next primary may depend on. */
   public boolean servesSuccessor() {
-    return left.stream().anyMatch(sender -> isAwaited(sender.client));
+    return left.stream().anyMatch(this::isAwaited);
   }
 
   /** Ends those whose time is over. */
@@ -156,6 +173,9 @@ public final class WalSenders {
       phaseSince = ticker.now();
     }
     left.removeIf(sender -> !sender.process.isAlive());
+    if (phase == Phase.BEFORE_CHECKPOINT || phase == Phase.CHECKPOINT) {
+      current.retainAll(left.stream().map(sender -> sender.process.pid()).toList());
+    }
     for (Sender sender : left) {
       sender.look();
       if (sender.endedAt.isFinite() || isOverdue(sender)) {
@@ -172,13 +192,12 @@ public final class WalSenders {
     if (client.behind() && knowsCandidate() && !isCandidate(client)) {
       return true;
     }
-    if (isAwaited(client)) {
+    if (isAwaited(sender)) {
       return false;
     }
     return switch (phase) {
       case BEFORE_CHECKPOINT ->
-          client.behind()
-              && lasts(sender.asleepSince, hasCurrentSuccessor ? SHORT_WAIT : LONG_WAIT);
+          client.behind() && lasts(sender.asleepSince, current.isEmpty() ? LONG_WAIT : SHORT_WAIT);
       case CHECKPOINT -> false;
       case AFTER_CHECKPOINT -> lasts(MonoTime.later(sender.asleepSince, phaseSince), LONG_WAIT);
       case NOT_NEEDED ->
@@ -188,20 +207,17 @@ public final class WalSenders {
   }
 
   /** A switchover is called off if its candidate lacks WAL. A plain stop would lose that WAL. */
-  private boolean isAwaited(Client client) {
-    return candidate.isEmpty() && phase != Phase.NOT_NEEDED && isNeeded(client);
+  private boolean isAwaited(Sender sender) {
+    return candidate.isEmpty()
+        && phase != Phase.NOT_NEEDED
+        && (current.contains(sender.process.pid()) || isNeeded(sender.client));
   }
 
   /** A successor that is behind can be spared only if another one is not. */
   private boolean isNeeded(Client client) {
     return client.equals(Client.UNKNOWN)
         ? !successors.isEmpty()
-        : isSuccessor(client) && !(client.behind() && hasCurrentSuccessor);
-  }
-
-  private boolean hasSuccessor(boolean behind) {
-    return clients.values().stream()
-        .anyMatch(client -> isSuccessor(client) && client.behind() == behind);
+        : isSuccessor(client) && (!client.behind() || current.isEmpty());
   }
 
   private boolean isSuccessor(Client client) {

@@ -28,7 +28,7 @@ public final class Hangs {
     return s.lease().isPresent() && (timedOut(s, MonoTime.MIN) || failoverByHand(s));
   }
 
-  /** The task waits for a hung resource. A stop with a final LSN has its own, shorter limit. */
+  /** The task waits for a hung resource. A stop with a final LSN has its own limit. */
   public static boolean holdsUp(Situation s, TaskSlot.Running task) {
     if (task.finalPosition().isPresent() || s.state().stateless()) {
       return false;
