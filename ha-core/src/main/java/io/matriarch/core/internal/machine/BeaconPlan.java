@@ -157,8 +157,10 @@ final class BeaconPlan {
                 .running()
                 .filter(task -> task.spec() instanceof TaskSpec.Stop stop && stop.handingOver())
                 .isPresent();
-    return draft.election.isEmpty()
-        && (draft.config.synchronous().mode() == Mode.OFF || draft.sync.continuity().asynchronous())
+    // Replicas that have seen no document yet elect as if the mode were still off.
+boolean neverInForce = draft.store.documents().sync().isEmpty() && draft.sync.required() == 0;
+return draft.election.isEmpty()
+        && (draft.config.synchronous().mode() == Mode.OFF || draft.sync.continuity().asynchronous() || neverInForce)
         && (handingOver || draft.requests.shutdownRequested());
   }
 }
