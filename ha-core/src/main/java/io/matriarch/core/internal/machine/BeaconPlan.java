@@ -158,9 +158,11 @@ final class BeaconPlan {
                 .filter(task -> task.spec() instanceof TaskSpec.Stop stop && stop.handingOver())
                 .isPresent();
     // Replicas that have seen no document yet elect as if the mode were still off.
-boolean neverInForce = draft.store.documents().sync().isEmpty() && draft.sync.required() == 0;
-return draft.election.isEmpty()
-        && (draft.config.synchronous().mode() == Mode.OFF || draft.sync.continuity().asynchronous() || neverInForce)
+    boolean neverInForce = draft.store.documents().sync().isEmpty() && draft.sync.required() == 0;
+    return draft.election.isEmpty()
+        && (draft.config.synchronous().mode() == Mode.OFF
+            || draft.sync.continuity().asynchronous()
+            || neverInForce)
         && (handingOver || draft.requests.shutdownRequested());
   }
 }
