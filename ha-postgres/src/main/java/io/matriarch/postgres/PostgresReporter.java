@@ -34,6 +34,7 @@ import io.matriarch.postgres.sql.ServerStatus;
 import io.matriarch.postgres.sql.SqlFailure;
 import io.matriarch.postgres.tasks.data.InterruptedWork;
 import io.matriarch.postgres.tasks.lifecycle.Checkpoints;
+import io.matriarch.postgres.tasks.lifecycle.PromotionMark;
 import io.matriarch.postgres.tasks.lifecycle.RecoveryProgress;
 import io.matriarch.postgres.tasks.upgrade.MarkFile;
 import io.matriarch.postgres.timeline.LocalPosition;
@@ -85,6 +86,7 @@ final class PostgresReporter {
   private final ArchiveKeeper keeper;
   private final ArchiveGate gate;
   private final MarkFile upgradeMark;
+  private final PromotionMark promotion;
   private String lastProblem = "";
   private boolean hasAnswered;
 
@@ -100,6 +102,7 @@ final class PostgresReporter {
       ArchiveGate gate,
       MarkFile upgradeMark) {
     this.upgradeMark = upgradeMark;
+    this.promotion = new PromotionMark(instance);
     this.keeper = keeper;
     this.gate = gate;
     this.instance = instance;
@@ -263,6 +266,9 @@ final class PostgresReporter {
     SortedMap<String, Long> slots = slots(status, lsn);
     attributes.putAll(keeper.seen(status, position.map(Position::epoch).orElse(epoch), lsn, slots));
     addArchiveWait(attributes);
+    if (!primary && promotion.isSet()) {
+      attributes.put(ResourceReport.PROMOTING, true);
+    }
     if (!primary
         && lsn.bytes() - status.replayLsn().bytes() > MUCH_TO_REPLAY_BYTES
         && ReplayConflicts.exist(instance.admin(), deadline)) {
@@ -427,6 +433,9 @@ final class PostgresReporter {
         new LinkedHashMap<>(recovery.ofFiles(control, phase == RunPhase.STARTING));
     addUnusedSettings(attributes, phase == RunPhase.UNRESPONSIVE);
     addArchiveWait(attributes);
+    if (!control.isInProduction() && promotion.isSet()) {
+      attributes.put(ResourceReport.PROMOTING, true);
+    }
     return new ResourceReport(
         DataState.PRESENT,
         problem,

@@ -103,6 +103,12 @@ public record ResourceReport(
   public static final String SOURCE_IS_NO_LEADER = "source_is_no_leader";
 
   /**
+   * Name of the attribute of a replica that was told to become primary and will do so by itself. A
+   * node that finds such a promotion without having begun it fences the resource, except in pause.
+   */
+  public static final String PROMOTING = "promoting";
+
+  /**
    * Beginning of the names among a leader's {@link #slots} that are no slots, but tell how far its
    * history is archived. They reach the replicas like the others.
    */
@@ -468,7 +474,9 @@ public record ResourceReport(
             pendingRestart,
             version,
             startedAt,
-            Map.of(HUNG, true))
+            attributes.containsKey(PROMOTING)
+                ? new TreeMap<>(Map.of(HUNG, true, PROMOTING, true))
+                : Map.of(HUNG, true))
         .withEpochs(epochs);
   }
 

@@ -281,7 +281,7 @@ public enum Fact {
   WATCHDOG_MISSING,
   /**
    * An earlier process was allowed to make this replica a primary, by what it told the watchdog,
-   * and may have begun to: that cannot be seen until it is one.
+   * and may have begun to; or the resource reports a promotion that no task attends.
    */
   PROMOTION_INHERITED,
 

@@ -4,6 +4,7 @@ import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.FactSet;
 import io.matriarch.core.internal.state.WatchdogState;
+import io.matriarch.core.resource.ResourceReport;
 
 /** Facts about the guard outside of this process. */
 public final class WatchdogFacts implements FactFinder {
@@ -14,7 +15,14 @@ public final class WatchdogFacts implements FactFinder {
     return FactSet.found()
         .with(Fact.WATCHDOG_PENDING, !s.state().config().paused() && watchdog.pendingAt(s.now()))
         .with(Fact.WATCHDOG_MISSING, watchdog.missing())
-        .with(Fact.PROMOTION_INHERITED, watchdog.inherited())
+        .with(Fact.PROMOTION_INHERITED, watchdog.inherited() || promotesUnattended(s))
         .toSet();
+  }
+
+  private static boolean promotesUnattended(Situation s) {
+    return s.report()
+            .filter(it -> it.attributes().containsKey(ResourceReport.PROMOTING))
+            .isPresent()
+        && s.state().tasks().running().filter(task -> task.spec().makesPrimary()).isEmpty();
   }
 }

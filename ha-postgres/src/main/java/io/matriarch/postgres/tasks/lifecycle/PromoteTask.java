@@ -26,6 +26,7 @@ public final class PromoteTask {
   private final Checkpoints checkpoints;
   private final LogicalConsumers consumers;
   private final ArchiveGuard archive;
+  private final PromotionMark mark;
 
   public PromoteTask(
       Instance instance,
@@ -36,6 +37,7 @@ public final class PromoteTask {
     this.instance = instance;
     this.checkpoints = checkpoints;
     this.consumers = consumers;
+    this.mark = new PromotionMark(instance);
   }
 
   public void run(Permit permit, TaskContext task)
@@ -62,6 +64,7 @@ public final class PromoteTask {
       }
       instance.state().promoting(true);
       awaitWritable(request, task);
+      mark.clear();
       skip.run();
     } catch (IOException e) {
       throw new ResourceException("cannot promote: " + e.getMessage(), e);
@@ -75,10 +78,15 @@ public final class PromoteTask {
 
   private void send(PromotionRequest request, Permit permit, TaskContext task)
       throws IOException, TaskCancelled, InterruptedException {
+    boolean askedBefore = mark.isSet();
     try {
       archive.beforePromotion(task);
+      mark.set();
       task.passPointOfNoReturn(permit);
     } catch (TaskCancelled | InterruptedException e) {
+      if (!askedBefore) {
+        mark.clear();
+      }
       archive.removeUnusedPlaceholders();
       throw e;
     }

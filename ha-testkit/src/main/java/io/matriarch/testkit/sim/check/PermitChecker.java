@@ -208,17 +208,8 @@ public final class PermitChecker implements Checker {
         || findings.excuses(
             Invariant.S3,
             Exemption.INHERITED_PROMOTION,
-            inherited.contains(node.index()) && lasts(node, promotionSeen(node, right)));
-  }
-
-  private MonoTime promotionSeen(SimNode node, Right right) {
-    // A pause has released the leash, so nothing tells the agent to look before its usual time.
-    Duration untilLook =
-        node.agent()
-            .filter(any -> right.adoption().isAfter(right.awakeSince()) && guarded)
-            .map(agent -> agent.state().config().timing().loopWait())
-            .orElse(Duration.ZERO);
-    return writableSince(node).plus(untilLook).plus(LONGEST_LOOK);
+            inherited.contains(node.index())
+                && lasts(node, writableSince(node).plus(LONGEST_LOOK)));
   }
 
   private static boolean lasts(SimNode node, MonoTime end) {

@@ -66,7 +66,7 @@ public final class Reporter {
         new TreeMap<>(),
         OptionalInt.empty(),
         Optional.empty(),
-        withSource ? attributes(server) : server.upgrade().attributes(),
+        attributes(server, withSource),
         false,
         false,
         server.phase() == ServerPhase.RUNNING
@@ -75,12 +75,14 @@ public final class Reporter {
         data.epochs());
   }
 
-  private static Map<String, Object> attributes(SimPostgres server) {
-    if (!server.receiver().sourceIsNoLeader()) {
-      return server.upgrade().attributes();
-    }
+  private static Map<String, Object> attributes(SimPostgres server, boolean withSource) {
     Map<String, Object> all = new TreeMap<>(server.upgrade().attributes());
-    all.put(ResourceReport.SOURCE_IS_NO_LEADER, true);
+    if (withSource && server.receiver().sourceIsNoLeader()) {
+      all.put(ResourceReport.SOURCE_IS_NO_LEADER, true);
+    }
+    if (server.promoting()) {
+      all.put(ResourceReport.PROMOTING, true);
+    }
     return all;
   }
 
