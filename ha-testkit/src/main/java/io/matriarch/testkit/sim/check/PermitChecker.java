@@ -13,22 +13,16 @@ import io.matriarch.core.store.LeaseResult;
 import io.matriarch.testkit.sim.node.SimNode;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
  * S3: a node that clients can write to has the right to be, on its own clock, or is being fenced;
- * and nobody sets out to become primary without that right. A server that an earlier agent left on
- * its way to become primary is fenced when a look shows that it is one. The right is reckoned here
- * from the store's answers alone, not from what the machine made of them.
+ * and nobody sets out to become primary without that right. The right is reckoned here from the
+ * store's answers alone, not from what the machine made of them.
  */
 public final class PermitChecker implements Checker {
   /** A look, a tick of the guard, and the second that fencing may take. */
   private static final Duration BUDGET = Duration.ofMillis(1500);
-
-  /** What comes about by itself has to be seen first, and a look may take that long. */
-  private static final Duration LONGEST_LOOK = Duration.ofSeconds(3);
 
   /** As the manual says. The product's constant would let the exemption grow unseen. */
   private static final Duration ADOPTION = Duration.ofSeconds(5);
@@ -41,7 +35,6 @@ public final class PermitChecker implements Checker {
   private final Map<Integer, Right> rights = new TreeMap<>();
   private final Map<Integer, AgreementWatch> agreements = new TreeMap<>();
   private final Map<Integer, MonoTime> writableSince = new TreeMap<>();
-  private final Set<Integer> inherited = new TreeSet<>();
 
   /**
    * @param lease end of what the store granted, or all others have agreed to
@@ -81,11 +74,7 @@ public final class PermitChecker implements Checker {
 
   @Override
   public void awake(SimNode node) {
-    if (node.server().onTheWayToWritable()
-        && !node.server().writable()
-        && !node.server().suspended()) {
-      inherited.add(node.index());
-    }
+
     Right old = right(node);
     MonoTime now = node.clock().now();
     boolean fresh = node.agent().filter(agent -> agent.state().decision().isEmpty()).isPresent();
@@ -189,7 +178,6 @@ public final class PermitChecker implements Checker {
   @Override
   public void readOnly(SimNode node) {
     judge(node);
-    inherited.remove(node.index());
   }
 
   private void judge(SimNode node) {
@@ -204,12 +192,7 @@ public final class PermitChecker implements Checker {
     MonoTime noticed = MonoTime.later(right.awakeSince(), writableSince(node));
     return findings.excuses(Invariant.S3, Exemption.PAUSE, right.unlimited())
         || findings.excuses(Invariant.S3, Exemption.ADOPTION, lasts(node, right.adoption()))
-        || findings.excuses(Invariant.S3, Exemption.NO_LEASH, !guarded && lasts(node, noticed))
-        || findings.excuses(
-            Invariant.S3,
-            Exemption.INHERITED_PROMOTION,
-            inherited.contains(node.index())
-                && lasts(node, writableSince(node).plus(LONGEST_LOOK)));
+        || findings.excuses(Invariant.S3, Exemption.NO_LEASH, !guarded && lasts(node, noticed));
   }
 
   private static boolean lasts(SimNode node, MonoTime end) {

@@ -18,9 +18,8 @@ import java.util.TreeSet;
 /**
  * S1: at no instant can clients write to two nodes. Guarded from outside of the agent this holds
  * always. Without such a guard it holds while the agents live, run and can find their servers, and
- * a moment after; what happens besides is measured, also what a server does that an earlier agent
- * left on its way to become primary. Whoever loses the key to an operator is excused while it
- * cannot know.
+ * a moment after; what happens besides is measured. Whoever loses the key to an operator is excused
+ * while it cannot know.
  */
 public final class SingleWriterChecker implements Checker {
   /** A fresh agent adopts a running primary for five seconds, then fences it within one. */
@@ -37,7 +36,6 @@ public final class SingleWriterChecker implements Checker {
   private final Map<Integer, Excuse> unfenced = new TreeMap<>();
   private final Map<Integer, Excuse> unknowing = new TreeMap<>();
   private final Set<Integer> paused = new TreeSet<>();
-  private final Set<Integer> inherited = new TreeSet<>();
   private final Set<Integer> overlooked = new TreeSet<>();
   private long overlapSince = -1;
   private Duration longest = Duration.ZERO;
@@ -58,9 +56,7 @@ public final class SingleWriterChecker implements Checker {
 
   @Override
   public void writable(SimNode node) {
-    if (inherited.remove(node.index())) {
-      excuse(node, Exemption.INHERITED_PROMOTION, FENCING);
-    }
+
     writers.put(node.index(), node);
     if (writers.size() == 2) {
       overlapSince = world.nanos();
@@ -97,7 +93,7 @@ public final class SingleWriterChecker implements Checker {
 
   @Override
   public void asleep(SimNode node) {
-    inherited.remove(node.index());
+
     if (!guarded) {
       unfenced.put(node.index(), new Excuse(Exemption.NO_LEASH, NEVER));
     }
@@ -105,11 +101,7 @@ public final class SingleWriterChecker implements Checker {
 
   @Override
   public void awake(SimNode node) {
-    if (node.server().onTheWayToWritable()
-        && !node.server().writable()
-        && !node.server().suspended()) {
-      inherited.add(node.index());
-    }
+
     if (!guarded) {
       // An agent that was only frozen knows when its lease has ended, and adopts nothing.
       boolean thawed =
