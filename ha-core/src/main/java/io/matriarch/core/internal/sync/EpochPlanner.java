@@ -3,6 +3,7 @@ package io.matriarch.core.internal.sync;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.election.Copy;
 import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.state.SyncState;
 import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.Epochs.Opening;
 import io.matriarch.core.model.MemberRecord;
@@ -12,6 +13,7 @@ import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.HistoryEntry;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
+import io.matriarch.core.wire.SyncCodec;
 import io.matriarch.core.wire.SyncCodec.Epoch;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import java.util.List;
@@ -117,7 +119,8 @@ public final class EpochPlanner {
             .filter(sync -> sync.leader().equalsIgnoreCase(s.self().value()))
             .flatMap(Sync::epoch);
     List<HistoryEntry> history = s.report().orElseThrow().history();
-    if (mine.isPresent() && !mine.get().open() && !history.isEmpty()) {
+    if (mine.or(() -> vanished(s)).filter(epoch -> !epoch.open()).isPresent()
+        && !history.isEmpty()) {
       long fork = history.get(history.size() - 1).offset();
       return new Opening(number, new Position(own.epoch(), fork + 1));
     }
@@ -127,6 +130,17 @@ public final class EpochPlanner {
         .flatMap(Epoch::opening)
         .filter(kept -> kept.start().epoch() == own.epoch() && kept.epoch() >= highest)
         .orElse(new Opening(number, own));
+  }
+
+  /** The epoch that this node wrote last, if its document was deleted while the mode stayed on. */
+  private static Optional<Epoch> vanished(Situation s) {
+    SyncState own = s.state().sync();
+    return own.written()
+        .filter(any -> s.view().orElseThrow().sync().isEmpty())
+        .filter(any -> own.promoted() && !own.continuity().asynchronous())
+        .flatMap(SyncCodec::decode)
+        .flatMap(Sync::epoch)
+        .filter(epoch -> epoch.number() == own.seenEpoch());
   }
 
   /**
