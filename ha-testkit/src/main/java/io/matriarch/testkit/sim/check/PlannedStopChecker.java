@@ -8,6 +8,7 @@ import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.Term;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.Wal;
 import io.matriarch.testkit.store.StoreImage;
@@ -121,6 +122,12 @@ public final class PlannedStopChecker implements Checker {
 
   @Override
   public void leaderKeyStolen(SimNode holder) {
+    releasing.replace(holder.index(), MonoTime.MIN);
+  }
+
+  /** The voters have removed the key, so the release has not arrived. */
+  @Override
+  public void takenOver(SimNode holder, Term term) {
     releasing.replace(holder.index(), MonoTime.MIN);
   }
 
