@@ -25,7 +25,11 @@ public enum LeashMode {
 
   /** Compiles the leash's program if that has not been done yet: the first start takes longer. */
   Optional<Watchdog> leash(Path dataDir) throws InterruptedException {
-    if (this == OFF) {
+    if (this == OFF && Leash.isArmedBeside(dataDir)) {
+      // Without new deadlines that leash would stop every primary here.
+      LOG.warn(
+          "leash: off, but the former agent's leash is still armed; it is used until this agent is stopped");
+    } else if (this == OFF) {
       LOG.info("leash: off; if this agent dies or freezes, its primary stays writable");
       return Optional.empty();
     }

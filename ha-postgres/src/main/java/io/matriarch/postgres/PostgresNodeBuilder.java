@@ -527,8 +527,7 @@ public final class PostgresNodeBuilder {
           "say where leader and members are written down");
       server = serverConfig();
       require(peers, "peers", "say how the other members are asked");
-      if (watchdog.filter(own -> own.watchdog() instanceof Leash).isPresent()
-          && leashMode.filter(mode -> mode != LeashMode.OFF).isPresent()) {
+      if (hasOwnLeash() && leashMode.filter(mode -> mode != LeashMode.OFF).isPresent()) {
         throw wrong("watchdog: is a second leash; remove it, and keep leash");
       }
       connUrl = connUrl() + server.database();
@@ -542,6 +541,10 @@ public final class PostgresNodeBuilder {
               .orElseGet(() -> named(() -> connection.cluster(cluster, name)));
       resource = named(() -> new PostgresResource(server, ticker));
       resource.tagged(tags);
+    }
+
+    private boolean hasOwnLeash() {
+      return watchdog.filter(own -> own.watchdog() instanceof Leash).isPresent();
     }
 
     /** If the store cannot be read now, the dead process's leader key has to expire. */
@@ -593,7 +596,9 @@ public final class PostgresNodeBuilder {
 
     PostgresNode node(Optional<ClusterView> view) throws InterruptedException {
       Optional<Watchdog> leash =
-          leashMode.isPresent() ? leashMode.get().leash(server.dataDir()) : Optional.empty();
+          leashMode.isPresent() && !hasOwnLeash()
+              ? leashMode.get().leash(server.dataDir())
+              : Optional.empty();
       DynamicConfigCache cache = new DynamicConfigCache(server.dataDir());
       ConfigHistoryFile history = new ConfigHistoryFile(cluster, name, server.dataDir());
       ChangeSignal changes = new ChangeSignal(listener);

@@ -505,7 +505,9 @@ final class PostgresReporter {
         new TreeMap<>(),
         OptionalInt.empty(),
         Optional.empty(),
-        Map.of(),
+        role == Role.REPLICA && promotion.isSet()
+            ? Map.of(ResourceReport.PROMOTING, true)
+            : Map.of(),
         false,
         state == DataState.EMPTY && !instance.settings().copying().withoutLeader().isEmpty());
   }

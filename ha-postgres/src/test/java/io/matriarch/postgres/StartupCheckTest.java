@@ -6,10 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.matriarch.core.api.SystemTicker;
 import io.matriarch.core.model.ClusterId;
+import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.store.ClusterStore;
 import io.matriarch.core.store.StoreRejectedException;
+import io.matriarch.postgres.leash.Leash;
 import io.matriarch.testkit.store.InMemoryConnection;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
@@ -61,6 +63,22 @@ class StartupCheckTest {
       assertThat(isPublished(node)).isTrue();
       assertThat(node.ha().refresh().toCompletableFuture().get().role()).isEqualTo(Role.PRIMARY);
     }
+  }
+
+  @Test
+  @DisplayName("takes over a leash that is still armed, although its own is off")
+  void theLeash() throws Exception {
+    Path data = Files.createDirectory(harness.folder().resolve("data"));
+    MonoTime end = store.ticker().now().plus(Duration.ofHours(1));
+    try (Leash former = Leash.beside(data)) {
+      former.guard(end, end, SOON);
+    }
+    assertThat(Leash.isArmedBeside(data)).isTrue();
+    try (PostgresNode node = member("data", port).leash(LeashMode.OFF).buildChecked()) {
+      node.start();
+      node.awaitRole(Role.PRIMARY, SOON);
+    }
+    assertThat(Leash.isArmedBeside(data)).isFalse();
   }
 
   @Test

@@ -123,6 +123,23 @@ public final class Leash implements Watchdog, Suspender {
     return at(dataDir, LeashProgram.find(installed(), cache()));
   }
 
+  /**
+   * {@return whether an earlier process has left a leash that will stop this directory's primary} A
+   * leash that does not answer counts as armed. Any thread; blocks for a few seconds at most.
+   *
+   * @param dataDir need not exist yet
+   */
+  public static boolean isArmedBeside(Path dataDir) {
+    // Asking starts no program.
+    try (Leash former = at(dataDir, Path.of(""))) {
+      return former.inherited(PATIENCE).isPresent();
+    } catch (IOException noPlaceForOne) {
+      return false;
+    } catch (ResourceException silent) {
+      return true;
+    }
+  }
+
   private static Optional<Path> installed() {
     return Optional.ofNullable(System.getProperty("matriarch.leash"))
         .map(Path::of)
