@@ -2,7 +2,6 @@ package io.matriarch.core.internal.machine;
 
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.StandbyCluster;
-import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.election.Witness;
 import io.matriarch.core.internal.event.Failure;
 import io.matriarch.core.internal.event.StoreEvent;
@@ -20,7 +19,6 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.settings.LastGoodConfig;
 import io.matriarch.core.store.WriteResult;
-import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.wire.PeerLeaseCodec.PeerLease;
 import java.time.Duration;
 import java.util.Optional;
@@ -40,7 +38,7 @@ final class StoreFold {
       draft.storeDirty();
     } else if (event instanceof StoreEvent.Read read) {
       if (awaited(draft.store.reading(), read.id())) {
-        if (lagsBehindChangeOfMode(draft, read.view())) {
+        if (hasOlderConfig(draft, read.view())) {
           draft.store = draft.store.failed("it answered with an older configuration", draft.now);
         } else {
           seen(draft, read.view(), leases);
@@ -80,36 +78,16 @@ final class StoreFold {
 
   /**
    * Such a read would rewind a site that was just promoted, promote one that was demoted, or let a
-   * primary acknowledge commits without its listed standbys.
+   * primary acknowledge commits without its listed standbys. A harmless one is refused too, because
+   * the next lagging read would look newer than it.
    */
-  private static boolean lagsBehindChangeOfMode(Draft draft, ClusterView view) {
-    ClusterConfig known = draft.config;
+  private static boolean hasOlderConfig(Draft draft, ClusterView view) {
     return draft
         .store
         .view()
         .filter(last -> draft.now.isBefore(last.sentAt().plus(LONGEST_LAG)))
         .filter(last -> !last.config().equals(view.config()))
         .filter(last -> Witness.isOlder(view.config(), last.config()))
-        .flatMap(last -> view.config())
-        .map(older -> ClusterConfig.parse(older.value()))
-        .filter(
-            older ->
-                turnsUpgradeBack(draft, view)
-                    || draft.capabilities.standbyCluster()
-                        && !older.standbyCluster().equals(known.standbyCluster())
-                    || older.synchronous().mode() == Mode.OFF
-                        && known.synchronous().mode() != Mode.OFF)
-        .isPresent();
-  }
-
-  private static boolean turnsUpgradeBack(Draft draft, ClusterView view) {
-    return draft
-        .store
-        .documents()
-        .upgrade()
-        .filter(
-            seen ->
-                UpgradeRun.stored(view).map(read -> read.isEarlierThan(seen.run())).orElse(true))
         .isPresent();
   }
 
