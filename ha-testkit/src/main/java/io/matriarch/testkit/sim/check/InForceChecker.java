@@ -6,6 +6,7 @@ import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.event.SuspensionEvent;
 import io.matriarch.core.internal.machine.Step;
+import io.matriarch.core.internal.peerlease.PeerLeaseEffect;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.model.Term;
 import io.matriarch.testkit.sim.fault.Fault;
@@ -93,6 +94,15 @@ public final class InForceChecker implements Checker {
         && leader.equals(Optional.of(node))) {
       givenUp |= !told.suspension().bound();
     }
+  }
+
+  /** The write that ends a peer lease can be applied although the fault takes its answer. */
+  @Override
+  public void ordered(SimNode node, PeerLeaseEffect effect) {
+    givenUp |=
+        effect instanceof PeerLeaseEffect.Put
+            && unrest.changes() == changes
+            && leader.equals(Optional.of(node));
   }
 
   @Override

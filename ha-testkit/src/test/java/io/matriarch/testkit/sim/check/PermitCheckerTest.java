@@ -43,8 +43,8 @@ class PermitCheckerTest implements PostgresObserver {
   }
 
   @ParameterizedTest
-  @CsvSource({"4400, false", "4600, true"})
-  void whatComesAboutByItselfHasToBeSeenFirst(long millis, boolean tooLong) {
+  @CsvSource({"1400, false", "1600, true"})
+  void anInheritedPromotionGetsNoExtraTime(long millis, boolean tooLong) {
     server.pace().slowPromotions(true);
     server.promote(() -> {});
     checker.awake(node);
