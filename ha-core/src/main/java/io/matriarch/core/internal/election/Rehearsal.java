@@ -291,12 +291,27 @@ public final class Rehearsal {
         : Divergence.IN_LINE;
   }
 
+  private boolean hasYoungerTwin(PeerStatus member) {
+    return !member.streaming().orElse(true)
+        && member
+            .position()
+            .flatMap(end -> Copy.of(member, end))
+            .filter(copy -> copy.epochs().isPresent())
+            .flatMap(
+                copy ->
+                    view.sync()
+                        .map(Versioned::value)
+                        .flatMap(SyncCodec::decode)
+                        .filter(copy::hasYoungerTwin))
+            .isPresent();
+  }
+
   /**
    * A member notes the leader's timeline as soon as it streams it from the leader. This one has
    * that number from elsewhere, unless a later leader has begun exactly at its end.
    */
   private boolean mayBeTwin(PeerStatus member) {
-    if (member.signals().has(Signal.TWIN_TIMELINE)) {
+    if (member.signals().has(Signal.TWIN_TIMELINE) || hasYoungerTwin(member)) {
       return true;
     }
     long timeline = member.position().map(Position::epoch).orElse(0L);
