@@ -127,6 +127,13 @@ final class PlanExecutor {
             draft.tasks.failures(),
             draft.tasks.repeats());
     begun(draft, spec);
+    if (spec instanceof TaskSpec.Stop stop
+        && (stop.handingOver() || draft.requests.shutdownRequested())
+        && draft.situation().lease().isPresent()
+        && draft.store.documents().sync().isPresent()) {
+      // The release must publish the stop's end if the synchronous mode has just been switched off.
+      draft.store = draft.store.old();
+    }
     draft.wakeAt(deadline);
     draft.emit(new TaskEffect.Start(id, spec, deadline));
   }
