@@ -297,7 +297,8 @@ class FrameworksTest {
                 assertThat(isOnReplica(manager, routed, false)).isFalse();
                 assertThat(routed.readOwnWrites(reader::getAsBoolean)).isFalse();
                 // A commit that is not read-only counts as a write, which the replica must replay.
-                await().atMost(SOON).until(reader::getAsBoolean);
+                // Only the thread that has made it is kept on the primary until then.
+                await().pollInSameThread().atMost(SOON).until(reader::getAsBoolean);
                 TransactionTemplate serializable = new TransactionTemplate(manager);
                 serializable.setReadOnly(true);
                 serializable.setIsolationLevel(Connection.TRANSACTION_SERIALIZABLE);
