@@ -226,7 +226,7 @@ class LeaderDataSourceCalmTest {
         cluster.dataSource().every(Duration.ofMillis(100)).loginTimeout(ThreeNodes.SOON).build();
     try (RoutingDataSource routed = source.routing(100_000, LeaderDataSourceCalmTest::pool)) {
       DataSource either = source.replicasOrPrimary(100_000);
-      await().atMost(ThreeNodes.SOON).until(() -> !reader(routed).equals("node1"));
+      awaitReplica(routed);
       assertThat(routed.readOwnWrites(() -> reader(routed))).isEqualTo("node1");
 
       try (Connection connection = routed.getConnection()) {
@@ -297,7 +297,7 @@ class LeaderDataSourceCalmTest {
         assertThat(connection.getHoldability()).isEqualTo(ResultSet.CLOSE_CURSORS_AT_COMMIT);
         assertThat(ask(connection, state)).isEqualTo("app public");
       }
-      await().atMost(ThreeNodes.SOON).until(() -> !reader(routed).equals("node1"));
+      awaitReplica(routed);
       try (Connection connection = routed.getConnection()) {
         connection.setReadOnly(true);
         assertThat(ask(connection, state)).isEqualTo("app public");
@@ -378,7 +378,7 @@ class LeaderDataSourceCalmTest {
 
       cluster.sql("node2", "SELECT pg_wal_replay_resume()");
       cluster.sql("node3", "SELECT pg_wal_replay_resume()");
-      await().atMost(ThreeNodes.SOON).until(() -> !reader(routed).equals("node1"));
+      awaitReplica(routed);
     } finally {
       cluster.sql("node2", "SELECT pg_wal_replay_resume()");
       cluster.sql("node3", "SELECT pg_wal_replay_resume()");
@@ -392,8 +392,13 @@ class LeaderDataSourceCalmTest {
   private RoutingDataSource routing(UnaryOperator<DataSource> pools) {
     RoutingDataSource routed =
         cluster.dataSource().loginTimeout(ThreeNodes.SOON).build().routing(1L << 30, pools);
-    await().atMost(ThreeNodes.SOON).until(() -> !reader(routed).equals("node1"));
+    awaitReplica(routed);
     return routed;
+  }
+
+  /** Asks on this thread: another one would not have to see this one's writes. */
+  private void awaitReplica(RoutingDataSource routed) {
+    await().pollInSameThread().atMost(ThreeNodes.SOON).until(() -> !reader(routed).equals("node1"));
   }
 
   private static String ask(Connection connection, String sql) throws SQLException {
