@@ -276,7 +276,10 @@ public final class Candidacy {
         .map(
             copy ->
                 s.copy().orElseThrow().isBehind(copy, s.epoch().orElseThrow())
-                    || mayHaveUnopenedTimeline(s, copy))
+                    || mayHaveUnopenedTimeline(s, copy)
+                    || (SyncMembers.heedsEverybody(s)
+                        && copy.mayHavePassedUnnoted(
+                            s.copy().orElseThrow(), s.epoch().orElseThrow())))
         .orElseGet(() -> tellsItsCopy(peer) && (ahead(peer, own(s)) || hadNewerLeader(s, peer)));
   }
 

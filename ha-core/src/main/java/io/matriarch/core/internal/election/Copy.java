@@ -204,6 +204,18 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
             .isPresent();
   }
 
+  /**
+   * This copy is beyond the other one, on a later timeline, and has not noted the newest opening.
+   * Its rank then does not tell how much of the last leader's WAL it has, say from the archive.
+   */
+  boolean mayHavePassedUnnoted(Copy other, Sync sync) {
+    return hasTail()
+        && position.epoch() > other.position.epoch()
+        && position.offset() > other.position.offset()
+        && sync.opening().filter(newest -> noted() < newest.epoch()).isPresent()
+        && !hasMissedForkOf(other, sync);
+  }
+
   /** Where this copy has left the timeline of the opening that it has noted. */
   Optional<Position> fork() {
     return epochs
