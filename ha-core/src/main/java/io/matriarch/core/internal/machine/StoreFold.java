@@ -27,8 +27,6 @@ import java.util.TreeMap;
 
 /** Takes in what the store lane brings. */
 final class StoreFold {
-  /** A document that is older than the last one after this time was restored, and does not lag. */
-  private static final Duration LONGEST_LAG = Duration.ofSeconds(5);
 
   private StoreFold() {}
 
@@ -85,7 +83,7 @@ final class StoreFold {
     return draft
         .store
         .view()
-        .filter(last -> draft.now.isBefore(last.sentAt().plus(LONGEST_LAG)))
+        .filter(last -> draft.now.isBefore(last.sentAt().plus(StoreState.LONGEST_LAG)))
         .filter(last -> !last.config().equals(view.config()))
         .filter(last -> Witness.isOlder(view.config(), last.config()))
         .isPresent();
@@ -101,7 +99,8 @@ final class StoreFold {
     draft.store = draft.store.seen(view, draft.now, draft.wallClock);
     Optional<PeerLease> peerLease = draft.store.documents().peerLease();
     if (!peerLease.equals(before) && !peerLease.map(PeerLease::takenOverBy).orElse("").isEmpty()) {
-      Deposed deposed = new Deposed(peerLease.get().leader(), draft.now.plus(LONGEST_LAG));
+      Deposed deposed =
+          new Deposed(peerLease.get().leader(), draft.now.plus(StoreState.LONGEST_LAG));
       draft.leadership = draft.leadership.withDeposed(Optional.of(deposed));
     }
     draft.leader = draft.leader.seen(view, draft.now);

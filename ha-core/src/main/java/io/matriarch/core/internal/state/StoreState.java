@@ -3,6 +3,7 @@ package io.matriarch.core.internal.state;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MonoTime;
 import io.soabase.recordbuilder.core.RecordBuilder;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -37,6 +38,9 @@ public record StoreState(
     Patience writes,
     Patience leaseCalls)
     implements StoreStateBuilder.With {
+
+  /** A document that is older than the last one after this time was restored, and does not lag. */
+  public static final Duration LONGEST_LAG = Duration.ofSeconds(5);
 
   /** What a write is for. */
   public enum Purpose {

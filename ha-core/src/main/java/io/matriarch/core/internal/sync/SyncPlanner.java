@@ -9,6 +9,8 @@ import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.StandbyProgress;
 import io.matriarch.core.internal.state.StandbyProgress.Pace;
+import io.matriarch.core.internal.state.StoreState;
+import io.matriarch.core.internal.state.SyncState;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
@@ -53,12 +55,29 @@ public final class SyncPlanner {
       }
       return s.lease().isPresent() && s.state().store().documents().sync().isPresent()
           ? Optional.of(put(s, Optional.empty()))
-          : seen.get().standbys().map(any -> new SyncStep.Order(Optional.empty()));
+          : seen.get()
+              .standbys()
+              .filter(inForce -> inForce.count() == 0 || !mayHaveMissedMode(s))
+              .map(any -> new SyncStep.Order(Optional.empty()));
     }
     if (s.lease().isPresent()) {
       return leading(s, seen.get());
     }
     return s.running(Role.REPLICA) ? following(s, seen.get()) : Optional.empty();
+  }
+
+  /**
+   * The first reads of a new process may be from before the mode was switched on. The primary goes
+   * on waiting until that is ruled out, or until this process has removed the document itself.
+   */
+  private static boolean mayHaveMissedMode(Situation s) {
+    SyncState own = s.state().sync();
+    MonoTime read = s.view().orElseThrow().sentAt();
+    return own.openWrite() != 0
+        && !own.promoted()
+        && own.openedAt()
+            .filter(since -> read.isBefore(since.plus(StoreState.LONGEST_LAG)))
+            .isPresent();
   }
 
   /**
