@@ -97,7 +97,11 @@ public record Succession(List<NodeName> winners, SortedMap<NodeName, String> obj
    */
   public static Loss ifLost(
       ClusterView view, ClusterConfig config, Collection<PeerStatus> answers, Set<NodeName> lost) {
-    List<PeerStatus> rest = answers.stream().filter(peer -> !lost.contains(peer.name())).toList();
+    // A member without a record has no known site, so it may be among the lost.
+    List<PeerStatus> rest =
+        answers.stream()
+            .filter(peer -> !lost.contains(peer.name()) && view.member(peer.name()).isPresent())
+            .toList();
     List<MemberRecord> alive =
         rest.stream()
             .filter(peer -> peer.reachable() && peer.position().isPresent())
