@@ -86,6 +86,7 @@ public final class SuccessionChecker implements Checker {
     List<SimNode> others = survivors(node);
     if (quiet
         && facts.holdsLock(node)
+        && !facts.leaseHasRunOut()
         && isSettled(node)
         && facts
             .image()
