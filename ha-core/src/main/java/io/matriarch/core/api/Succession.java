@@ -36,6 +36,8 @@ public record Succession(List<NodeName> winners, SortedMap<NodeName, String> obj
   /** As many groups of five as ten members have. */
   private static final int MOST_GROUPS = 252;
 
+  private static final Succession NO_ELECTION = new Succession(List.of(), new TreeMap<>());
+
   /** Keeps copies. */
   public Succession {
     winners = List.copyOf(winners);
@@ -62,7 +64,7 @@ public record Succession(List<NodeName> winners, SortedMap<NodeName, String> obj
    * Immutable.
    *
    * @param members those that are lost
-   * @param leaderLost the leader is among them, or there is none
+   * @param leaderLost the leader is or may be among them, or there is none
    * @param succession the election among the rest; empty if the leader remains
    * @param keepsCommits a member that remains is sure to have every acknowledged commit
    * @param writesGoOn commits are acknowledged again without an operator
@@ -117,7 +119,7 @@ public record Succession(List<NodeName> winners, SortedMap<NodeName, String> obj
       return new Loss(
           new TreeSet<>(lost),
           false,
-          new Succession(List.of(), new TreeMap<>()),
+          NO_ELECTION,
           true,
           commits(view, config, leader.get(), alive),
           fast.inForce() && voters.size() >= grants);
@@ -143,7 +145,8 @@ public record Succession(List<NodeName> winners, SortedMap<NodeName, String> obj
 
   /**
    * {@return what would follow the loss of each site, by its name} A member without a site is lost
-   * with none. Any thread; no IO.
+   * with none. A leader whose record has expired may be in any site, so no loss is then said to be
+   * survived. Any thread; no IO.
    *
    * @param view the store's keys
    * @param config the dynamic configuration in force
@@ -159,7 +162,14 @@ public record Succession(List<NodeName> winners, SortedMap<NodeName, String> obj
               site -> sites.computeIfAbsent(site, any -> new TreeSet<>()).add(member.name()));
     }
     SortedMap<String, Loss> losses = new TreeMap<>();
-    sites.forEach((site, members) -> losses.put(site, ifLost(view, config, answers, members)));
+    boolean anywhere = view.leader().filter(it -> view.member(it.holder()).isEmpty()).isPresent();
+    sites.forEach(
+        (site, members) ->
+            losses.put(
+                site,
+                anywhere
+                    ? new Loss(new TreeSet<>(members), true, NO_ELECTION, false, false, false)
+                    : ifLost(view, config, answers, members)));
     return Collections.unmodifiableSortedMap(losses);
   }
 
@@ -175,10 +185,12 @@ public record Succession(List<NodeName> winners, SortedMap<NodeName, String> obj
   public static int toleratedLosses(
       ClusterView view, ClusterConfig config, Collection<PeerStatus> answers) {
     Set<Set<NodeName>> groups = Set.of(Set.of());
+    Set<NodeName> names = new TreeSet<>(view.members().keySet());
+    view.leader().ifPresent(leader -> names.add(leader.holder()));
     for (int tolerated = 0; ; tolerated++) {
       Set<Set<NodeName>> larger = new LinkedHashSet<>();
       for (Set<NodeName> group : groups) {
-        for (NodeName name : view.members().keySet()) {
+        for (NodeName name : names) {
           Set<NodeName> next = new TreeSet<>(group);
           if (next.add(name)) {
             larger.add(next);

@@ -39,6 +39,7 @@ public final class Layout {
   public final Map<String, Object> config = new HashMap<>();
   public final Map<String, Map<String, Object>> tags = new HashMap<>();
   public final Map<String, Long> lsns = new HashMap<>();
+  public String expiredRecords = "";
   public Optional<String> failover = Optional.empty();
   private Optional<String> sync = Optional.empty();
   private Optional<String> peerLease = Optional.empty();
@@ -91,6 +92,8 @@ public final class Layout {
       members.put(NodeName.of(name), MemberCodec.decode(NodeName.of(name), Json.compact(fields)));
     }
     NodeName leader = members.firstKey();
+    Optional<String> site = members.get(leader).site();
+    letters(expiredRecords).forEach(name -> members.remove(NodeName.of(name)));
     return new ClusterView(
         NOW,
         Optional.of(new LeaderRecord(leader, new Term(1), false, "", Optional.empty())),
@@ -101,7 +104,7 @@ public final class Layout {
         Optional.empty(),
         stored(sync),
         Optional.empty(),
-        LeaderBeacon.EMPTY.withSite(members.get(leader).site()),
+        LeaderBeacon.EMPTY.withSite(site),
         stored(peerLease));
   }
 

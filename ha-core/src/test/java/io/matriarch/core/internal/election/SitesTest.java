@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.api.Succession;
 import io.matriarch.core.internal.Layout;
+import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.wire.SyncCodec;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +47,25 @@ class SitesTest {
     Layout layout = new Layout("-----").listing(document);
     assertThat(Succession.toleratedLosses(layout.view(), layout.config(), layout.answers()))
         .isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"a", "b"})
+  void aMemberWithoutARecordDoesNotSurviveItsSite(String expired) {
+    Layout layout = new Layout("NNSS").listing("0 b");
+    List<PeerStatus> answers = layout.answers();
+    layout.expiredRecords = expired;
+    Succession.Loss loss = Succession.ofSites(layout.view(), layout.config(), answers).get("N");
+    assertThat(loss.keepsCommits()).isFalse();
+    assertThat(loss.writesGoOn()).isFalse();
+  }
+
+  @Test
+  void aLeaderWithoutARecordMayFailToo() {
+    Layout layout = new Layout("-----").listing("0 b");
+    layout.expiredRecords = "a";
+    assertThat(Succession.toleratedLosses(layout.view(), layout.config(), layout.answers()))
+        .isEqualTo(1);
   }
 
   @Test
