@@ -121,6 +121,9 @@ public final class Witness {
     if (before == Continuity.REPLACED && !hasMovedOn(s)) {
       return before;
     }
+    if (seesSuccessorWithoutDocument(s)) {
+      return hasMovedOn(s) ? 0 : Continuity.REPLACED;
+    }
     if (s.source().isPresent() || s.running(Role.REPLICA) && s.clusterTimeline() > before) {
       return 0;
     }
@@ -129,6 +132,14 @@ public final class Witness {
         .flatMap(ResourceReport::position)
         .map(Position::epoch)
         .orElse(before);
+  }
+
+  /** Another member holds the lock and may have led, although it cannot be followed now. */
+  private static boolean seesSuccessorWithoutDocument(Situation s) {
+    return s.otherLeader().isPresent()
+        && s.state().store().documents().sync().isEmpty()
+        && SyncMembers.inForce(s)
+        && s.leaderMember().filter(leader -> leader.role() != Role.PRIMARY).isEmpty();
   }
 
   /** A leader that outlives a restored lock has checked the document against its server. */
