@@ -150,6 +150,7 @@ final class ObservationScheduler {
   private static boolean lacksStandbys(Draft draft) {
     return draft.capabilities.synchronous()
         && (SyncPlanner.lacksSome(draft.situation())
+            || SyncPlanner.mayHaveMissedMode(draft.situation())
             || OtherCandidates.awaitsStream(draft.situation()));
   }
 

@@ -57,7 +57,7 @@ public final class SyncPlanner {
           ? Optional.of(put(s, Optional.empty()))
           : seen.get()
               .standbys()
-              .filter(inForce -> inForce.count() == 0 || !mayHaveMissedMode(s))
+              .filter(any -> !mayHaveMissedMode(s))
               .map(any -> new SyncStep.Order(Optional.empty()));
     }
     if (s.lease().isPresent()) {
@@ -70,10 +70,12 @@ public final class SyncPlanner {
    * The first reads of a new process may be from before the mode was switched on. The primary goes
    * on waiting until that is ruled out, or until this process has removed the document itself.
    */
-  private static boolean mayHaveMissedMode(Situation s) {
+  public static boolean mayHaveMissedMode(Situation s) {
     SyncState own = s.state().sync();
-    MonoTime read = s.view().orElseThrow().sentAt();
-    return own.openWrite() != 0
+    MonoTime read = s.view().map(ClusterView::sentAt).orElse(MonoTime.MAX);
+    return s.state().config().synchronous().mode() == Mode.OFF
+        && confirmations(s).filter(seen -> awaited(seen).count() > 0).isPresent()
+        && own.openWrite() != 0
         && !own.promoted()
         && own.openedAt()
             .filter(since -> read.isBefore(since.plus(StoreState.LONGEST_LAG)))
