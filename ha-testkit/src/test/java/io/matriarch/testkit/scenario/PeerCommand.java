@@ -50,8 +50,12 @@ final class PeerCommand implements Command {
               List.of(),
               epochs.get(),
               Optional.empty());
-      return new Tags(
-          Map.of(Signal.EPOCHS.tag(), copy.tag(), "nofailover", words.has("nofailover")));
+      Map<String, Object> told = copy.tag();
+      words
+          .after("left")
+          .map(Words::position)
+          .ifPresent(fork -> told.put("left", List.of(fork.epoch(), fork.offset())));
+      return new Tags(Map.of(Signal.EPOCHS.tag(), told, "nofailover", words.has("nofailover")));
     }
     if (words.has("streams_from_primary")) {
       return new Tags(Map.of("streams_from_primary", true));

@@ -278,6 +278,7 @@ public final class Candidacy {
                 s.copy().orElseThrow().isBehind(copy, s.epoch().orElseThrow())
                     || mayHaveUnopenedTimeline(s, copy)
                     || (SyncMembers.heedsEverybody(s)
+                        && !s.copy().orElseThrow().reachesUnnotedForkOf(peer)
                         && copy.mayHavePassedUnnoted(
                             s.copy().orElseThrow(), s.epoch().orElseThrow())))
         .orElseGet(() -> tellsItsCopy(peer) && (ahead(peer, own(s)) || hadNewerLeader(s, peer)));

@@ -30,6 +30,7 @@ import java.util.Optional;
 public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Position rank) {
 
   private static final String RANK = "rank";
+  private static final String LEFT = "left";
   private static final Position NO_RANK = new Position(0, 0);
 
   /**
@@ -214,6 +215,28 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
         && position.offset() > other.position.offset()
         && sync.opening().filter(newest -> noted() < newest.epoch()).isPresent()
         && !hasMissedForkOf(other, sync);
+  }
+
+  /**
+   * The field of an answer that tells where this copy has left the last leader's timeline unnoted.
+   */
+  Map<String, Object> unnotedFork(List<HistoryEntry> history, Sync sync) {
+    return sync.opening()
+        .filter(newest -> noted() < newest.epoch())
+        .flatMap(
+            newest ->
+                history.stream().filter(fork -> fork.epoch() == newest.start().epoch()).findFirst())
+        .map(fork -> Map.<String, Object>of(LEFT, List.of(fork.epoch(), fork.offset())))
+        .orElse(Map.of());
+  }
+
+  /**
+   * This copy has all that the member has of the last leader's timeline. No leader wrote the rest.
+   */
+  boolean reachesUnnotedForkOf(PeerStatus member) {
+    return EpochsCodec.rank(member.signals().object(Signal.EPOCHS).get(LEFT))
+        .filter(fork -> fork.epoch() == position.epoch() && fork.offset() <= position.offset())
+        .isPresent();
   }
 
   /** Where this copy has left the timeline of the opening that it has noted. */

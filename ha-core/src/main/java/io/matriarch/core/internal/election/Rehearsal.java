@@ -216,6 +216,9 @@ public final class Rehearsal {
     if (s.running(Role.REPLICA) && SyncMembers.wasLastPrimary(s)) {
       fields.put(LAST_PRIMARY, true);
     }
+    s.epoch()
+        .ifPresent(
+            sync -> fields.putAll(own.unnotedFork(s.report().orElseThrow().history(), sync)));
     return fields;
   }
 
