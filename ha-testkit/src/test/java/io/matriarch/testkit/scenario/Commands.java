@@ -44,6 +44,7 @@ final class Commands {
               "remembers",
               (stage, words) -> stage.resource.epochs = EpochCommand.epochs(words).orElseThrow()),
           Map.entry("replicas", (stage, words) -> stage.resource.replicas(words)),
+          Map.entry("awaits", (stage, words) -> stage.resource.awaits(words)),
           Map.entry("request", new RequestCommand()),
           Map.entry(
               "failsafe", (stage, words) -> stage.store.failsafe = Optional.of(words.from(1))),

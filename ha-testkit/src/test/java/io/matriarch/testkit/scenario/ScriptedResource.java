@@ -9,8 +9,10 @@ import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.ResourceReport;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /** What a look at the resource finds, and the task that the node has under way. */
@@ -31,6 +33,11 @@ final class ScriptedResource {
 
   void waitFor(Optional<SyncStandbys> standbys) {
     confirmations = confirmations.map(old -> new Confirmations(standbys, old.confirmed()));
+  }
+
+  /** {@code awaits b}: whom an earlier process has told the server to wait for. */
+  void awaits(Words words) {
+    waitFor(Optional.of(new SyncStandbys(false, 1, new TreeSet<>(Set.of(words.get(1))))));
   }
 
   /** {@code replicas b:0/5000000 c:0/5000000}: what those that stream have confirmed. */
