@@ -21,7 +21,9 @@ public enum Signal {
   DETACHED(Boolean.class),
   /** Flag: the member's higher timeline lacks the last commits of a planned stop. */
   ABANDONED_TIMELINE(Boolean.class),
-  /** Flag: the replica's own promotion began its timeline, and the leader's has the same number. */
+  /**
+   * Flag: another promotion than the leader's began the replica's timeline, under the same number.
+   */
   TWIN_TIMELINE(Boolean.class),
   /** Flag: the replica streams from a primary that does not hold the leader lock. */
   STREAMS_FROM_PRIMARY(Boolean.class),

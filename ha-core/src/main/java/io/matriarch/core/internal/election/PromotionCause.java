@@ -41,20 +41,6 @@ public final class PromotionCause {
                     .orElseGet(() -> new Promotion(position.epoch(), cause(s, former))));
   }
 
-  /**
-   * This replica is on the timeline that it claimed to begin, and another leader has that number.
-   */
-  public static boolean sharesNumberWithLeader(Situation s) {
-    long begun = s.state().leadership().promotion().map(last -> last.timeline() + 1).orElse(0L);
-    return begun > 0
-        && s.otherLeader().isPresent()
-        && s.running(Role.REPLICA)
-        && s.position().filter(own -> own.epoch() == begun).isPresent()
-        && s.leaderMember()
-            .filter(leader -> leader.role() == Role.PRIMARY && leader.timeline().orElse(0) == begun)
-            .isPresent();
-  }
-
   private static String cause(Situation s, Optional<NodeName> former) {
     Optional<FailoverRequest> request =
         s.move()

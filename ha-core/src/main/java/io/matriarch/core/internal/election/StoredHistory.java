@@ -34,12 +34,21 @@ public final class StoredHistory {
     if (timeline != s.clusterTimeline() || text.endsWith("\"" + s.self() + "\"]]")) {
       return false;
     }
-    List<Object> lines = Json.array(text).orElse(List.of());
+    return s.view()
+        .flatMap(StoredHistory::lastPromoted)
+        .filter(name -> !name.equalsIgnoreCase(s.self().value()))
+        .isPresent();
+  }
+
+  /** The member that the last line names. */
+  static Optional<String> lastPromoted(ClusterView view) {
+    List<Object> lines = lines(view);
     return !lines.isEmpty()
-        && lines.get(lines.size() - 1) instanceof List<?> last
-        && last.size() > NEW_LEADER
-        && last.get(NEW_LEADER) instanceof String name
-        && !name.equalsIgnoreCase(s.self().value());
+            && lines.get(lines.size() - 1) instanceof List<?> last
+            && last.size() > NEW_LEADER
+            && last.get(NEW_LEADER) instanceof String name
+        ? Optional.of(name)
+        : Optional.empty();
   }
 
   /** The own copy began this timeline at another LSN than the history says. */

@@ -3,10 +3,10 @@ package io.matriarch.core.internal.machine;
 import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Hangs;
 import io.matriarch.core.internal.election.Identity;
-import io.matriarch.core.internal.election.PromotionCause;
 import io.matriarch.core.internal.election.RequiredPosition;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
+import io.matriarch.core.internal.election.TwinTimeline;
 import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.election.Witness;
 import io.matriarch.core.internal.policy.ResourceFacts;
@@ -43,12 +43,7 @@ final class ConditionTimers {
     if (!continuity.equals(draft.sync.continuity())) {
       draft.sync = draft.sync.withContinuity(continuity);
     }
-    if (PromotionCause.sharesNumberWithLeader(draft.situation())
-        && (draft.situation().report().orElseThrow().streaming()
-            || draft.situation().isInLineWith(draft.situation().otherLeader().orElseThrow()))) {
-      // The timeline is the leader's: the own claim failed, or its timeline was rewound.
-      draft.leadership = draft.leadership.withPromotion(Optional.empty());
-    }
+    draft.leadership = TwinTimeline.noted(draft.situation());
     Situation situation = draft.situation();
     HealthState healthBefore = draft.health;
     // A primary that waits for a switchover's candidate has not been asked to start yet.

@@ -4,12 +4,12 @@ import io.matriarch.core.config.ConfigProblem;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.election.Copy;
-import io.matriarch.core.internal.election.PromotionCause;
 import io.matriarch.core.internal.election.Rehearsal;
 import io.matriarch.core.internal.election.RequiredPosition;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.election.TakeOverVotes;
+import io.matriarch.core.internal.election.TwinTimeline;
 import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.election.UpgradeStanding;
 import io.matriarch.core.internal.plan.TaskSpec;
@@ -131,7 +131,7 @@ public final class MemberRecordFactory {
         .with(Signal.STREAMS_FROM_PRIMARY, UnledPrimary.feedsThisNode(s))
         .with(Signal.RESTARTED, restarted)
         .with(Signal.ABANDONED_TIMELINE, abandoned)
-        .with(Signal.TWIN_TIMELINE, PromotionCause.sharesNumberWithLeader(s))
+        .with(Signal.TWIN_TIMELINE, TwinTimeline.suspected(s))
         .with(Signal.SPOILED, mustNotLead)
         .addTo(mustNotLead || refused || hung ? with(own, "nofailover", true) : own);
   }

@@ -26,6 +26,7 @@ import java.util.SortedMap;
  * @param refusedUntil this node is not to be promoted until then
  * @param deposed the leader whose key the voters removed last
  * @param promotion why this node last claimed the lock as a replica
+ * @param author who wrote the timeline that the own copy is on
  * @param leaderGuarded a leader was seen at work outside of a pause, and no pause since
  * @param ordersFound what the watchdog went by when this process began; empty once a look has shown
  *     no other cluster's data
@@ -42,6 +43,7 @@ public record LeadershipState(
     MonoTime refusedUntil,
     Optional<Deposed> deposed,
     Optional<Promotion> promotion,
+    Optional<Author> author,
     boolean leaderGuarded,
     Optional<GuardOrders> ordersFound)
     implements LeadershipStateBuilder.With {
@@ -51,6 +53,9 @@ public record LeadershipState(
 
   /** The timeline that a promotion ends, and its cause as the history gives it. */
   public record Promotion(long timeline, String cause) {}
+
+  /** The primary of a timeline. The name is empty if nothing has told it. */
+  public record Author(long timeline, String name) {}
 
   /** A former leader that a read which lags may show as the leader until then. */
   public record Deposed(String name, MonoTime until) {}

@@ -1,0 +1,88 @@
+package io.matriarch.core.internal.election;
+
+import io.matriarch.core.internal.state.LeadershipState;
+import io.matriarch.core.internal.state.LeadershipState.Author;
+import io.matriarch.core.model.Position;
+import io.matriarch.core.model.Role;
+import java.util.Optional;
+
+/**
+ * Knows without comparing WAL that a replica's timeline only has the number of the leader's. A
+ * forecast needs that for a replica that cannot reach the leader.
+ */
+public final class TwinTimeline {
+  private TwinTimeline() {}
+
+  /**
+   * This replica has the leader's timeline number, from a promotion of another member or itself.
+   */
+  public static boolean suspected(Situation s) {
+    if (!s.running(Role.REPLICA) || !hasLeadersNumber(s)) {
+      return false;
+    }
+    String leader = s.leaderMember().orElseThrow().name().value();
+    return claimedToBegin(s)
+        || author(s)
+            .filter(it -> !it.name().isEmpty() && !it.name().equalsIgnoreCase(leader))
+            .isPresent();
+  }
+
+  /** Notes what this step has shown of the own timeline's author. */
+  public static LeadershipState noted(Situation s) {
+    LeadershipState before = s.state().leadership();
+    if (s.position().isEmpty()) {
+      return before;
+    }
+    if (s.running(Role.REPLICA)
+        && hasLeadersNumber(s)
+        && (s.report().orElseThrow().streaming()
+            || s.isInLineWith(s.otherLeader().orElseThrow()))) {
+      // The timeline is the leader's: an own claim failed, or its timeline was rewound.
+      LeadershipState after = writtenBy(s, s.leaderMember().orElseThrow().name().value());
+      return claimedToBegin(s) ? after.withPromotion(Optional.empty()) : after;
+    }
+    if (s.report().orElseThrow().role() == Role.PRIMARY) {
+      return writtenBy(s, s.self().value());
+    }
+    return author(s).isPresent() || s.view().isEmpty()
+        ? before
+        : writtenBy(
+            s,
+            timeline(s) == s.clusterTimeline()
+                ? StoredHistory.lastPromoted(s.view().orElseThrow()).orElse("")
+                : "");
+  }
+
+  private static LeadershipState writtenBy(Situation s, String name) {
+    LeadershipState before = s.state().leadership();
+    Optional<Author> author = Optional.of(new Author(timeline(s), name));
+    return author.equals(before.author()) ? before : before.withAuthor(author);
+  }
+
+  private static Optional<Author> author(Situation s) {
+    return s.state().leadership().author().filter(it -> it.timeline() == timeline(s));
+  }
+
+  private static boolean claimedToBegin(Situation s) {
+    return s.state()
+        .leadership()
+        .promotion()
+        .filter(last -> last.timeline() + 1 == timeline(s))
+        .isPresent();
+  }
+
+  /** No promotion begins the first timeline, so it has no twin. */
+  private static boolean hasLeadersNumber(Situation s) {
+    return timeline(s) > 1
+        && s.otherLeader().isPresent()
+        && s.leaderMember()
+            .filter(
+                leader ->
+                    leader.role() == Role.PRIMARY && leader.timeline().orElse(0) == timeline(s))
+            .isPresent();
+  }
+
+  private static long timeline(Situation s) {
+    return s.position().map(Position::epoch).orElse(0L);
+  }
+}
