@@ -37,6 +37,8 @@ final class Holder {
   /** One late answer of a busy machine is no reason to end a healthy primary. */
   private static final int FAILED_ORDERS = 2;
 
+  private static final String ANEW = "the peer lease is being made anew";
+
   private final List<PeerLeaseEffect> effects;
   private final Heartbeats heartbeats;
   private final Optional<String> incapable;
@@ -55,6 +57,9 @@ final class Holder {
 
   /** The peer lease that the write under way gives up. */
   private Optional<String> givingUp = Optional.empty();
+
+  /** When a leader that gives up begins to ask for waivers. */
+  private MonoTime waiveAt = MonoTime.MIN;
 
   private MonoTime viewAfter = MonoTime.MIN;
   private MonoTime writeAt = MonoTime.MIN;
@@ -118,7 +123,8 @@ final class Holder {
       judge(s);
     }
     if (phase != Phase.FREE && phase != Phase.FORFEITED && !voters.isEmpty()) {
-      heartbeats.send(s, phase == Phase.GIVING_UP ? Kind.WAIVER : Kind.HEARTBEAT, voters, times);
+      boolean waive = phase == Phase.GIVING_UP && s.reached(waiveAt);
+      heartbeats.send(s, waive ? Kind.WAIVER : Kind.HEARTBEAT, voters, times);
     }
     order(s);
     write(s);
@@ -242,7 +248,7 @@ final class Holder {
       lastInstant = MonoTime.earlier(suspendAt(), s.now());
       phase = Phase.FORFEITED;
     } else if (phase != Phase.GIVING_UP) {
-      reasonToGiveUp(s).ifPresent(why -> giveUp(why, s.now()));
+      reasonToGiveUp(s).ifPresent(why -> giveUp(why, s));
     }
   }
 
@@ -301,10 +307,11 @@ final class Holder {
         .or(heartbeats::objection)
         .or(() -> heartbeats.unfit(voters::contains))
         .or(() -> heartbeats.noTakeOver(s, voters))
-        .or(() -> Optional.of("the peer lease is being made anew").filter(any -> changed));
+        .or(() -> Optional.of(ANEW).filter(any -> changed));
   }
 
-  private void giveUp(String why, MonoTime now) {
+  private void giveUp(String why, Situation s) {
+    MonoTime now = s.now();
     reason = why;
     if (phase == Phase.ARMING) {
       free();
@@ -312,6 +319,9 @@ final class Holder {
       effects.add(new PeerLeaseEffect.Note("fast failover: giving the peer lease up: " + why));
       phase = Phase.GIVING_UP;
       writeAt = MonoTime.MIN;
+      // A waiver ends fast failover while the document still promises it. A new voter is no reason
+      // to hurry, so the write gets a head start.
+      waiveAt = why.equals(ANEW) && !voters.equals(choose(s)) ? now.plus(times.heartbeat()) : now;
       // A leader that cannot hear the store must not write: it would never learn that it is free.
       viewAfter = now;
       effects.add(new PeerLeaseEffect.Refresh(false));
