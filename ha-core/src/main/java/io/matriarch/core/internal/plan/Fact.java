@@ -79,7 +79,10 @@ public enum Fact {
   PERMIT_BY_FAILSAFE,
   /** Their agreement is to be asked for. */
   FAILSAFE_CHECK_DUE,
-  /** We gave up leadership and leave it to others for a while. */
+  /**
+   * We gave up leadership and leave it to others for a while. A replica that may be writable also
+   * waits, for its next look.
+   */
   CLAIM_BACKOFF,
   /** A claim is under way or its outcome is unknown. */
   CLAIM_OPEN,

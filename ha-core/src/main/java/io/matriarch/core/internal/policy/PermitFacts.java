@@ -8,6 +8,7 @@ import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.Suspension;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
 import java.time.Duration;
 import java.util.Optional;
@@ -33,12 +34,18 @@ public final class PermitFacts implements FactFinder {
         .with(Fact.STEP_DOWN_DUE, stepDownDue(s))
         .with(
             Fact.CLAIM_BACKOFF,
-            lease instanceof LeaseState.None none && !s.reached(none.noClaimBefore()))
+            lease instanceof LeaseState.None none
+                && (!s.reached(none.noClaimBefore()) || roleInDoubt(s)))
         .with(Fact.CLAIM_OPEN, claimOpen(lease))
         .with(Fact.PEER_LEASE_BINDS, s.state().suspension().bound())
         .with(Fact.PEER_LEASE_FORFEITED, forfeited(s))
         .with(Fact.RELEASE_OPEN, lease instanceof LeaseState.Releasing)
         .toSet();
+  }
+
+  /** A replica that may still be writable must not take the free lock by a primary's right. */
+  private static boolean roleInDoubt(Situation s) {
+    return s.state().resource().mayWrite() && s.running(Role.REPLICA) && s.leader().isEmpty();
   }
 
   private static boolean forfeited(Situation s) {
