@@ -1,6 +1,8 @@
 package io.matriarch.core.internal.election;
 
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.Epochs;
+import io.matriarch.core.model.Epochs.Opening;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.Signal;
@@ -131,14 +133,21 @@ public final class Candidacy {
   /** No election explains this copy's fork, and the member has no rank that would show it ahead. */
   private static boolean leftLastLeaderBefore(Situation s, PeerStatus peer, Position end) {
     return s.epoch()
-            .filter(
-                sync ->
-                    sync.epoch().orElseThrow().open() && sync.opening().equals(s.epochs().joined()))
+            .filter(sync -> sync.epoch().orElseThrow().open())
+            .flatMap(Sync::opening)
+            .map(Opening::start)
+            .filter(start -> start.epoch() == end.epoch() && hasPassed(s, start))
             .isPresent()
         && ranked(s, peer)
             .filter(copy -> copy.rank().compareTo(s.copy().orElseThrow().rank()) <= 0)
             .isPresent()
-        && s.copy().orElseThrow().forksBefore(end);
+        && !hasPassed(s, end);
+  }
+
+  /** This copy has left that timeline, at that LSN or later. */
+  private static boolean hasPassed(Situation s, Position at) {
+    return s.report().orElseThrow().history().stream()
+        .anyMatch(fork -> fork.epoch() == at.epoch() && fork.offset() >= at.offset());
   }
 
   /**
@@ -183,6 +192,7 @@ public final class Candidacy {
         Fetching.result(s, peer).filter(last -> last.outcome() == Divergence.DIVERGED).isPresent();
     if (ranked
         && elsewhere
+        && !mayBeOnTwinOfLastLeader(s, peer)
         && (!outranksMe(s, peer)
             || hasBegunAnew(s, peer)
             || wasPromotedWithout(s, peer)
@@ -195,6 +205,16 @@ public final class Candidacy {
     return SyncMembers.heedsEverybody(s)
         || (!ranked && theirs(peer, own(s)).epoch() > own(s).epoch())
         || restsOnRestartedVoter(s);
+  }
+
+  /**
+   * The member has passed through the last leader's timeline, and nothing shows that this copy has
+   * more than its number.
+   */
+  private static boolean mayBeOnTwinOfLastLeader(Situation s, PeerStatus peer) {
+    return s.copy().orElseThrow().reachesUnnotedForkOf(peer)
+        && !s.epoch().flatMap(Sync::opening).equals(s.epochs().joined())
+        && !SyncMembers.wasLastPrimary(s);
   }
 
   /** This new copy was listed before it had noted any opening, and ends where the member's does. */
@@ -303,6 +323,17 @@ public final class Candidacy {
                     Copy.of(peer, own.position())
                         .filter(copy -> copy.rank().epoch() > own.rank().epoch()))
             .isPresent();
+  }
+
+  /** A member has noted a newer opening, on a timeline that this copy has left before it. */
+  static boolean hasMissedOpening(Situation s) {
+    long noted = s.epochs().joined().map(Opening::epoch).orElse(0L);
+    return s.survey().answers().values().stream()
+        .flatMap(
+            peer -> Copy.of(peer, own(s)).flatMap(Copy::epochs).flatMap(Epochs::joined).stream())
+        .filter(opening -> opening.epoch() > noted)
+        .map(Opening::start)
+        .anyMatch(start -> start.epoch() < own(s).epoch() && !hasPassed(s, start));
   }
 
   private static boolean outranksMe(Situation s, PeerStatus peer) {

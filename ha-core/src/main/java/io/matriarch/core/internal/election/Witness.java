@@ -134,12 +134,13 @@ public final class Witness {
         .orElse(before);
   }
 
-  /** Another member holds the lock and may have led, although it cannot be followed now. */
+  /** Another member may have led since: it holds the lock, or an answer tells of its opening. */
   private static boolean seesSuccessorWithoutDocument(Situation s) {
-    return s.otherLeader().isPresent()
-        && s.state().store().documents().sync().isEmpty()
+    return s.state().store().documents().sync().isEmpty()
         && SyncMembers.inForce(s)
-        && s.leaderMember().filter(leader -> leader.role() != Role.PRIMARY).isEmpty();
+        && (s.otherLeader().isPresent()
+            ? s.leaderMember().filter(leader -> leader.role() != Role.PRIMARY).isEmpty()
+            : s.running(Role.REPLICA) && Candidacy.hasMissedOpening(s));
   }
 
   /** A leader that outlives a restored lock has checked the document against its server. */
