@@ -90,9 +90,7 @@ public final class FactConstraints {
           whenever(PERMIT_BY_FAILSAFE).neither(LEASE_LOST),
           whenever(LEASE_HELD).neither(LEASE_LOST, CLAIM_BACKOFF, CLAIM_OPEN, RELEASE_OPEN),
           whenever(CLAIM_OPEN).neither(LEASE_LOST, CLAIM_BACKOFF, RELEASE_OPEN),
-          whenever(RELEASE_OPEN).neither(LEASE_LOST, CLAIM_BACKOFF),
-          // Who gave a lease up has not lost it.
-          whenever(LEASE_LOST).neither(CLAIM_BACKOFF));
+          whenever(RELEASE_OPEN).neither(LEASE_LOST, CLAIM_BACKOFF));
 
   /** ResourceFacts: there is one report, and a report says one thing. */
   private static final List<List<Clause>> RESOURCE =
