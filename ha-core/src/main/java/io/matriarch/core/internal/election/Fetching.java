@@ -51,15 +51,15 @@ public final class Fetching {
 
   private static boolean isDue(Situation s, PeerStatus peer, Copy copy) {
     Optional<Fetched> last = result(s, peer);
-    boolean awaited = awaitsVote(s, copy) || Candidacy.mayHaveTheTwin(s, peer);
+    boolean awaited = awaitsVote(s, copy) || Evidence.mayHaveTheTwin(s, peer);
     if (last.isEmpty()) {
-      return awaited || (Candidacy.isAhead(s, peer) && isWanted(s, peer, copy));
+      return awaited || (Evidence.isAhead(s, peer) && isWanted(s, peer, copy));
     }
     // A member that still receives may grow without end, so only a voter is fetched from twice.
     return switch (last.get().outcome()) {
       case IN_LINE -> awaited && !last.get().reached(copy.position());
       case UNKNOWN ->
-          (awaited || Candidacy.isEvidence(s, peer) || !s.eligibility().yes())
+          (awaited || Evidence.isEvidence(s, peer) || !s.eligibility().yes())
               && s.reached(last.get().at().plus(AGAIN));
       case DIVERGED -> false;
     };
@@ -106,7 +106,7 @@ public final class Fetching {
         new FollowRequest(source(s, peer).orElseThrow(), s.state().config().text()),
         copy.position(),
         learned,
-        awaitsVote(s, copy) || Candidacy.isEvidence(s, peer) || !s.eligibility().yes());
+        awaitsVote(s, copy) || Evidence.isEvidence(s, peer) || !s.eligibility().yes());
   }
 
   private static Optional<ReplicationSource> source(Situation s, PeerStatus peer) {

@@ -43,7 +43,7 @@ public final class RequiredPosition {
             && rank.epoch() > 0
             && rank.epoch() <= opening.get().epoch()
             // A failover by hand has given up what lay beyond the fork.
-            && !(wasElectedSince(s, s.epoch().orElseThrow()) && Candidacy.hasWhatWasElected(s))
+            && !(wasElectedSince(s, s.epoch().orElseThrow()) && Evidence.hasWhatWasElected(s))
             && s.report().orElseThrow().history().stream()
                 .noneMatch(
                     fork ->

@@ -249,7 +249,7 @@ public final class SyncMembers {
         && s.position().isPresent()
         && !RequiredPosition.lacksOwn(s)
         && missingVotes(s).isEmpty()
-        && !Candidacy.restsOnRestartedVoter(s);
+        && !Evidence.restsOnRestartedVoter(s);
   }
 
   static Optional<String> objection(Situation s) {

@@ -140,7 +140,7 @@ public final class Witness {
         && SyncMembers.inForce(s)
         && (s.otherLeader().isPresent()
             ? s.leaderMember().filter(leader -> leader.role() != Role.PRIMARY).isEmpty()
-            : s.running(Role.REPLICA) && Candidacy.hasMissedOpening(s));
+            : s.running(Role.REPLICA) && Evidence.hasMissedOpening(s));
   }
 
   /** A leader that outlives a restored lock has checked the document against its server. */
