@@ -13,15 +13,19 @@ import io.matriarch.testkit.sim.shrink.CaseFile;
 import io.matriarch.testkit.sim.shrink.CaseKeeper;
 import io.matriarch.testkit.sim.shrink.KeptCase;
 import io.matriarch.testkit.sim.shrink.SimCase;
+import io.matriarch.testkit.sim.shrink.Variations;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Runs seeds from the command line; see {@link SimOptions}. */
 public final class SimMain {
@@ -52,6 +56,9 @@ public final class SimMain {
     }
     if (options.recording().isPresent()) {
       return replay(options.recording().get());
+    }
+    if (options.varied().isPresent()) {
+      return vary(originals(options.varied().get()), options);
     }
     System.out.println("the first seed is " + options.firstSeed());
     if (options.report().isPresent()) {
@@ -91,6 +98,46 @@ public final class SimMain {
       tellOf(keeper.keep(failed));
     }
     return report.failed().size() + report.failedElections().size();
+  }
+
+  private static int vary(List<Variations> originals, SimOptions options) throws IOException {
+    long begun = System.nanoTime();
+    long number = options.firstSeed();
+    int failures = 0;
+    while (number < options.endSeed()
+        && failures < options.failures()
+        && System.nanoTime() - begun < options.budget().toNanos()) {
+      Optional<String> finding =
+          originals
+              .get(Math.floorMod(number, originals.size()))
+              .run(number, HaMachine.standard(), options.cases());
+      finding.ifPresent(System.out::println);
+      failures += finding.isPresent() ? 1 : 0;
+      number++;
+    }
+    System.out.printf("%d of %d variations failed%n", failures, number - options.firstSeed());
+    return failures;
+  }
+
+  /** The cases of clusters in a file or folder. Elections without data are not varied. */
+  static List<Variations> originals(Path place) throws IOException {
+    List<Variations> originals = new ArrayList<>();
+    try (Stream<Path> files =
+        Files.isDirectory(place)
+            ? Files.list(place).filter(file -> file.toString().endsWith(".case"))
+            : Stream.of(place)) {
+      for (Path file : files.sorted().toList()) {
+        if (CaseFile.read(file.toString(), text(file, "a .case file")) instanceof SimCase cluster) {
+          originals.add(
+              new Variations(file.getFileName().toString().replace(".case", ""), cluster));
+        }
+      }
+    }
+    if (originals.isEmpty()) {
+      throw new IOException(
+          place + " has no case of a cluster; name such a .case file, or its folder");
+    }
+    return originals;
   }
 
   private static void tellOf(Path kept) {

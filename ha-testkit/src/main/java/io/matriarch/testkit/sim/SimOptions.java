@@ -12,7 +12,7 @@ final class SimOptions {
   private static final String USAGE =
       "usage: --seed N | --seeds FROM:TO | --case FILE | --replay RECORDING, --seconds S, --threads T, --failures F,"
           + " --lines L (of the trace), --cases FOLDER (for what failed),"
-          + " --planted FILE (for the report)";
+          + " --planted FILE (for the report), --vary FILE_OR_FOLDER (of cases)";
   private static final Duration NO_END = Duration.ofDays(365);
 
   /** A search that always began at 1 would only repeat the last one. */
@@ -27,6 +27,7 @@ final class SimOptions {
   private Optional<Path> replayed = Optional.empty();
   private Optional<Path> recording = Optional.empty();
   private Optional<Path> report = Optional.empty();
+  private Optional<Path> varied = Optional.empty();
 
   private SimOptions() {}
 
@@ -53,6 +54,7 @@ final class SimOptions {
         }
         case "--case" -> replayed = Optional.of(Path.of(value));
         case "--replay" -> recording = Optional.of(Path.of(value));
+        case "--vary" -> varied = Optional.of(Path.of(value));
         case "--seconds" -> budget = Duration.ofSeconds(Long.parseLong(value));
         case "--threads" -> threads = Integer.parseInt(value);
         case "--failures" -> failures = Integer.parseInt(value);
@@ -124,6 +126,11 @@ final class SimOptions {
   /** What once failed and is to run again. */
   Optional<Path> replayed() {
     return replayed;
+  }
+
+  /** The case, or the folder of cases, to run with small changes. */
+  Optional<Path> varied() {
+    return varied;
   }
 
   /** What a real node has recorded. */

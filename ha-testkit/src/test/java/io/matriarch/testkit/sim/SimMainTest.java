@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.matriarch.core.internal.machine.HaMachine;
 import io.matriarch.testkit.sim.run.Report;
 import io.matriarch.testkit.sim.shrink.CaseFile;
+import io.matriarch.testkit.sim.shrink.Variations;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,6 +38,16 @@ class SimMainTest {
 
     assertThat(SimMain.lateFaults(CaseFile.read("any", text + "at 50s for 1s PAUSE a")))
         .containsExactly("PAUSE at 50s never began; raise disturbed_for");
+  }
+
+  @Test
+  void aFolderWithoutCasesIsNotVaried(@TempDir Path folder) throws IOException {
+    Files.writeString(folder.resolve("coverage.md"), "no case");
+    assertThatThrownBy(() -> SimMain.originals(folder))
+        .hasMessageStartingWith(folder + " has no case of a cluster");
+
+    Files.copy(Path.of("src/test/resources/exemptions/pause.case"), folder.resolve("one.case"));
+    assertThat(SimMain.originals(folder)).extracting(Variations::name).containsExactly("one");
   }
 
   private static String verdict(String text) {

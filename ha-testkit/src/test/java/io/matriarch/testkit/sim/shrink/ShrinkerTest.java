@@ -58,6 +58,21 @@ class ShrinkerTest {
   }
 
   @Test
+  void aFailedVariationIsWrittenDownAndFailsAgain() throws IOException {
+    Variations variations = new Variations("any", SimCase.of(FAILED.seed()));
+    int number = 0;
+    while (variations.run(number, BUG.machine().get(), folder).isEmpty()) {
+      assertThat(folder).isEmptyDirectory();
+      assertThat(++number).isLessThan(MANY);
+    }
+
+    KeptCase kept =
+        CaseFile.read("any", Files.readString(folder.resolve("any-" + number + ".case")));
+    assertThat(kept).isEqualTo(variations.variation(number)).isNotEqualTo(variations.original());
+    assertThat(kept.quietly(BUG.machine().get()).violation()).isPresent();
+  }
+
+  @Test
   void whatFailsNotIsLeftAlone() {
     SimCase sound = SimCase.of(1);
 
