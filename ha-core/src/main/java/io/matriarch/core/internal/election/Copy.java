@@ -252,11 +252,13 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
     return fork().filter(at -> at.epoch() == end.epoch() && at.offset() < end.offset()).isPresent();
   }
 
-  /** Both tails follow the same opening and have one timeline number. */
-  boolean mayBeTwinOf(Copy other) {
+  /** Both tails have one timeline number, and the newest opening does not tell them apart. */
+  boolean mayBeTwinOf(Copy other, Sync sync) {
+    long newest = sync.opening().map(Opening::epoch).orElse(0L);
     return hasTail()
         && other.hasTail()
-        && rank.epoch() == other.rank.epoch()
+        && (rank.epoch() == other.rank.epoch()
+            || Math.max(rank.epoch(), other.rank.epoch()) < newest)
         && position.epoch() == other.position.epoch();
   }
 

@@ -99,20 +99,25 @@ final class Evidence {
   }
 
   /**
-   * This candidate has fetched a timeline that no opening explains, and a copy that its proof rests
-   * on may be an old one. The member's timeline has the same number. If the two differ, nothing
-   * tells which was the leader's.
+   * This candidate has a timeline from a member or the archive that no opening explains, and a copy
+   * that its proof rests on may be an old one. The member's timeline has the same number. If the
+   * two differ, nothing tells which was the leader's.
    */
   static boolean mayHaveTheTwin(Situation s, PeerStatus peer) {
     return !Fetching.succeeded(s, peer)
         && peer.position().filter(end -> RequiredPosition.rulesOut(s, end)).isEmpty()
-        && s.state().sync().fetched().values().stream()
-            .anyMatch(
-                last ->
-                    last.outcome() == Divergence.IN_LINE && last.upTo().epoch() == own(s).epoch())
-        && ranked(s, peer).filter(copy -> s.copy().orElseThrow().mayBeTwinOf(copy)).isPresent()
+        && (!SyncMembers.wasLastPrimary(s) || hasFetchedItsTimeline(s))
+        && ranked(s, peer)
+            .filter(copy -> s.copy().orElseThrow().mayBeTwinOf(copy, s.epoch().orElseThrow()))
+            .isPresent()
         && ((SyncMembers.heedsEverybody(s) && !SyncMembers.passedOver(s, s.self()))
             || restsOnRestartedVoter(s));
+  }
+
+  private static boolean hasFetchedItsTimeline(Situation s) {
+    return s.state().sync().fetched().values().stream()
+        .anyMatch(
+            last -> last.outcome() == Divergence.IN_LINE && last.upTo().epoch() == own(s).epoch());
   }
 
   private static String whyNotFetched(Situation s, PeerStatus peer) {
