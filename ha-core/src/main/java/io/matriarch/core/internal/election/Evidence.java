@@ -81,7 +81,7 @@ final class Evidence {
   /** No election explains this copy's fork, and the member has no rank that would show it ahead. */
   private static boolean leftLastLeaderBefore(Situation s, PeerStatus peer, Position end) {
     return s.epoch()
-            .filter(sync -> sync.epoch().orElseThrow().open())
+            .filter(sync -> sync.epoch().orElseThrow().open() || forksBeforeWinner(s, sync))
             .flatMap(Sync::opening)
             .map(Opening::start)
             .filter(start -> start.epoch() == end.epoch() && hasPassed(s, start))
@@ -90,6 +90,21 @@ final class Evidence {
             .filter(copy -> copy.rank().compareTo(s.copy().orElseThrow().rank()) <= 0)
             .isPresent()
         && !hasPassed(s, end);
+  }
+
+  /** The last election's winner had more of the opened timeline, so this copy's fork is not its. */
+  private static boolean forksBeforeWinner(Situation s, Sync sync) {
+    Opening last = sync.opening().orElse(Opening.NONE);
+    return sync.epoch()
+            .orElseThrow()
+            .elected()
+            .filter(won -> won.epoch() == last.epoch())
+            .filter(
+                won ->
+                    s.copy().isPresent()
+                        && !hasPassed(s, new Position(last.start().epoch(), won.offset())))
+            .isPresent()
+        && !hasWhatWasElected(s);
   }
 
   /** This copy has left that timeline, at that LSN or later. */
