@@ -7,6 +7,7 @@ import io.matriarch.core.internal.plan.FactSet;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.ResourceState;
 import io.matriarch.core.internal.state.StandingClaim;
+import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.resource.Divergence;
 import java.util.Optional;
 
@@ -53,6 +54,17 @@ public final class StandbyFacts implements FactFinder {
         .isPresent();
   }
 
+  /** A copy from the archive alone could stay far behind a member that returns with data. */
+  private static boolean clonesAgain(Situation s) {
+    return s.initialized()
+        && s.state()
+            .config()
+            .standbyCluster()
+            .filter(remote -> !remote.source().equals(ReplicationSource.ARCHIVE))
+            .isPresent()
+        && (s.lease().isPresent() || s.leaderlessFor(s.ttl().multipliedBy(3)));
+  }
+
   private static boolean isFirst(Situation s) {
     boolean abandoned =
         s.state()
@@ -61,7 +73,7 @@ public final class StandbyFacts implements FactFinder {
             .filter(claim -> s.reached(claim.abandonedAt(s.ttl())))
             .isPresent();
     return s.view().isPresent()
-        && (s.initialize().isEmpty() || abandoned)
+        && (s.initialize().isEmpty() || abandoned || clonesAgain(s))
         && s.view().get().members().values().stream()
             .filter(member -> !member.name().equals(s.self()))
             .noneMatch(member -> StandingClaim.atWork(member, false));

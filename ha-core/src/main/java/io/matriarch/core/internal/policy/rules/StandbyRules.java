@@ -47,6 +47,7 @@ final class StandbyRules {
               .then(s -> Plan.hold(RELEASE, "released leader key: " + RecoveryRules.failure(s))),
           row("740.25", "Other members have the data")
               .when(Fact.DATA_EMPTY, Fact.INITIALIZED)
+              .unless(Fact.FIRST_MEMBER)
               .then(s -> Plan.hold(RELEASE, "released leader key: the data directory is empty")),
           row("740.30", "Clone the remote cluster").when(Fact.DATA_EMPTY).then(StandbyRules::copy),
           row("740.33", "Neither rewind nor clone succeeds here: leave the lead to others")
