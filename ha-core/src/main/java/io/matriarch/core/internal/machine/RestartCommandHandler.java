@@ -4,12 +4,15 @@ import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.core.api.CommandResult.Outcome;
+import io.matriarch.core.config.ConfigChange;
+import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Values;
 import io.matriarch.core.internal.event.TaskEvent;
 import io.matriarch.core.internal.state.Pending;
 import io.matriarch.core.internal.state.RestartOrder;
 import io.matriarch.core.internal.state.Schedules;
 import io.matriarch.core.internal.state.TaskSlot;
+import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.RestartConditions;
 import io.matriarch.core.model.Role;
@@ -200,9 +203,30 @@ final class RestartCommandHandler {
     }
     draft.requests = draft.requests.withScheduledRestart(Optional.empty());
     boolean stale = draft.wallClock.isAfter(at.plus(Schedules.tolerance(draft.config)));
-    if (!stale && fulfilled(draft, scheduled.conditions())) {
+    if (stale || !fulfilled(draft, scheduled.conditions())) {
+      return;
+    }
+    if (isRolling(draft)) {
+      // The run may have another member down. If it restarts this one, the schedule is void.
+      OffsetDateTime later = scheduled.at().plus(draft.config.timing().loopWait());
+      draft.requests =
+          draft.requests.withScheduledRestart(
+              Optional.of(
+                  new ScheduledRestart(later, scheduled.conditions(), scheduled.startedAt())));
+    } else {
       order(draft, scheduled.conditions(), Optional.empty());
     }
+  }
+
+  private static boolean isRolling(Draft draft) {
+    return draft
+        .store
+        .view()
+        .flatMap(ClusterView::config)
+        .flatMap(stored -> Json.object(stored.value()))
+        .flatMap(config -> Json.asObject(config.get(ConfigChange.RUN_KEY)))
+        .filter(run -> "running".equals(run.get("state")))
+        .isPresent();
   }
 
   /** The task of an order has ended. */
