@@ -36,6 +36,9 @@ public final class PermitChecker implements Checker {
   private final Map<Integer, AgreementWatch> agreements = new TreeMap<>();
   private final Map<Integer, MonoTime> writableSince = new TreeMap<>();
 
+  /** By node, the server whose agent ended in pause, until another agent holds a lease for it. */
+  private final Map<Integer, Long> leftInPause = new TreeMap<>();
+
   /**
    * @param lease end of what the store granted, or all others have agreed to
    * @param adoption end of what a fresh agent may take on trust
@@ -87,6 +90,9 @@ public final class PermitChecker implements Checker {
   @Override
   public void asleep(SimNode node) {
     Right old = right(node);
+    if (old.unlimited() && node.agent().isEmpty()) {
+      leftInPause.put(node.index(), node.server().instance());
+    }
     rights.put(
         node.index(),
         new Right(old.lease(), old.adoption(), old.creation(), old.unlimited(), MonoTime.MAX));
@@ -94,7 +100,10 @@ public final class PermitChecker implements Checker {
 
   @Override
   public void stepped(SimNode node, Event event, Step step) {
-    if (!guarded && event instanceof ResourceEvent.Reported look) {
+    if (step.next().lease() instanceof LeaseState.Held) {
+      leftInPause.remove(node.index());
+    }
+    if (hasNoLeash(node) && event instanceof ResourceEvent.Reported look) {
       looked(node, overlooks(look, node));
     }
     Right old = right(node);
@@ -192,7 +201,12 @@ public final class PermitChecker implements Checker {
     MonoTime noticed = MonoTime.later(right.awakeSince(), writableSince(node));
     return findings.excuses(Invariant.S3, Exemption.PAUSE, right.unlimited())
         || findings.excuses(Invariant.S3, Exemption.ADOPTION, lasts(node, right.adoption()))
-        || findings.excuses(Invariant.S3, Exemption.NO_LEASH, !guarded && lasts(node, noticed));
+        || findings.excuses(
+            Invariant.S3, Exemption.NO_LEASH, hasNoLeash(node) && lasts(node, noticed));
+  }
+
+  private boolean hasNoLeash(SimNode node) {
+    return !guarded || leftInPause.getOrDefault(node.index(), -1L) == node.server().instance();
   }
 
   private static boolean lasts(SimNode node, MonoTime end) {
