@@ -176,11 +176,13 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
   /**
    * This member has left the history that epochs order, and has then written a document that
    * follows no other, as when a standby cluster is promoted. The other's rank is from before that.
-   * A former primary that is still on its own timeline has only missed the newer leader.
+   * A former primary that is still on its own timeline has only missed the newer leader, and a copy
+   * below the elected rank was restored.
    */
   boolean hasGivenUp(Copy other, Sync sync) {
     return hasTail()
         && sync.opening().isEmpty()
+        && sync.epoch().flatMap(it -> it.elected()).filter(won -> won.compareTo(rank) > 0).isEmpty()
         && sync.leader().equalsIgnoreCase(name.value())
         && other.rank.epoch() < sync.number();
   }

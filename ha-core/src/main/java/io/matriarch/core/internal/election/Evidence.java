@@ -94,6 +94,12 @@ final class Evidence {
 
   /** The last election's winner had more of the opened timeline, so this copy's fork is not its. */
   private static boolean forksBeforeWinner(Situation s, Sync sync) {
+    // The document is newer than all WAL of that timeline, so only a restored disk can mislead.
+    if (s.state().sync().continuity().keptRunning()
+        && !SyncMembers.passedOver(s, s.self())
+        && !restsOnRestartedVoter(s)) {
+      return false;
+    }
     Opening last = sync.opening().orElse(Opening.NONE);
     return sync.epoch()
             .orElseThrow()

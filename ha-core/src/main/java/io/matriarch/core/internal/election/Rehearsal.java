@@ -194,7 +194,13 @@ public final class Rehearsal {
     boolean intact = !self.signals().has(Signal.RESTARTED);
     Continuity continuity =
         new Continuity(
-            intact, writtenTimeline(self), false, view.sync(), Optional.empty(), Optional.empty());
+            intact,
+            intact,
+            writtenTimeline(self),
+            false,
+            view.sync(),
+            Optional.empty(),
+            Optional.empty());
     return new Situation(
         empty
             .with()

@@ -45,6 +45,7 @@ public final class Witness {
     Optional<MonoTime> wentBackAt = wentBackAt(s, document, streams);
     return new Continuity(
         copyInSight(s) && storeInSight && (before.intact() || caughtUp),
+        copyInSight(s) && (before.intact() || before.keptRunning()),
         (wentBackAt.isEmpty() || s.epoch().isPresent()) && SyncMembers.replaced(s)
             ? (s.epoch().isPresent() && !hasMovedOn(s) ? Continuity.REPLACED : 0)
             : writtenTimeline(s, before.writtenTimeline()),

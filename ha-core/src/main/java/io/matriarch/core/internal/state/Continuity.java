@@ -10,6 +10,7 @@ import java.util.Optional;
  * believed.
  *
  * @param intact the copy has not been out of sight since it was listed, or since it caught up
+ * @param keptRunning the copy was intact, and its server has run since, with or without the store
  * @param writtenTimeline the copy was a primary's on this timeline and has followed nobody since;
  *     else 0, or {@link #REPLACED}
  * @param asynchronous the mode was off, and no document has been written since
@@ -19,6 +20,7 @@ import java.util.Optional;
  */
 public record Continuity(
     boolean intact,
+    boolean keptRunning,
     long writtenTimeline,
     boolean asynchronous,
     Optional<Versioned> document,
@@ -28,5 +30,5 @@ public record Continuity(
   public static final long REPLACED = -1;
 
   static final Continuity NONE =
-      new Continuity(false, 0, false, Optional.empty(), Optional.empty(), Optional.empty());
+      new Continuity(false, false, 0, false, Optional.empty(), Optional.empty(), Optional.empty());
 }

@@ -126,6 +126,7 @@ final class LagBugs {
       Continuity wrong =
           new Continuity(
               seen.intact(),
+              seen.keptRunning(),
               seen.writtenTimeline(),
               true,
               seen.document(),
