@@ -274,6 +274,28 @@ class ArchiveTest {
   }
 
   @Test
+  void aPromotionDoesNotWaitForTheSegmentInWhichTheLastLeaderForked() throws Exception {
+    TestNode b = replicaOf(a, "b");
+    TestNode c = replicaOf(a, "c");
+    configure(c, "\"synchronous_mode\": true, \"archive_patience\": 30");
+    c.join(1);
+    c.resource.stopFollowing(c.cluster, new TestTask());
+    failOver(a, b);
+    archived(b);
+    hears(c, b);
+    b.resource.fence();
+
+    TestTask task = new TestTask();
+    c.resource.promote(TestNode.permit(), task);
+
+    assertThat(task.stages)
+        .extracting(TaskStage::detail)
+        .filteredOn("waits for restore_command"::equals)
+        .as("one report for each 2 s")
+        .hasSizeLessThan(5);
+  }
+
+  @Test
   void aSilentArchiveKeepsNoServerDownAndItsTimelineNumbersStayTaken() throws Exception {
     TestNode b = replicaOf(a, "b");
     String fork = a.ask("SELECT pg_current_wal_flush_lsn()");

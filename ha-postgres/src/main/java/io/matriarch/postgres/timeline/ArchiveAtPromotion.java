@@ -72,15 +72,23 @@ final class ArchiveAtPromotion {
     MonoTime limit = instance.in(patience);
     String name = segments.name(end.epoch(), end.offset());
     Answer answer;
+    boolean partial;
     try (Fetch fetch = new Fetch(instance, command, name, "segment")) {
       Optional<Lineage> newest = timelines.ask(usual, this::waiting);
       Optional<Lineage> local = new LocalHistory(instance.data().path()).newest(end.epoch());
       if (!guarded && newest.or(() -> local).filter(l -> l.continues(end)).isPresent()) {
         return true;
       }
+      // The segment in which a timeline ends is archived only under the next timeline's name.
+      partial =
+          guarded
+              && newest
+                  .flatMap(l -> l.history().endOf(end.epoch()))
+                  .filter(fork -> segments.start(fork.bytes()) == segments.start(end.offset()))
+                  .isPresent();
       answer = fetch.await(behind ? patience : usual, this::waiting);
     }
-    boolean promised = segments.start(keeper.archivedLsn()) > end.offset();
+    boolean promised = !partial && segments.start(keeper.archivedLsn()) > end.offset();
     while (promised && answer == Answer.ABSENT && !instance.ticker().now().hasReached(limit)) {
       Poll.until(this::waiting, instance.in(BETWEEN), instance.ticker());
       try (Fetch fetch = new Fetch(instance, command, name, "segment")) {
