@@ -140,6 +140,17 @@ final class TaskRules {
           row("200.30", "A cluster is being created")
               .when(Fact.TASK_IS_BOOTSTRAP)
               .then(s -> Plan.hold(KEEP, "bootstrap in progress")),
+          row(
+                  "200.31",
+                  "The standby cluster was promoted while its leader clones into an empty directory")
+              .when(Fact.LEASE_HELD, Fact.DATA_EMPTY, Fact.INITIALIZED)
+              .unless(
+                  Fact.STANDBY_CLUSTER,
+                  Fact.PRIMARY,
+                  Fact.TASK_MAKES_PRIMARY,
+                  Fact.PAUSED,
+                  Fact.UPGRADING)
+              .then(s -> Plan.hold(RELEASE, "released leader key: my data is not usable yet")),
           row("200.90", "It goes on").then(s -> Plan.hold(KEEP, task(s) + " in progress")));
 
   private static String task(Situation s) {
