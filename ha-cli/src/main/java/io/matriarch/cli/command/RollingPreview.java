@@ -42,6 +42,14 @@ record RollingPreview(Terminal terminal, Cluster cluster) {
 
   private void warn(Planner.Preview preview) {
     preview.warnings().forEach(line -> terminal.error("Warning: " + line));
+    cluster.view().members().values().stream()
+        .filter(member -> member.native_() && member.scheduledRestart().isPresent())
+        .forEach(
+            member ->
+                terminal.error(
+                    "Warning: the scheduled restart of "
+                        + member.name()
+                        + " is dropped if it falls due during the run"));
   }
 
   private Planner.Preview preview(Snapshot snapshot, RollingRestart.Request request) {

@@ -203,21 +203,14 @@ final class RestartCommandHandler {
     }
     draft.requests = draft.requests.withScheduledRestart(Optional.empty());
     boolean stale = draft.wallClock.isAfter(at.plus(Schedules.tolerance(draft.config)));
-    if (stale || !fulfilled(draft, scheduled.conditions())) {
-      return;
-    }
-    if (isRolling(draft)) {
-      // The run may have another member down. If it restarts this one, the schedule is void.
-      OffsetDateTime later = scheduled.at().plus(draft.config.timing().loopWait());
-      draft.requests =
-          draft.requests.withScheduledRestart(
-              Optional.of(
-                  new ScheduledRestart(later, scheduled.conditions(), scheduled.startedAt())));
-    } else {
+    if (!stale && !isRolling(draft) && fulfilled(draft, scheduled.conditions())) {
       order(draft, scheduled.conditions(), Optional.empty());
     }
   }
 
+  /**
+   * A run may have another member down. Restarts that waited for its end would all come at once.
+   */
   private static boolean isRolling(Draft draft) {
     return draft
         .store
