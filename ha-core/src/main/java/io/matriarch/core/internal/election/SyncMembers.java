@@ -324,8 +324,14 @@ public final class SyncMembers {
     long written = continuity(s).writtenTimeline();
     return written > 0
         && written >= s.clusterTimeline()
-        && (s.sync().isPresent() || !StoredHistory.anotherBegan(s, written))
+        && (s.sync().isPresent()
+            || !(StoredHistory.anotherBegan(s, written) || missedEveryEpoch(s)))
         && s.position().filter(own -> own.epoch() == written).isPresent();
+  }
+
+  /** There has been a document, and nothing shows that this copy has led or followed under any. */
+  private static boolean missedEveryEpoch(Situation s) {
+    return s.state().sync().seenEpoch() > 0 && s.epochs().joined().isEmpty();
   }
 
   private static Continuity continuity(Situation s) {
