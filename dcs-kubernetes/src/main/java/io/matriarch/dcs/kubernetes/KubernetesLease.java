@@ -307,6 +307,8 @@ final class KubernetesLease {
     if (beacon.position() > 0) {
       annotations.put("optime", Long.toString(beacon.position()));
       annotations.put("current_site", beacon.site().orElse(null));
+      annotations.put(
+          "failsafe_at", beacon.failsafeMode() ? Long.toString(beacon.position()) : null);
       annotations.put("slots", beacon.slots().isEmpty() ? null : Json.compact(beacon.slots()));
       annotations.put(
           "retain_slots",

@@ -120,6 +120,18 @@ class KubernetesStoreTest {
   }
 
   @Test
+  void theStatusTellsOfFailsafeModeUntilTheLeaderSaysOtherwise() throws Exception {
+    try (ClusterStore store = fixture.open(scope, "a", section)) {
+      LeaseToken token = lead(store, "a");
+      for (boolean on : new boolean[] {true, false}) {
+        store.renew(token, LeaderBeacon.EMPTY.withPosition(9).withFailsafeMode(on), call());
+
+        assertThat(store.read(call()).status().failsafeMode()).isEqualTo(on);
+      }
+    }
+  }
+
+  @Test
   void aLeaderWhoseObjectWasDeletedWritesItAgainWithItsAddress() throws Exception {
     section.put("pod_ip", "192.0.2.1");
     try (ClusterStore store = fixture.open(scope, "a", section)) {

@@ -22,6 +22,8 @@ import java.util.TreeMap;
  * @param streaming members that streamed from the leader whose timeline {@code required} names, in
  *     synchronous replication; sorted
  * @param site the leader's site. A store that drops it leaves ties in an election to priorities
+ * @param failsafeMode the leader knows failsafe mode to be on, so it may go on without the store. A
+ *     store that drops it lets an unlisted member lead one ttl after the mode was turned off
  */
 public record LeaderBeacon(
     long position,
@@ -30,7 +32,8 @@ public record LeaderBeacon(
     Optional<SortedMap<NodeName, String>> failsafe,
     Optional<Position> required,
     List<String> streaming,
-    Optional<String> site) {
+    Optional<String> site,
+    boolean failsafeMode) {
   /** Nothing known and nothing to say. */
   public static final LeaderBeacon EMPTY = new LeaderBeacon(0, Map.of(), List.of());
 
@@ -40,6 +43,28 @@ public record LeaderBeacon(
     retainSlots = retainSlots.stream().sorted().distinct().toList();
     streaming = streaming.stream().sorted().toList();
     failsafe = failsafe.map(TreeMap::new).map(Collections::unmodifiableSortedMap);
+  }
+
+  /**
+   * A beacon that does not tell of failsafe mode.
+   *
+   * @param position as in the record
+   * @param slots as in the record
+   * @param retainSlots as in the record
+   * @param failsafe as in the record
+   * @param required as in the record
+   * @param streaming as in the record
+   * @param site as in the record
+   */
+  public LeaderBeacon(
+      long position,
+      SortedMap<String, Long> slots,
+      List<String> retainSlots,
+      Optional<SortedMap<NodeName, String>> failsafe,
+      Optional<Position> required,
+      List<String> streaming,
+      Optional<String> site) {
+    this(position, slots, retainSlots, failsafe, required, streaming, site, false);
   }
 
   /**
@@ -95,7 +120,8 @@ public record LeaderBeacon(
    * @param newPosition offset; 0 if unknown
    */
   public LeaderBeacon withPosition(long newPosition) {
-    return new LeaderBeacon(newPosition, slots, retainSlots, failsafe, required, streaming, site);
+    return new LeaderBeacon(
+        newPosition, slots, retainSlots, failsafe, required, streaming, site, failsafeMode);
   }
 
   /**
@@ -104,7 +130,8 @@ public record LeaderBeacon(
    * @param members names and addresses; absent: what is published stays
    */
   public LeaderBeacon withFailsafe(Optional<SortedMap<NodeName, String>> members) {
-    return new LeaderBeacon(position, slots, retainSlots, members, required, streaming, site);
+    return new LeaderBeacon(
+        position, slots, retainSlots, members, required, streaming, site, failsafeMode);
   }
 
   /**
@@ -115,7 +142,7 @@ public record LeaderBeacon(
    */
   public LeaderBeacon withRequired(Optional<Position> newRequired, List<String> nowStreaming) {
     return new LeaderBeacon(
-        position, slots, retainSlots, failsafe, newRequired, nowStreaming, site);
+        position, slots, retainSlots, failsafe, newRequired, nowStreaming, site, failsafeMode);
   }
 
   /**
@@ -124,6 +151,16 @@ public record LeaderBeacon(
    * @param newSite the leader's; absent: it has none
    */
   public LeaderBeacon withSite(Optional<String> newSite) {
-    return new LeaderBeacon(position, slots, retainSlots, failsafe, required, streaming, newSite);
+    return new LeaderBeacon(
+        position, slots, retainSlots, failsafe, required, streaming, newSite, failsafeMode);
+  }
+
+  /**
+   * {@return the same beacon with another failsafe mode}
+   *
+   * @param on whether the leader knows the mode to be on
+   */
+  public LeaderBeacon withFailsafeMode(boolean on) {
+    return new LeaderBeacon(position, slots, retainSlots, failsafe, required, streaming, site, on);
   }
 }

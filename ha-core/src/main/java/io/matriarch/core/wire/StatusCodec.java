@@ -18,6 +18,12 @@ public final class StatusCodec {
   private static final String STREAMING = "streaming";
   private static final String SITE = "current_site";
 
+  /**
+   * The position once more, from a leader in failsafe mode. On Kubernetes a later leader leaves the
+   * fields that it does not know, so this one counts only while the two positions agree.
+   */
+  private static final String FAILSAFE_AT = "failsafe_at";
+
   private StatusCodec() {}
 
   /**
@@ -40,6 +46,9 @@ public final class StatusCodec {
       fields.put(STREAMING, beacon.streaming());
     }
     beacon.site().ifPresent(site -> fields.put(SITE, site));
+    if (beacon.failsafeMode()) {
+      fields.put(FAILSAFE_AT, beacon.position());
+    }
     return Json.compact(fields);
   }
 
@@ -59,12 +68,11 @@ public final class StatusCodec {
       return ofPosition(number);
     }
     Map<String, Object> fields = value.flatMap(Json::asObject).orElse(Map.of());
-    return new LeaderBeacon(
-            position(fields.get(POSITION)),
-            slots(fields.get(SLOTS)),
-            names(fields.get(RETAIN_SLOTS)))
+    long position = position(fields.get(POSITION));
+    return new LeaderBeacon(position, slots(fields.get(SLOTS)), names(fields.get(RETAIN_SLOTS)))
         .withRequired(required(fields.get(REQUIRED)), names(fields.get(STREAMING)))
-        .withSite(Fields.site(fields.get(SITE)));
+        .withSite(Fields.site(fields.get(SITE)))
+        .withFailsafeMode(position > 0 && position == position(fields.get(FAILSAFE_AT)));
   }
 
   private static Optional<Position> required(Object field) {

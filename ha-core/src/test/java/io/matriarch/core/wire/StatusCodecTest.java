@@ -27,6 +27,16 @@ class StatusCodecTest {
     assertThat(StatusCodec.decode("{\"required\":[2]}", "").required()).isEmpty();
   }
 
+  @Test
+  void failsafeModeCountsOnlyWithThePositionOfItsLeader() {
+    LeaderBeacon beacon = LeaderBeacon.EMPTY.withPosition(9).withFailsafeMode(true);
+
+    assertThat(decode(StatusCodec.encode(beacon))).isEqualTo(beacon);
+    assertThat(decode("{\"optime\":\"9\",\"failsafe_at\":\"9\"}")).isEqualTo(beacon);
+    assertThat(decode("{\"optime\":10,\"failsafe_at\":9}").failsafeMode()).isFalse();
+    assertThat(decode("{}").failsafeMode()).isFalse();
+  }
+
   private static final LeaderBeacon FULL = new LeaderBeacon(5, Map.of("a", 1L), List.of("x"));
 
   @Test

@@ -46,7 +46,10 @@ public final class Eligibility {
       objections.add("my own LSN is unknown");
     }
     if (excludedByFailsafe(s, s.self())) {
-      objections.add("failsafe_mode is on and I am not listed in its topology");
+      objections.add(
+          s.state().config().failsafeMode()
+              ? "failsafe_mode is on and I am not listed in its topology"
+              : "the last leader may still be in failsafe mode, and I am not listed in its topology");
     }
     return objections;
   }
@@ -81,7 +84,7 @@ public final class Eligibility {
   /** The topology is known and does not list that member. */
   static boolean excludedByFailsafe(Situation s, NodeName member) {
     SortedMap<NodeName, String> listed = s.failsafeTopology();
-    return s.state().config().failsafeMode() && !listed.isEmpty() && !listed.containsKey(member);
+    return s.failsafeBinds() && !listed.isEmpty() && !listed.containsKey(member);
   }
 
   /** Why this node cannot carry a mode out. */

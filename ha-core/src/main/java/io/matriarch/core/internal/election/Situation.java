@@ -252,6 +252,15 @@ public final class Situation {
         .or(() -> state.leadership().lastViewWithLeader().flatMap(seen -> seen.member(name)));
   }
 
+  /**
+   * Failsafe mode is on, or was for the last leader: one without the store does not see it turned
+   * off.
+   */
+  public boolean failsafeBinds() {
+    return state.config().failsafeMode()
+        || view().filter(view -> view.status().failsafeMode()).isPresent();
+  }
+
   /** The members that the failsafe topology lists, with their addresses. */
   public SortedMap<NodeName, String> failsafeTopology() {
     return view()

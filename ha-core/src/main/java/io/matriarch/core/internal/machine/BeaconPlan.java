@@ -40,7 +40,8 @@ final class BeaconPlan {
                                             position.offset(),
                                             report.slots(),
                                             memberSlots(draft, report))
-                                        .withSite(draft.settings.site()),
+                                        .withSite(draft.settings.site())
+                                        .withFailsafeMode(draft.config.failsafeMode()),
                                     position,
                                     before)))
             .or(() -> UpgradeWriter.toPublish(draft.situation(), before))
@@ -125,7 +126,8 @@ final class BeaconPlan {
                         ? before.withRequired(Optional.of(end), List.of())
                         : before.withRequired(before.required(), streamedTo(end, draft, before)))
                     .withPosition(end.offset()))
-        .orElse(before);
+        .orElse(before)
+        .withFailsafeMode(false);
   }
 
   /** An unlisted member may lead only if it is named here, and a stop is to lose nothing. */

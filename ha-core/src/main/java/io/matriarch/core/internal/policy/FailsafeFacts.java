@@ -38,7 +38,7 @@ public final class FailsafeFacts implements FactFinder {
    */
   private static boolean isOutsider(Situation s) {
     boolean named = FailoverRequests.namesMe(s);
-    boolean barred = s.state().config().failsafeMode();
+    boolean barred = s.failsafeBinds();
     boolean would = named || ResourceFacts.mayBeWritable(s.state()) || !barred;
     if (!mayBeOn(s) || !would) {
       return false;
@@ -68,12 +68,12 @@ public final class FailsafeFacts implements FactFinder {
     return member && !allDeny(s, listed);
   }
 
-  /** A leader without store may go on by agreement for a while after the mode was turned off. */
+  /** A leader that does not publish its mode, such as Patroni, gets a ttl after the mode's end. */
   public static boolean mayBeOn(Situation s) {
     NodeState state = s.state();
     FailsafePromises promises = state.promises();
     Duration ttl = promises.longestTtl(state.config().timing().ttl());
-    return state.config().failsafeMode() || !s.reached(promises.failsafeOffAt().plus(ttl));
+    return s.failsafeBinds() || !s.reached(promises.failsafeOffAt().plus(ttl));
   }
 
   /** The right of a leader that fell silent for good is over then. */

@@ -141,6 +141,11 @@ public final class ClusterFacts implements Checker {
     return standbyCluster.getAsBoolean();
   }
 
+  /** Failsafe mode is on, or the last leader has not told that it saw the mode's end. */
+  boolean failsafeBinds() {
+    return config().failsafeMode() || image().status().failsafeMode();
+  }
+
   /** A synchronous mode is configured, and the cluster has commits of its own. */
   boolean synchronous() {
     return config().synchronous().mode() != Mode.OFF && !standbyCluster();

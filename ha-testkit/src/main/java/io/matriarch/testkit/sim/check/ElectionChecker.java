@@ -82,6 +82,11 @@ public final class ElectionChecker implements Checker {
   private static Predicate<NodeName> listed(Step step) {
     Set<NodeName> listed =
         step.next().config().failsafeMode()
+                || step.next()
+                    .store()
+                    .view()
+                    .filter(view -> view.status().failsafeMode())
+                    .isPresent()
             ? FailsafeCodec.decode(
                     step.next().store().view().flatMap(ClusterView::failsafe).orElse(""))
                 .keySet()

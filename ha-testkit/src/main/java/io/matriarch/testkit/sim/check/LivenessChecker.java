@@ -161,7 +161,7 @@ public final class LivenessChecker implements Checker {
 
   /** In failsafe mode a silent member may lead still, and only the topology's members may lead. */
   private boolean failsafeAllows(SimNode node) {
-    return !facts.config().failsafeMode()
+    return !facts.failsafeBinds()
         || (facts.nodes().stream().allMatch(other -> hears(node, other))
             && facts
                 .image()

@@ -51,7 +51,7 @@ public final class Stalemates {
   }
 
   private boolean isOutsideTopology(SimNode node) {
-    return facts.config().failsafeMode()
+    return facts.failsafeBinds()
         && facts
             .image()
             .document(StoreKeys.FAILSAFE)
