@@ -65,7 +65,15 @@ final class ConditionTimers {
     boolean storeFailing = !draft.store.reachable();
     boolean due = FailoverRequests.due(situation);
     boolean newlyLeaderless = leaderless && draft.leadership.leaderlessSince().isEmpty();
-    if (newlyLeaderless || due && draft.switchover.moveDueSince().isEmpty()) {
+    boolean downAfterElection =
+        down
+            && draft.health.startFailingSince().isEmpty()
+            && draft
+                .leadership
+                .lastElection()
+                .filter(won -> draft.survey.doneAt().isBefore(won.at()))
+                .isPresent();
+    if (newlyLeaderless || downAfterElection || due && draft.switchover.moveDueSince().isEmpty()) {
       // What was said about an earlier question does not answer this one.
       draft.survey = SurveyState.NONE;
     }
