@@ -243,6 +243,17 @@ public final class SyncMembers {
     return inForce(s) && (!continuity(s).intact() || passedOver(s, s.self()));
   }
 
+  /**
+   * This copy may be an old one, and a read or survey at that time may have missed the member that
+   * could show it. A process that starts in an outage of the store knows no addresses.
+   */
+  public static boolean mayMissWitness(Situation s, MonoTime at) {
+    return at.isBefore(s.state().isolation().membersKnownAt())
+        && heedsEverybody(s)
+        && s.lease().isEmpty()
+        && s.otherLeader().isEmpty();
+  }
+
   /** The answers so far prove that this node has every acknowledged commit. */
   static boolean proven(Situation s) {
     return !heedsEverybody(s)

@@ -5,6 +5,7 @@ import io.matriarch.core.internal.effect.ResourceEffect;
 import io.matriarch.core.internal.effect.StoreEffect;
 import io.matriarch.core.internal.election.OtherCandidates;
 import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.election.UpgradeStanding;
 import io.matriarch.core.internal.maintenance.UpgradeWriter;
@@ -85,7 +86,9 @@ final class ObservationScheduler {
     if (store.dirtySince().isPresent()) {
       return gap;
     }
-    if (!store.reachable() || !store.showsOwnWrites()) {
+    if (!store.reachable()
+        || !store.showsOwnWrites()
+        || SyncMembers.mayMissWitness(draft.situation(), store.readAt())) {
       return store.readAt().plus(AFTER_FAILURE);
     }
     if (UpgradeWriter.awaitsBeacon(draft.situation())) {

@@ -20,6 +20,7 @@ import io.matriarch.core.model.Versioned;
 import io.matriarch.core.settings.LastGoodConfig;
 import io.matriarch.core.store.WriteResult;
 import io.matriarch.core.wire.PeerLeaseCodec.PeerLease;
+import io.matriarch.core.wire.SyncCodec;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -27,6 +28,9 @@ import java.util.TreeMap;
 
 /** Takes in what the store lane brings. */
 final class StoreFold {
+
+  /** How long members get to write their keys again when the store is back. */
+  private static final Duration ANNOUNCING = Duration.ofSeconds(5);
 
   private StoreFold() {}
 
@@ -89,11 +93,26 @@ final class StoreFold {
         .isPresent();
   }
 
+  private static boolean lacksStandby(ClusterView view, NodeName self) {
+    return view.sync().map(Versioned::value).flatMap(SyncCodec::decode).stream()
+        .flatMap(sync -> sync.standbys().stream())
+        .anyMatch(
+            name ->
+                !name.equalsIgnoreCase(self.value())
+                    && view.members().keySet().stream()
+                        .map(NodeName::value)
+                        .noneMatch(name::equalsIgnoreCase));
+  }
+
   private static void seen(Draft draft, ClusterView view, LeaseManager leases) {
     if (draft.sync.mark().isPresent() && showsNewCopy(draft.store.view().orElse(view), view)) {
       // The former copy may have confirmed commits beyond the mark, unseen.
       draft.sync = draft.sync.withMark(Optional.empty()).withOrderedAt(draft.now);
       draft.resourceDirty();
+    }
+    if (draft.store.view().isEmpty()
+        && (draft.store.failure().isPresent() || lacksStandby(view, draft.settings.name()))) {
+      draft.isolation = draft.isolation.withMembersKnownAt(draft.now.plus(ANNOUNCING));
     }
     Optional<PeerLease> before = draft.store.documents().peerLease();
     draft.store = draft.store.seen(view, draft.now, draft.wallClock);
