@@ -45,8 +45,19 @@ final class BeaconPlan {
                                     position,
                                     before)))
             .or(() -> UpgradeWriter.toPublish(draft.situation(), before))
-            .orElse(before);
+            .orElseGet(
+                () ->
+                    before.withFailsafeMode(before.failsafeMode() && draft.config.failsafeMode()));
     return beacon.withFailsafe(topology(draft));
+  }
+
+  /** This leader could go on in failsafe mode, and has yet to tell the store so. */
+  static boolean isUrgent(Draft draft, LeaderBeacon before) {
+    return draft.config.failsafeMode()
+        && !before.failsafeMode()
+        && draft.situation().view().filter(view -> !view.status().failsafeMode()).isPresent()
+        && draft.situation().runsAsLeader()
+        && draft.resource.report().flatMap(ResourceReport::position).isPresent();
   }
 
   /** Until standbys have confirmed something to this primary, what they confirmed before holds. */
@@ -127,7 +138,7 @@ final class BeaconPlan {
                         : before.withRequired(before.required(), streamedTo(end, draft, before)))
                     .withPosition(end.offset()))
         .orElse(before)
-        .withFailsafeMode(false);
+        .withFailsafeMode(draft.config.failsafeMode());
   }
 
   /** An unlisted member may lead only if it is named here, and a stop is to lose nothing. */

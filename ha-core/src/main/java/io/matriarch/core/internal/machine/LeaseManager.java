@@ -52,7 +52,7 @@ public class LeaseManager {
     } else if (draft.lease instanceof LeaseState.Held held) {
       if (goal == LeaseGoal.RELEASE && decidedNow) {
         release(draft, held);
-      } else if (draft.reached(held.renewAt())
+      } else if ((draft.reached(held.renewAt()) || BeaconPlan.isUrgent(draft, held.published()))
           && goal == LeaseGoal.KEEP
           && stillMeant(draft, held)
           && held.renewal().isEmpty()) {

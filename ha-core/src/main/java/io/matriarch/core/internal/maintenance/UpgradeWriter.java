@@ -202,7 +202,12 @@ public final class UpgradeWriter implements WritePlanner {
         .flatMap(
             wanted ->
                 s.view()
-                    .filter(view -> !view.status().withFailsafe(Optional.empty()).equals(wanted)))
+                    .filter(
+                        view ->
+                            !view.status()
+                                .withFailsafe(Optional.empty())
+                                .withFailsafeMode(false)
+                                .equals(wanted)))
         .isPresent();
   }
 
