@@ -199,7 +199,8 @@ public final class LivenessChecker implements Checker {
         && proves(
             sync,
             most,
-            Stream.concat(Stream.of(node), others.stream().filter(other -> hears(node, other))));
+            Stream.concat(Stream.of(node), others.stream().filter(other -> hears(node, other)))
+                .filter(voter -> !commits.isContradicted(voter, sync, most, others)));
   }
 
   private static Wal wal(SimNode node) {

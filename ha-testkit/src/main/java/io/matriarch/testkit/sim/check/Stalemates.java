@@ -84,7 +84,14 @@ public final class Stalemates {
                 .filter(confirmed -> lacks(most, confirmed))
                 .isPresent();
     return Optional.of(Exemption.NO_PROOF)
-        .filter(any -> lacks || !LivenessChecker.proves(sync, most, members.stream()));
+        .filter(
+            any ->
+                lacks
+                    || !LivenessChecker.proves(
+                        sync,
+                        most,
+                        members.stream()
+                            .filter(voter -> !commits.isContradicted(voter, sync, most, members))));
   }
 
   /** The log ends before that position, or has left its timeline earlier after a restore. */

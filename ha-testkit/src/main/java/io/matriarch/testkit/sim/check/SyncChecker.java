@@ -305,6 +305,21 @@ public final class SyncChecker implements Checker {
                         && logs.stream().map(Wal::branch).noneMatch(lost::equals));
   }
 
+  /**
+   * A restore has taken WAL of the last leader's timeline from this voter, which a member has and
+   * this log lacks. The voter cannot know whether it had confirmed that WAL.
+   */
+  boolean isContradicted(SimNode voter, Sync sync, Wal wal, List<SimNode> members) {
+    long timeline = sync.opening().map(at -> at.start().epoch()).orElse(0L);
+    return members.stream()
+        .map(node -> node.server().wal().orElseThrow())
+        .filter(other -> other.branch().timeline() == timeline && !other.isPrefixOf(wal))
+        .anyMatch(
+            other ->
+                restores.stream()
+                    .anyMatch(restore -> restore.node().equals(voter) && restore.took(other)));
+  }
+
   /** A restored disk once had the WAL up to this position. */
   boolean restoredAfter(Position position) {
     return restores.stream().anyMatch(restore -> restore.had().position().compareTo(position) >= 0);
