@@ -160,9 +160,21 @@ public final class Rolling {
               "%s refuses the agent of %s: %s; members must be allowed to call each other"
                   .formatted(member, in.self(), result.text())));
     }
-    return result.cause() == Cause.ABORTED || result.outcome() == CommandResult.Outcome.INVALID
+    return (result.cause() == Cause.ABORTED && !candidateOptedOut())
+            || result.outcome() == CommandResult.Outcome.INVALID
         ? Optional.of(new Step.Fail(member + ": " + result.text()))
         : Optional.empty();
+  }
+
+  /**
+   * The operator has tagged the candidate during the switchover, so the plan goes on without it.
+   */
+  private boolean candidateOptedOut() {
+    return run.attempt()
+        .flatMap(Run.Attempt::candidate)
+        .flatMap(in.view()::member)
+        .filter(candidate -> candidate.tags().nofailover())
+        .isPresent();
   }
 
   private Turn take(Snapshot cluster, Step step) {
