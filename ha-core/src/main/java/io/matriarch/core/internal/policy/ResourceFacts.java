@@ -25,7 +25,7 @@ public final class ResourceFacts implements FactFinder {
   @Override
   public FactSet find(Situation s) {
     Optional<ResourceReport> report = s.report();
-    Optional<ResourceState.Verdict> verdict = verdictOnPresentLeader(s);
+    Optional<ResourceState.Verdict> verdict = report.flatMap(any -> verdictOnPresentLeader(s));
     return FactSet.found()
         .with(Fact.REPORT_KNOWN, report.isPresent())
         .with(Fact.DATA_INACCESSIBLE, is(report, DataState.INACCESSIBLE))
