@@ -27,10 +27,12 @@ public final class StandbyFacts implements FactFinder {
                         .verdict()
                         .filter(verdict -> verdict.term().equals(held.token().term())))
             .map(ResourceState.Verdict::divergence);
+    // FIRST_MEMBER and ONLY_REMOTE_LEFT lead to a claim, which a promise in failsafe mode forbids.
+    boolean free = s.reached(s.state().promises().failsafeUntil());
     return FactSet.found()
         .with(Fact.STANDBY_CLUSTER, true)
-        .with(Fact.FIRST_MEMBER, isFirst(s))
-        .with(Fact.ONLY_REMOTE_LEFT, isOnlyRemoteLeft(s))
+        .with(Fact.FIRST_MEMBER, free && isFirst(s))
+        .with(Fact.ONLY_REMOTE_LEFT, free && isOnlyRemoteLeft(s))
         .with(Fact.CLONE_BLOCKS_CANDIDATE, cloneFailed(s) && OtherCandidates.anyByRecord(s))
         .with(Fact.FOLLOWS_REMOTE, s.followsRemote())
         .with(Fact.REMOTE_COMPARED, compared.isPresent())
