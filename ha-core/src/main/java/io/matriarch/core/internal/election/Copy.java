@@ -236,9 +236,14 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
    * This copy has all that the member has of the last leader's timeline. No leader wrote the rest.
    */
   boolean reachesUnnotedForkOf(PeerStatus member) {
-    return EpochsCodec.rank(member.signals().object(Signal.EPOCHS).get(LEFT))
+    return unnotedForkOf(member)
         .filter(fork -> fork.epoch() == position.epoch() && fork.offset() <= position.offset())
         .isPresent();
+  }
+
+  /** Where the member has left the last leader's timeline, if it has not noted that opening. */
+  static Optional<Position> unnotedForkOf(PeerStatus member) {
+    return EpochsCodec.rank(member.signals().object(Signal.EPOCHS).get(LEFT));
   }
 
   /** Where this copy has left the timeline of the opening that it has noted. */

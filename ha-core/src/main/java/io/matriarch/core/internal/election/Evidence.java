@@ -127,6 +127,7 @@ final class Evidence {
   static boolean mayHaveTheTwin(Situation s, PeerStatus peer) {
     return !Fetching.succeeded(s, peer)
         && peer.position().filter(end -> RequiredPosition.rulesOut(s, end)).isEmpty()
+        && !RequiredPosition.rulesOutFork(s, peer)
         && (!SyncMembers.wasLastPrimary(s) || hasFetchedItsTimeline(s))
         && ranked(s, peer)
             .filter(copy -> s.copy().orElseThrow().mayBeTwinOf(copy, s.epoch().orElseThrow()))

@@ -5,6 +5,7 @@ import io.matriarch.core.model.Epochs.Opening;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import java.time.Duration;
 import java.util.Optional;
@@ -100,6 +101,31 @@ public final class RequiredPosition {
         .filter(last -> newest.equals(Optional.of(last.epoch())))
         .filter(last -> last.epoch() < end.epoch() && end.offset() < last.offset())
         .isPresent();
+  }
+
+  /** No elected leader began the member's timeline: it forks before what standbys had confirmed. */
+  static boolean rulesOutFork(Situation s, PeerStatus peer) {
+    Sync sync = s.epoch().orElse(null);
+    Position last = required(s).orElse(null);
+    Opening opening = s.epoch().flatMap(Sync::opening).orElse(null);
+    if (opening == null || last == null || opening.start().epoch() != last.epoch()) {
+      return false;
+    }
+    // A failover by hand may fork earlier, and so may a promotion that drops half a record.
+    boolean winnerHadIt =
+        sync.epoch()
+                .orElseThrow()
+                .elected()
+                .filter(won -> won.epoch() == opening.epoch() && won.offset() >= last.offset())
+                .isPresent()
+            && !sync.leader().equalsIgnoreCase(peer.name().value())
+            && s.copy().isPresent()
+            && Evidence.hasWhatWasElected(s);
+    return (sync.epoch().orElseThrow().open() || winnerHadIt)
+        && Copy.unnotedForkOf(peer)
+            .or(() -> Candidacy.ranked(s, peer).flatMap(Copy::fork))
+            .filter(fork -> fork.epoch() == last.epoch() && fork.offset() < last.offset())
+            .isPresent();
   }
 
   /** The document still has an earlier leader's opening, whose commits a failover may give up. */
