@@ -329,6 +329,10 @@ public class LeaseManager {
   private void failed(Draft draft, LeaseEvent.Failed event) {
     if (draft.lease instanceof LeaseState.Claiming claiming && claiming.id() == event.id()) {
       StoreCalls.leaseCallFailed(draft);
+      if (draft.election.isEmpty() && !ResourceFacts.mayBeWritable(draft.freeze())) {
+        // This node may be cut off, and miss a whole term: the next claim needs a new view.
+        draft.storeDirty();
+      }
       if (event.failure().unknown()) {
         draft.lease = new LeaseState.Doubtful(draft.now);
         draft.storeDirty();
