@@ -1,6 +1,7 @@
 package io.matriarch.core.internal.machine;
 
 import io.matriarch.core.internal.effect.LeaseEffect;
+import io.matriarch.core.internal.election.MissedTerm;
 import io.matriarch.core.internal.election.PromotionCause;
 import io.matriarch.core.internal.event.LeaseEvent;
 import io.matriarch.core.internal.plan.LeaseGoal;
@@ -67,6 +68,12 @@ public class LeaseManager {
     Optional<Term> resumed =
         draft.situation().leader().filter(LeaderRecord::heldByThisSession).map(LeaderRecord::term);
     draft.leadership = draft.leadership.withPromotion(PromotionCause.of(draft.situation()));
+    if (draft.situation().leader().isEmpty()) {
+      boolean promotes = draft.election.isEmpty() && !ResourceFacts.mayBeWritable(draft.freeze());
+      draft.leadership =
+          draft.leadership.withClaimedUnder(
+              promotes ? Optional.of(lastKnown(draft)) : Optional.empty());
+    }
     draft.lease = new LeaseState.Claiming(id, call.deadline(), resumed);
     draft.wakeAt(new InFlight(id, call.deadline()).overdue());
     LeaseClaim claim =
@@ -100,7 +107,8 @@ public class LeaseManager {
   private void renew(Draft draft, LeaseState.Held held) {
     Call call = StoreCalls.renewal(draft, held.times());
     long id = draft.newId();
-    LeaderBeacon beacon = BeaconPlan.beacon(draft, held.published());
+    LeaderBeacon beacon =
+        BeaconPlan.beacon(draft, MissedTerm.stop(draft.situation()).orElse(held.published()));
     LeaseTimes times = noLongerThan(held.times(), LeaseTimes.of(draft.now, call.ttl()));
     draft.wakeAt(times.stepDownAt());
     draft.lease =
@@ -133,11 +141,12 @@ public class LeaseManager {
   }
 
   private void release(Draft draft, LeaseState.Held held) {
+    LeaderBeacon before = MissedTerm.stop(draft.situation()).orElse(held.published());
     Call call = StoreCalls.release(draft);
     long id = draft.newId();
     draft.lease = new LeaseState.Releasing(id, call.deadline());
     draft.wakeAt(new InFlight(id, call.deadline()).overdue());
-    LeaderBeacon last = BeaconPlan.lastBeacon(draft, held.published());
+    LeaderBeacon last = BeaconPlan.lastBeacon(draft, before);
     draft.emit(new LeaseEffect.Release(id, held.token(), last, call));
   }
 
@@ -406,7 +415,8 @@ public class LeaseManager {
     if (replaced) {
       draft.failsafe = FailsafeState.NONE;
       draft.lease = lost(held, "the store shows a newer leader: " + record.get().holder());
-    } else if (!ours) {
+    } else if (!ours && !MissedTerm.isUnchecked(draft.situation())) {
+      // A winner's renewal would overwrite the status that it has yet to read.
       draft.lease = held.renewingAt(MonoTime.earlier(draft.now, held.renewAt()));
     }
   }

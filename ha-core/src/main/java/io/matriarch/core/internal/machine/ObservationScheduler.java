@@ -3,6 +3,7 @@ package io.matriarch.core.internal.machine;
 import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.internal.effect.ResourceEffect;
 import io.matriarch.core.internal.effect.StoreEffect;
+import io.matriarch.core.internal.election.MissedTerm;
 import io.matriarch.core.internal.election.OtherCandidates;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
@@ -72,6 +73,7 @@ final class ObservationScheduler {
         && !UpgradeStanding.standsStill(draft.situation())
         && draft.store.readAt().isFinite()
         && draft.store.showsOwnWrites()
+        && !MissedTerm.isUnchecked(draft.situation())
         && !draft.bootstrap.initializing()
         && draft.maintenance.announced().isPresent()
         && draft.situation().view().flatMap(view -> view.member(draft.settings.name())).isPresent()
@@ -91,7 +93,8 @@ final class ObservationScheduler {
         || SyncMembers.mayMissWitness(draft.situation(), store.readAt())) {
       return store.readAt().plus(AFTER_FAILURE);
     }
-    if (UpgradeWriter.awaitsBeacon(draft.situation())) {
+    if (UpgradeWriter.awaitsBeacon(draft.situation())
+        || MissedTerm.isUnchecked(draft.situation())) {
       // The status key gives no hint.
       return store.readAt().plus(UNTIL_CONFIRMED);
     }

@@ -148,7 +148,11 @@ final class PlanExecutor {
           draft.requests.restart(draft.requests.restart().map(RestartOrder::beginning));
     } else if (spec instanceof TaskSpec.Promote promote
         && promote.permit() instanceof Permit.LeasePermit permit) {
-      draft.leadership = draft.leadership.withLedTerm(Optional.of(permit.term()));
+      draft.leadership =
+          draft
+              .leadership
+              .withLedTerm(Optional.of(permit.term()))
+              .withClaimedUnder(Optional.empty());
     }
   }
 

@@ -240,7 +240,7 @@ public enum Fact {
 
   // Synchronous replication.
 
-  /** It must not open for writes yet: who confirms them is not settled. */
+  /** It must not open for writes yet: who confirms them, or who led last, is not settled. */
   SYNC_PENDING,
   /** It is to stop, and the leader's commits wait for it still. */
   SYNC_LEAVING,

@@ -1,6 +1,7 @@
 package io.matriarch.core.internal.state;
 
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
@@ -26,6 +27,7 @@ import java.util.SortedMap;
  * @param refusedUntil this node is not to be promoted until then
  * @param deposed the leader whose key the voters removed last
  * @param promotion why this node last claimed the lock as a replica
+ * @param claimedUnder the status when this replica claimed a free lock; empty once it promotes
  * @param author who wrote the timeline that the own copy is on
  * @param leaderGuarded a leader was seen at work outside of a pause, and no pause since
  * @param ordersFound what the watchdog went by when this process began; empty once a look has shown
@@ -43,6 +45,7 @@ public record LeadershipState(
     MonoTime refusedUntil,
     Optional<Deposed> deposed,
     Optional<Promotion> promotion,
+    Optional<LeaderBeacon> claimedUnder,
     Optional<Author> author,
     boolean leaderGuarded,
     Optional<GuardOrders> ordersFound)

@@ -8,6 +8,7 @@ import static io.matriarch.core.internal.policy.Rule.row;
 
 import io.matriarch.core.internal.election.Eligibility;
 import io.matriarch.core.internal.election.FailoverRequests;
+import io.matriarch.core.internal.election.MissedTerm;
 import io.matriarch.core.internal.election.OtherCandidates;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.plan.Fact;
@@ -29,9 +30,6 @@ final class LeadingRules {
 
   static final String SUPERSEDED =
       "demoting self because another node has taken over in synchronous replication";
-
-  static final String SETTLING =
-      "before promoting: writing down who may take over in synchronous replication";
 
   static final List<Rule> ROWS =
       List.of(
@@ -158,9 +156,9 @@ final class LeadingRules {
           row("700.38", "The watchdog first")
               .when(Fact.LEASE_HELD, Fact.PERMIT_VALID, Fact.RUNNING, Fact.WATCHDOG_PENDING)
               .then(s -> Plan.hold(KEEP, "arming the watchdog before promoting")),
-          row("700.39", "Settle the synchronous standbys first")
+          row("700.39", "Settle who led last, or the synchronous standbys, first")
               .when(Fact.LEASE_HELD, Fact.PERMIT_VALID, Fact.RUNNING, Fact.SYNC_PENDING)
-              .then(s -> Plan.hold(KEEP, SETTLING)),
+              .then(s -> Plan.hold(KEEP, settling(s))),
           row("700.40", "Promote")
               .when(Fact.LEASE_HELD, Fact.PERMIT_VALID, Fact.RUNNING)
               .then(
@@ -213,6 +211,12 @@ final class LeadingRules {
   static String withdrawal(Situation s) {
     return "switchover is not possible: no good candidates have been found: "
         + String.join("; ", FailoverRequests.objections(s));
+  }
+
+  static String settling(Situation s) {
+    return MissedTerm.isUnchecked(s)
+        ? "before promoting: checking that nobody has led since the election"
+        : "before promoting: writing down who may take over in synchronous replication";
   }
 
   static String noWatchdog(Situation s) {

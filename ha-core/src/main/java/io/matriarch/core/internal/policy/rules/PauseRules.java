@@ -60,7 +60,7 @@ final class PauseRules {
           row("900.12", "Settle the synchronous standbys first")
               .when(Fact.LEASE_HELD, Fact.REQUEST_NAMES_ME, Fact.RUNNING, Fact.SYNC_PENDING)
               .unless(Fact.SYNC_EXCLUDED)
-              .then(s -> Plan.hold(KEEP, "PAUSE: " + LeadingRules.SETTLING)),
+              .then(s -> Plan.hold(KEEP, "PAUSE: " + LeadingRules.settling(s))),
           row("900.15", "Promote the member that was named")
               .when(Fact.LEASE_HELD, Fact.REQUEST_NAMES_ME, Fact.RUNNING, Fact.PERMIT_VALID)
               .unless(
