@@ -148,7 +148,8 @@ final class Narrator {
     if (effect instanceof LeaseEffect.Release release) {
       return "release, last position "
           + new Lsn(release.last().position())
-          + release.last().required().map(at -> ", required " + at).orElse("");
+          + release.last().required().map(at -> ", required " + at).orElse("")
+          + (release.last().failsafeMode() ? ", in failsafe mode" : "");
     }
     return topics.contains("renewals") ? "renew" : "";
   }
