@@ -92,13 +92,16 @@ public final class SyncCodec {
    * @param copies the copy of the leader and of each standby, by the member's name; an empty text
    *     for a member that knows nothing of epochs
    * @param elected the rank with which the leader has won its election; empty once it has opened
+   * @param forced timeline and LSN of the leader when an operator named it; empty once it has
+   *     opened
    */
   public record Epoch(
       long number,
       Optional<Opening> opening,
       boolean open,
       SortedMap<String, String> copies,
-      Optional<Position> elected) {
+      Optional<Position> elected,
+      Optional<Position> forced) {
     /**
      * An epoch that tells of no election.
      *
@@ -109,7 +112,7 @@ public final class SyncCodec {
      */
     public Epoch(
         long number, Optional<Opening> opening, boolean open, SortedMap<String, String> copies) {
-      this(number, opening, open, copies, Optional.empty());
+      this(number, opening, open, copies, Optional.empty(), Optional.empty());
     }
 
     /** Keeps a copy that does not tell the names' case apart. */
@@ -156,6 +159,7 @@ public final class SyncCodec {
     fields.put("copies", epoch.copies());
     fields.put("open", epoch.open());
     epoch.elected().ifPresent(rank -> fields.put("elected", List.of(rank.epoch(), rank.offset())));
+    epoch.forced().ifPresent(end -> fields.put("forced", List.of(end.epoch(), end.offset())));
     epoch.opening().ifPresent(opening -> fields.put("opening", EpochsCodec.encode(opening)));
     return fields;
   }
@@ -196,7 +200,8 @@ public final class SyncCodec {
             EpochsCodec.opening(fields.get("opening")),
             Boolean.TRUE.equals(fields.get("open")),
             copies,
-            EpochsCodec.rank(fields.get("elected")));
+            EpochsCodec.rank(fields.get("elected")),
+            EpochsCodec.rank(fields.get("forced")));
     boolean belongs =
         leader.equals(fields.get("leader"))
             && copies.size() == standbys.size() + 1

@@ -26,6 +26,9 @@ final class Evidence {
 
   /** Why this member keeps the candidate from claiming the lock. */
   static Optional<String> objection(Situation s, PeerStatus peer) {
+    if (wasGivenUp(s, peer)) {
+      return Optional.empty();
+    }
     String what;
     if (isEvidence(s, peer)) {
       what = " is ahead of me" + whyNotFetched(s, peer);
@@ -48,8 +51,7 @@ final class Evidence {
       return false;
     }
     boolean ranked = ranked(s, peer).isPresent();
-    boolean elsewhere =
-        Fetching.result(s, peer).filter(last -> last.outcome() == Divergence.DIVERGED).isPresent();
+    boolean elsewhere = hasDiverged(s, peer);
     if (ranked
         && elsewhere
         && !mayBeOnTwinOfLastLeader(s, peer)
@@ -65,6 +67,33 @@ final class Evidence {
     return SyncMembers.heedsEverybody(s)
         || (!ranked && theirs(peer, own(s)).epoch() > own(s).epoch())
         || restsOnRestartedVoter(s);
+  }
+
+  /**
+   * An operator named this copy as it is now, and so gave up the member's other history. Nobody has
+   * led since: that would show as a higher epoch or, for this copy's own term, a later timeline.
+   */
+  private static boolean wasGivenUp(Situation s, PeerStatus peer) {
+    Sync sync = s.epoch().orElse(null);
+    if (sync == null
+        || !RequiredPosition.wasElectedSince(s, sync)
+        || s.position().isEmpty()
+        || !sync.epoch().orElseThrow().forced().equals(s.position())) {
+      return false;
+    }
+    return ranked(s, peer)
+        .filter(copy -> copy.epochs().orElseThrow().seen() <= sync.number())
+        .map(copy -> copy.position().epoch())
+        .filter(
+            timeline ->
+                timeline < own(s).epoch() || (timeline == own(s).epoch() && hasDiverged(s, peer)))
+        .isPresent();
+  }
+
+  private static boolean hasDiverged(Situation s, PeerStatus peer) {
+    return Fetching.result(s, peer)
+        .filter(last -> last.outcome() == Divergence.DIVERGED)
+        .isPresent();
   }
 
   /** This copy may be an old one, and the member has WAL of the leaders that it has turned from. */

@@ -94,7 +94,7 @@ public final class FailoverRequests {
    * Somebody names this member as the next leader, whoever leads now: he decides what may be lost.
    * A switchover names the leader as well, and loses nothing.
    */
-  static boolean decidedFor(Situation s, NodeName member) {
+  public static boolean decidedFor(Situation s, NodeName member) {
     return request(s)
         .filter(move -> move.leader().isEmpty())
         .flatMap(FailoverRequest::candidate)

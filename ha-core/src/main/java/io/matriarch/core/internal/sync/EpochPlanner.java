@@ -2,6 +2,7 @@ package io.matriarch.core.internal.sync;
 
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.election.Copy;
+import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.state.SyncState;
 import io.matriarch.core.model.Epochs;
@@ -82,7 +83,12 @@ public final class EpochPlanner {
         next.quorum(),
         Optional.of(
             new Epoch(
-                number, opening, open, copies, open ? Optional.empty() : elected(s, before))));
+                number,
+                opening,
+                open,
+                copies,
+                open ? Optional.empty() : elected(s, before),
+                open ? Optional.empty() : forced(s, before))));
   }
 
   /**
@@ -90,12 +96,25 @@ public final class EpochPlanner {
    * with a tail has more than its rank says, and names none.
    */
   private static Optional<Position> elected(Situation s, Optional<Sync> before) {
+    return unopened(s, before)
+        .map(Epoch::elected)
+        .orElseGet(() -> s.copy().filter(own -> !own.hasTail()).map(Copy::rank));
+  }
+
+  /** The failover request is deleted soon, and its candidate may fall before it is promoted. */
+  private static Optional<Position> forced(Situation s, Optional<Sync> before) {
+    Optional<Position> named = s.position().filter(any -> FailoverRequests.decidedFor(s, s.self()));
+    return unopened(s, before)
+        .flatMap(Epoch::forced)
+        .filter(end -> named.isEmpty() || named.get().epoch() == end.epoch())
+        .or(() -> named);
+  }
+
+  private static Optional<Epoch> unopened(Situation s, Optional<Sync> before) {
     return before
         .filter(sync -> sync.leader().equalsIgnoreCase(s.self().value()))
         .flatMap(Sync::epoch)
-        .filter(epoch -> !epoch.open())
-        .map(Epoch::elected)
-        .orElseGet(() -> s.copy().filter(own -> !own.hasTail()).map(Copy::rank));
+        .filter(epoch -> !epoch.open());
   }
 
   /** This leader's document needs a new epoch, though its standbys stay the same. */
@@ -108,7 +127,8 @@ public final class EpochPlanner {
   }
 
   private static Epoch numbered(Epoch epoch, long number) {
-    return new Epoch(number, epoch.opening(), epoch.open(), epoch.copies(), epoch.elected());
+    return new Epoch(
+        number, epoch.opening(), epoch.open(), epoch.copies(), epoch.elected(), epoch.forced());
   }
 
   /** A promotion opens at its fork. A primary that was not promoted opens where it is now. */

@@ -28,14 +28,15 @@ class SyncCodecEpochTest {
   }
 
   @Test
-  void theRankOfTheElectedCopyIsReadAsItWasWritten() {
+  void theElectedCopyIsReadAsItWasWritten() {
     Epoch epoch =
         new Epoch(
             7,
             OPEN.opening(),
             false,
             OPEN.epoch().orElseThrow().copies(),
-            Optional.of(new Position(5, 5_000_000_120L)));
+            Optional.of(new Position(5, 5_000_000_120L)),
+            Optional.of(new Position(3, 5_000_000_200L)));
     Sync sync = new Sync("a", List.of("b", "c"), 1, Optional.of(epoch));
     assertThat(SyncCodec.decode(SyncCodec.encode(sync))).contains(sync);
   }

@@ -177,7 +177,11 @@ final class SyncBugs {
         honest.leader(),
         List.copyOf(names),
         honest.quorum(),
-        honest.epoch().map(e -> new Epoch(e.number(), e.opening(), e.open(), copies, e.elected())));
+        honest
+            .epoch()
+            .map(
+                e ->
+                    new Epoch(e.number(), e.opening(), e.open(), copies, e.elected(), e.forced())));
   }
 
   private static String unnumbered(Sync sync) {
