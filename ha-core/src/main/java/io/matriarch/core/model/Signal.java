@@ -50,7 +50,9 @@ public enum Signal {
   /** List: the configured values that the member leaves out, one line each. */
   IGNORED_SETTINGS(List.class),
   /** Object: the values that the member uses in place of those. */
-  KEPT_SETTINGS(Map.class);
+  KEPT_SETTINGS(Map.class),
+  /** Text: the name of the replica that this one streams from. */
+  CASCADES_FROM(String.class);
 
   private static final Map<String, Signal> BY_TAG =
       Arrays.stream(values()).collect(Collectors.toMap(Signal::tag, signal -> signal));

@@ -144,7 +144,34 @@ public final class Rehearsal {
                 when(
                     s.sync().isPresent() && SyncMembers.objection(s).isPresent(),
                     "is no synchronous standby"))
-        .or(() -> quoted(s.eligibility()));
+        .or(
+            () ->
+                quoted(s.eligibility())
+                    .filter(any -> !situation(caughtUp(member)).eligibility().yes()));
+  }
+
+  /** The stream of a cascading replica outlasts the leader, and brings what its sources have. */
+  private PeerStatus caughtUp(PeerStatus member) {
+    Optional<Position> end = member.position();
+    Optional<PeerStatus> source = sourceOf(member);
+    for (int hop = 0; hop < members.size() && source.isPresent(); hop++) {
+      Optional<Position> theirs = source.get().position();
+      end = end.map(own -> theirs.filter(it -> it.compareTo(own) > 0).orElse(own));
+      source = sourceOf(source.get());
+    }
+    return new PeerStatus(
+        member.name(),
+        member.reachable(),
+        member.primary(),
+        end,
+        member.tags(),
+        member.watchdogFailed(),
+        member.streaming());
+  }
+
+  private Optional<PeerStatus> sourceOf(PeerStatus member) {
+    Optional<String> name = member.signals().text(Signal.CASCADES_FROM);
+    return members.stream().filter(peer -> name.equals(Optional.of(peer.name().value()))).findAny();
   }
 
   private static Optional<String> when(boolean holds, String reason) {

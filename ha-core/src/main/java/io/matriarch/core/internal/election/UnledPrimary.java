@@ -1,10 +1,7 @@
 package io.matriarch.core.internal.election;
 
-import io.matriarch.core.model.MemberRecord;
-import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
-import java.util.Optional;
 
 /**
  * In pause no leash guards a primary. If its agent ends then, the primary outlives its lock and the
@@ -38,17 +35,8 @@ public final class UnledPrimary {
     }
     return s.report()
         .filter(report -> report.role() == Role.REPLICA && report.streaming())
-        .flatMap(ResourceReport::sourceAddress)
-        .filter(address -> !isReplica(s, address))
+        .filter(report -> report.sourceAddress().isPresent())
+        .filter(any -> Upstream.feedingReplica(s).isEmpty())
         .isPresent();
-  }
-
-  /** An expired record does not count: its server may have been promoted by hand. */
-  private static boolean isReplica(Situation s, String address) {
-    return s.state().store().view().stream()
-        .flatMap(view -> view.members().values().stream())
-        .filter(member -> member.role() == Role.REPLICA)
-        .map(MemberRecord::asSource)
-        .anyMatch(source -> source.map(ReplicationSource::address).equals(Optional.of(address)));
   }
 }

@@ -71,6 +71,21 @@ public final class Upstream {
         && !Closing.follows(report);
   }
 
+  /**
+   * The replica that this one streams from now. Without a tag, that can be a former leader. An
+   * expired record does not count: its server may have been promoted by hand.
+   */
+  public static Optional<NodeName> feedingReplica(Situation s) {
+    Optional<String> address =
+        s.report().filter(ResourceReport::streaming).flatMap(ResourceReport::sourceAddress);
+    return s.state().store().view().filter(any -> address.isPresent()).stream()
+        .flatMap(view -> view.members().values().stream())
+        .filter(member -> member.role() == Role.REPLICA)
+        .filter(member -> member.asSource().map(ReplicationSource::address).equals(address))
+        .map(MemberRecord::name)
+        .findFirst();
+  }
+
   /** Without the replica that it names a member streams from the leader. */
   public static boolean cascades(MemberRecord member, ClusterView view) {
     Optional<NodeName> leader = view.leader().map(LeaderRecord::holder);

@@ -12,11 +12,13 @@ import io.matriarch.core.internal.election.TakeOverVotes;
 import io.matriarch.core.internal.election.TwinTimeline;
 import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.election.UpgradeStanding;
+import io.matriarch.core.internal.election.Upstream;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.TaskSlot;
 import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.ParameterChange;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
@@ -129,6 +131,7 @@ public final class MemberRecordFactory {
         .with(Signal.DETACHED, voting && TakeOverVotes.detached(s))
         .with(Signal.EPOCHS, copy.map(it -> Rehearsal.told(s, it)).orElse(null))
         .with(Signal.STREAMS_FROM_PRIMARY, UnledPrimary.feedsThisNode(s))
+        .with(Signal.CASCADES_FROM, Upstream.feedingReplica(s).map(NodeName::value).orElse(null))
         .with(Signal.RESTARTED, restarted)
         .with(Signal.ABANDONED_TIMELINE, abandoned)
         .with(Signal.TWIN_TIMELINE, TwinTimeline.suspected(s))

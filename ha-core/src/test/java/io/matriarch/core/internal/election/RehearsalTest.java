@@ -63,6 +63,32 @@ class RehearsalTest {
         .isEmpty();
   }
 
+  @Test
+  void aLaggingCascadeIsNoObjectionWhileItsSourceSurvives() {
+    long end = 64 << 20;
+    ClusterView view = view(Optional.empty(), new LeaderBeacon(end, new TreeMap<>(), List.of()));
+    PeerStatus current = answer("b", "b1", end);
+    PeerStatus first = cascading(answer("c", "c1", 200), "b");
+    PeerStatus second = cascading(answer("d", "d1", 100), "c");
+
+    Rehearsal chain = Rehearsal.of(view, ClusterConfig.DEFAULT, List.of(current, first, second));
+    assertThat(chain.winners()).containsExactly(current.name());
+    assertThat(chain.objections()).isEmpty();
+
+    assertThat(Rehearsal.of(view, ClusterConfig.DEFAULT, List.of(current, second)).objections())
+        .as("its source is lost")
+        .containsOnlyKeys(second.name());
+    List<PeerStatus> circle = List.of(current, cascading(first, "d"), second);
+    assertThat(Rehearsal.of(view, ClusterConfig.DEFAULT, circle).objections())
+        .as("a circle brings nothing")
+        .containsOnlyKeys(first.name(), second.name());
+  }
+
+  private static PeerStatus cascading(PeerStatus peer, String source) {
+    Tags tags = peer.signals().with(Signal.CASCADES_FROM, source).addTo(peer.tags());
+    return new PeerStatus(peer.name(), true, false, peer.position(), tags, false, peer.streaming());
+  }
+
   private static PeerStatus twin(PeerStatus peer) {
     Tags tags = peer.signals().with(Signal.TWIN_TIMELINE).addTo(peer.tags());
     return new PeerStatus(
