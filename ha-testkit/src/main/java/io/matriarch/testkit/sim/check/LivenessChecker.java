@@ -100,6 +100,14 @@ public final class LivenessChecker implements Checker {
     }
   }
 
+  /** A winner that a fault strikes at once may never be seen leading at a full second. */
+  @Override
+  public void crashing(SimNode node) {
+    if (leads(node)) {
+      fitSince.clear();
+    }
+  }
+
   @Override
   public void secondPassed() {
     if (facts.nodes().stream().anyMatch(LivenessChecker::leads)) {
