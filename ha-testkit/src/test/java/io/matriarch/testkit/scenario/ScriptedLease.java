@@ -85,7 +85,7 @@ final class ScriptedLease {
     if (!ours) {
       return new LeaseResult.Lost("the leader key is not ours any more", store.leader.isEmpty());
     }
-    store.status = effect.beacon();
+    store.status = effect.beacon().position() > 0 ? effect.beacon() : store.status;
     return held(term, effect, sentAt);
   }
 

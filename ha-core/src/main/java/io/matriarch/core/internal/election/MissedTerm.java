@@ -16,6 +16,11 @@ public final class MissedTerm {
 
   /** This replica has won the lock, and no read has shown the store as it was by then. */
   public static boolean isUnchecked(Situation s) {
+    return isUnread(s) && s.running(Role.REPLICA);
+  }
+
+  /** The same, whatever became of the server. The winner must not overwrite the status yet. */
+  public static boolean isUnread(Situation s) {
     return isWinner(s) && s.leader().filter(LeaderRecord::heldByThisSession).isEmpty();
   }
 
@@ -33,6 +38,7 @@ public final class MissedTerm {
   /** The winner lacks the commits of that stop, and no operator has given them up. */
   public static boolean losesCommits(Situation s) {
     return stop(s).isPresent()
+        && s.running(Role.REPLICA)
         && RequiredPosition.objection(s).isPresent()
         && !FailoverRequests.decidedFor(s, s.self());
   }
@@ -41,7 +47,7 @@ public final class MissedTerm {
     return s.state().leadership().claimedUnder().isPresent()
         && s.state().config().synchronous().mode() == Mode.OFF
         && !s.state().inStandbyCluster()
-        && s.running(Role.REPLICA)
+        && !s.running(Role.PRIMARY)
         && s.lease().isPresent();
   }
 }

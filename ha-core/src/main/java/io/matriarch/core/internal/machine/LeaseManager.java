@@ -4,6 +4,7 @@ import io.matriarch.core.internal.effect.LeaseEffect;
 import io.matriarch.core.internal.election.MissedTerm;
 import io.matriarch.core.internal.election.PromotionCause;
 import io.matriarch.core.internal.event.LeaseEvent;
+import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.LeaseGoal;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.policy.ResourceFacts;
@@ -38,6 +39,17 @@ public class LeaseManager {
     return draft.now.isBefore(draft.decidedAt.plus(LeaseTimes.share(held.times().guarantee(), 2)));
   }
 
+  /** A winner cannot promote without a read. While its reads fail, it lets the lease run out. */
+  private static boolean waitsBlind(Draft draft) {
+    return draft.store.failure().isPresent()
+        && !draft.freeze().inStandbyCluster()
+        && draft.decision.filter(decision -> decision.facts().has(Fact.SYNC_PENDING)).isPresent();
+  }
+
+  private static boolean hasNews(Draft draft, LeaseState.Held held) {
+    return BeaconPlan.isUrgent(draft, held.published()) && !MissedTerm.isUnread(draft.situation());
+  }
+
   void reconcile(Draft draft) {
     LeaseGoal goal = draft.decision.map(decision -> decision.plan().lease()).orElse(LeaseGoal.NONE);
     boolean decidedNow = draft.decidedAt.equals(draft.now);
@@ -53,9 +65,10 @@ public class LeaseManager {
     } else if (draft.lease instanceof LeaseState.Held held) {
       if (goal == LeaseGoal.RELEASE && decidedNow) {
         release(draft, held);
-      } else if ((draft.reached(held.renewAt()) || BeaconPlan.isUrgent(draft, held.published()))
+      } else if ((draft.reached(held.renewAt()) || hasNews(draft, held))
           && goal == LeaseGoal.KEEP
           && stillMeant(draft, held)
+          && !waitsBlind(draft)
           && held.renewal().isEmpty()) {
         renew(draft, held);
       }
@@ -107,8 +120,11 @@ public class LeaseManager {
   private void renew(Draft draft, LeaseState.Held held) {
     Call call = StoreCalls.renewal(draft, held.times());
     long id = draft.newId();
+    boolean unread = MissedTerm.isUnread(draft.situation());
     LeaderBeacon beacon =
-        BeaconPlan.beacon(draft, MissedTerm.stop(draft.situation()).orElse(held.published()));
+        unread
+            ? LeaderBeacon.EMPTY
+            : BeaconPlan.beacon(draft, MissedTerm.stop(draft.situation()).orElse(held.published()));
     LeaseTimes times = noLongerThan(held.times(), LeaseTimes.of(draft.now, call.ttl()));
     draft.wakeAt(times.stepDownAt());
     draft.lease =
@@ -118,7 +134,7 @@ public class LeaseManager {
             times,
             held.renewAt(),
             Optional.of(draft.inFlight(id, call)),
-            remembered(held.published(), beacon));
+            unread ? held.published() : remembered(held.published(), beacon));
     if (draft.isolation.unrenewedSince().isEmpty()) {
       draft.isolation = draft.isolation.withUnrenewedSince(Optional.of(draft.now));
       draft.wakeAt(Isolation.lookDue(draft));
@@ -142,11 +158,12 @@ public class LeaseManager {
 
   private void release(Draft draft, LeaseState.Held held) {
     LeaderBeacon before = MissedTerm.stop(draft.situation()).orElse(held.published());
+    boolean unread = MissedTerm.isUnread(draft.situation());
     Call call = StoreCalls.release(draft);
     long id = draft.newId();
     draft.lease = new LeaseState.Releasing(id, call.deadline());
     draft.wakeAt(new InFlight(id, call.deadline()).overdue());
-    LeaderBeacon last = BeaconPlan.lastBeacon(draft, before);
+    LeaderBeacon last = unread ? LeaderBeacon.EMPTY : BeaconPlan.lastBeacon(draft, before);
     draft.emit(new LeaseEffect.Release(id, held.token(), last, call));
   }
 
@@ -172,8 +189,15 @@ public class LeaseManager {
     if (draft.lease instanceof LeaseState.Claiming claiming && claiming.id() == event.id()) {
       StoreCalls.leaseCallAnswered(draft);
       if (event.result() instanceof LeaseResult.Held held) {
-        claimed(
-            draft, claiming, held(draft, claiming.id(), held, event.sentAt(), lastKnown(draft)));
+        LeaseState.Held won = held(draft, claiming.id(), held, event.sentAt(), lastKnown(draft));
+        if (draft.now.isBefore(won.times().validUntil())) {
+          claimed(draft, claiming, won);
+        } else {
+          // ZooKeeper proves a repeated claim only by a later one, and not by one that comes at
+          // once.
+          draft.lease = new LeaseState.Doubtful(draft.now);
+          draft.storeDirty();
+        }
       } else {
         draft.lease = new LeaseState.None(draft.now.plus(RETRY), Optional.empty());
         draft.storeDirty();
@@ -416,7 +440,7 @@ public class LeaseManager {
       draft.failsafe = FailsafeState.NONE;
       draft.lease = lost(held, "the store shows a newer leader: " + record.get().holder());
     } else if (!ours && !MissedTerm.isUnchecked(draft.situation())) {
-      // A winner's renewal would overwrite the status that it has yet to read.
+      // A winner's view may only be older than its claim.
       draft.lease = held.renewingAt(MonoTime.earlier(draft.now, held.renewAt()));
     }
   }

@@ -41,16 +41,16 @@ public final class LeaseLane {
   }
 
   private void send(LeaseEffect effect, MonoTime sentAt, Consumer<Event> answer) {
+    long connection = client.connection();
     if (effect instanceof LeaseEffect.Acquire acquire) {
       Optional<Term> standing = client.leadershipInStore();
       client.change(
           (keys, now) -> claim(acquire, standing, keys, sentAt, now),
-          back(effect, answer, result -> claimed(acquire, sentAt, result)));
+          back(effect, answer, result -> counted(acquire, sentAt, connection, result)));
     } else if (effect instanceof LeaseEffect.Renew renew) {
-      long connection = client.connection();
       client.renew(
           (keys, now) -> renew(renew, keys, sentAt, now),
-          back(effect, answer, result -> renewed(renew, sentAt, connection, result)));
+          back(effect, answer, result -> counted(renew, sentAt, connection, result)));
     } else if (effect instanceof LeaseEffect.Release release) {
       client.change(
           (keys, now) -> keys.release(release.token(), release.last()),
@@ -65,6 +65,10 @@ public final class LeaseLane {
       MonoTime sentAt,
       MonoTime now) {
     LeaseClaim claim = claim(acquire, standing, keys);
+    if (keys.image().lease().filter(held -> held.session().equals(client.session())).isEmpty()) {
+      // Only a claim that makes the key is sure to reach all servers. A repeated one is a renewal.
+      validity = Optional.of(new ValidityCount(flavour, sentAt));
+    }
     return keys.acquire(client.session(), claim, acquire.call().ttl(), now)
         .<LeaseResult>map(token -> new LeaseResult.Held(token, sentAt, keys.guarantee()))
         .orElseGet(() -> new LeaseResult.Refused(keys.image().lease().map(HeldLease::holder)));
@@ -78,14 +82,6 @@ public final class LeaseLane {
     return new LeaseClaim(wanted.name(), wanted.expired(), wanted.adoptOwnRecord() && same);
   }
 
-  private LeaseEvent claimed(LeaseEffect.Acquire acquire, MonoTime sentAt, LeaseResult result) {
-    validity =
-        result instanceof LeaseResult.Held
-            ? Optional.of(new ValidityCount(flavour, sentAt))
-            : Optional.empty();
-    return new LeaseEvent.Answered(acquire.id(), sentAt, result);
-  }
-
   private static LeaseResult renew(
       LeaseEffect.Renew renew, StoreKeys keys, MonoTime sentAt, MonoTime now) {
     return keys.renew(renew.token(), renew.beacon(), renew.call().ttl(), now)
@@ -94,15 +90,15 @@ public final class LeaseLane {
             "the leader key is not ours any more", keys.image().lease().isEmpty());
   }
 
-  private LeaseEvent renewed(
-      LeaseEffect.Renew renew, MonoTime sentAt, long connection, LeaseResult answer) {
+  private LeaseEvent counted(
+      LeaseEffect effect, MonoTime sentAt, long connection, LeaseResult answer) {
     LeaseResult result = answer;
     if (answer instanceof LeaseResult.Held kept) {
       MonoTime from =
           validity.map(count -> count.renewed(sentAt, clock.now(), connection)).orElse(sentAt);
-      result = new LeaseResult.Held(renew.token(), from, kept.guarantee());
+      result = new LeaseResult.Held(kept.token(), from, kept.guarantee());
     }
-    return new LeaseEvent.Answered(renew.id(), sentAt, result);
+    return new LeaseEvent.Answered(effect.id(), sentAt, result);
   }
 
   private static <T> StoreClient.Back<T> back(
