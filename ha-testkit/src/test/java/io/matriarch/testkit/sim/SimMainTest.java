@@ -29,7 +29,17 @@ class SimMainTest {
     String text = Files.readString(Path.of("src/test/resources/exemptions/pause.case"));
 
     assertThat(verdict(text)).contains("exemptions used: pause");
-    assertThat(verdict(text.replaceAll("(?m)^at .*", ""))).isEqualTo("nothing is wrong");
+    assertThat(verdict(text.replaceAll("(?m)^at .*", ""))).isEqualTo("no finding");
+  }
+
+  @Test
+  void aShortTraceKeepsTheFaultsAndWhatWasExcused() throws IOException {
+    String text = Files.readString(Path.of("src/test/resources/exemptions/pause.case"));
+
+    assertThat(Report.trace(CaseFile.read("any", text).run(HaMachine.standard()), 0))
+        .contains("DISTURB", "FAULT PAUSE")
+        .containsOnlyOnce(" by pause")
+        .doesNotContain("Woke");
   }
 
   @Test

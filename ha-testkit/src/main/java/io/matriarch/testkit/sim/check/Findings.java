@@ -44,6 +44,9 @@ public final class Findings {
     if (!exemption.invariants().contains(invariant)) {
       throw new IllegalArgumentException(exemption + " does not excuse " + invariant);
     }
+    if (counts.runsWith(exemption) == 0) {
+      world.note(TraceLine.WORLD, "EXCUSED", 0, () -> invariant + " by " + exemption.title());
+    }
     counts.used(exemption);
   }
 

@@ -4,6 +4,7 @@ import io.matriarch.testkit.sim.check.CheckCounts;
 import io.matriarch.testkit.sim.check.Exemption;
 import io.matriarch.testkit.sim.check.RowCoverage;
 import io.matriarch.testkit.sim.election.ElectionRun;
+import io.matriarch.testkit.sim.world.TraceLine;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -68,8 +69,10 @@ public record Report(ClusterTotals clusters, ElectionTotals elections, Duration 
             clusters.speed(),
             clusters.steps())
         + line(
-            "  %d rows of the rule table decided; no seed reached: %s",
-            fired.size(), silent.isEmpty() ? "none" : String.join(" ", silent))
+            "  %d of the %d rows of the rule table decided; no seed reached: %s",
+            fired.size(),
+            fired.size() + silent.size(),
+            silent.isEmpty() ? "none" : String.join(" ", silent))
         + line(
             "  seen together of all pairs of these rows and a kind of fault: %s in clusters,"
                 + " %s in elections",
@@ -129,15 +132,25 @@ public record Report(ClusterTotals clusters, ElectionTotals elections, Duration 
             .map(Exemption::title)
             .collect(Collectors.joining(", "));
     return used.isEmpty()
-        ? "nothing is wrong"
+        ? "no finding"
         : "no finding; exemptions used: " + used + " (see ha-testkit/spec/simulator.md)";
   }
 
-  /** The end of a run's trace. */
+  /** The last lines of a run's trace, after the faults and milestones that came before them. */
   public static String trace(TracedRun run, int lines) {
-    List<String> all = TracePrinter.lines(run.trace(), run.columns()).toList();
-    Stream<String> last = all.stream().skip(Math.max(0, all.size() - lines));
-    return last.map(text -> text + "\n").collect(Collectors.joining());
+    List<TraceLine> all = run.trace();
+    int cut = Math.max(0, all.size() - lines);
+    List<TraceLine> shown =
+        Stream.concat(all.stream().limit(cut).filter(Report::isMilestone), all.stream().skip(cut))
+            .toList();
+    return TracePrinter.lines(shown, run.columns())
+        .map(text -> text + "\n")
+        .collect(Collectors.joining());
+  }
+
+  private static boolean isMilestone(TraceLine line) {
+    return line.column() == TraceLine.WORLD
+        || Stream.of("FAULT ", "HEAL ", "TROUBLE ", "MENDED ").anyMatch(line.text()::startsWith);
   }
 
   private static String line(String format, Object... values) {

@@ -18,7 +18,11 @@ class CorpusTest {
   private static final Path CORPUS = Path.of("src", "test", "resources", "corpus");
 
   static List<Path> cases() throws IOException {
-    try (Stream<Path> files = Files.list(CORPUS)) {
+    return casesIn(CORPUS);
+  }
+
+  private static List<Path> casesIn(Path folder) throws IOException {
+    try (Stream<Path> files = Files.list(folder)) {
       return files.filter(file -> file.toString().endsWith(".case")).sorted().toList();
     }
   }
@@ -26,6 +30,18 @@ class CorpusTest {
   @Test
   void thereAreSome() throws IOException {
     assertThat(cases()).isNotEmpty();
+  }
+
+  /** A shift in timing must not make a known fault look mended. */
+  @Test
+  void theOpenCasesStillFail() throws IOException {
+    for (Path file : casesIn(CORPUS.resolveSibling("open"))) {
+      KeptCase kept = CaseFile.read(file.toString(), Files.readString(file));
+
+      assertThat(kept.quietly(HaMachine.standard()).violation())
+          .as("%s: renew it with ./verify --vary, or move it to the corpus if it is mended", file)
+          .isPresent();
+    }
   }
 
   /** S1 excuses a primary whose agent has ended in pause, so it cannot hold this. */
