@@ -97,6 +97,7 @@ public final class Stalemates {
   /** The log ends before that position, or has left its timeline earlier after a restore. */
   private boolean lacks(Wal wal, Position confirmed) {
     return wal.position().compareTo(confirmed) < 0
+        || commits.hasStrangersInstead(wal, confirmed)
         || (commits.restoredAfter(confirmed)
             && wal.upTo(confirmed.offset()).branch().timeline() > confirmed.epoch());
   }

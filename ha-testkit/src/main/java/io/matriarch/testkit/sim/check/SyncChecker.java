@@ -5,6 +5,7 @@ import io.matriarch.core.model.Position;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import io.matriarch.testkit.sim.node.SimNode;
+import io.matriarch.testkit.sim.postgres.Branch;
 import io.matriarch.testkit.sim.postgres.Wal;
 import io.matriarch.testkit.store.StoreImage;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ import java.util.TreeMap;
 public final class SyncChecker implements Checker {
   private final Findings findings;
   private final ClusterFacts facts;
+  private final List<Branch> led = new ArrayList<>();
   private final Claims claims;
   private final List<Wal> promised = new ArrayList<>();
   private final List<Restore> restores = new ArrayList<>();
@@ -259,6 +261,9 @@ public final class SyncChecker implements Checker {
   /** A primary that the document does not name is judged when it acknowledges a commit. */
   @Override
   public void writable(SimNode node) {
+    if (facts.holdsLock(node)) {
+      led.add(node.server().wal().orElseThrow().branch());
+    }
     if (facts.holdsLock(node)
         && !complete(node)
         && facts.sync().filter(sync -> sync.leader().equals(node.name().value())).isPresent()) {
@@ -323,6 +328,17 @@ public final class SyncChecker implements Checker {
   /** A restored disk once had the WAL up to this position. */
   boolean restoredAfter(Position position) {
     return restores.stream().anyMatch(restore -> restore.had().position().compareTo(position) >= 0);
+  }
+
+  /**
+   * A restore has taken the confirmed WAL, and this log has a stranger's in its place, under the
+   * same timeline number. It lacks that WAL even if the promise has ended with the mode since.
+   */
+  boolean hasStrangersInstead(Wal wal, Position confirmed) {
+    Branch branch = wal.upTo(confirmed.offset()).branch();
+    return restoredAfter(confirmed)
+        && branch.timeline() == confirmed.epoch()
+        && !led.contains(branch);
   }
 
   /** A restored disk has lost the commit, and nothing could tell that leader of it. */
