@@ -8,12 +8,16 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** The page names what the checkers hold and excuse, and quotes the manual as it stands. */
 class SimulatorPageTest {
   private static final Path PAGE = Path.of("spec", "simulator.md");
+  private static final Pattern LINKED_QUOTE =
+      Pattern.compile("\\[\"(.+)\"]\\((\\.\\./\\.\\./docs/[^#]+)(#.+)?\\)");
 
   @Test
   void listsEveryInvariant() throws IOException {
@@ -29,22 +33,14 @@ class SimulatorPageTest {
   }
 
   @Test
-  void eachExemptionHasAReasonAndStandsInTheManual() throws IOException {
-    StringBuilder manual = new StringBuilder();
-    try (Stream<Path> files = Files.list(Path.of("..", "docs"))) {
-      for (Path file : files.filter(each -> each.toString().endsWith(".md")).toList()) {
-        manual.append(Files.readString(file).replaceAll("\\s+", " "));
-      }
+  void eachExemptionHasAReasonAndStandsInThePageThatItLinks() throws IOException {
+    for (List<String> row : table("Exemption")) {
+      assertThat(row).hasSize(4).noneMatch(String::isBlank);
+      Matcher quote = LINKED_QUOTE.matcher(row.get(3));
+      assertThat(quote.matches()).as("%s quotes the manual with a link", row.get(0)).isTrue();
+      String page = Files.readString(PAGE.resolveSibling(quote.group(2))).replaceAll("\\s+", " ");
+      assertThat(page.contains(quote.group(1))).as("the manual has %s", row.get(3)).isTrue();
     }
-
-    assertThat(table("Exemption"))
-        .allSatisfy(row -> assertThat(row).hasSize(4).noneMatch(String::isBlank));
-    assertThat(
-            table("Exemption").stream()
-                .map(row -> row.get(3).replace("\"", ""))
-                .filter(quote -> manual.indexOf(quote) < 0))
-        .as("quotes in %s that no page of the manual has", PAGE)
-        .isEmpty();
   }
 
   private static List<List<String>> table(String heading) throws IOException {
