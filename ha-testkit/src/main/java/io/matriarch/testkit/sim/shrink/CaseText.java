@@ -6,6 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -78,21 +80,41 @@ final class CaseText {
             .sorted()
             .toList();
     String known = words.length > 4 && !kinds.contains(words[4]) ? "; the faults are " + kinds : "";
-    try {
-      int node = node(words[5], nodes);
-      return reader.fault(
-          time(words[1]),
-          time(words[3]),
-          words[4],
-          node,
-          words.length > 6 ? Optional.of(words[7]) : Optional.empty());
-    } catch (IllegalArgumentException | ArithmeticException | ArrayIndexOutOfBoundsException e) {
-      throw new IllegalArgumentException(
-          "%s:%d: '%s' is no fault; write: at 12.5s for 3s %s leader (or a node from a to %c)%s"
-              .formatted(
-                  file, line.number(), String.join(" ", words), example, 'a' + nodes - 1, known),
-          e);
+    char last = (char) ('a' + nodes - 1);
+    String noFault =
+        "is no fault; write: at 12.5s for 3s %s leader (or a node from a to %c)%s"
+            .formatted(example, last, known);
+    if (words.length != 6 && words.length != 8) {
+      throw refusal(line, noFault);
     }
+    Function<String, Duration> seconds =
+        word ->
+            part(
+                line,
+                () -> time(word),
+                "has the bad time '" + word + "'; write seconds, such as 2.5s");
+    Duration at = seconds.apply(words[1]);
+    Duration lasts = seconds.apply(words[3]);
+    int node =
+        part(
+            line,
+            () -> node(words[5], nodes),
+            "names no node of this case; write leader, leader+1 or a letter from a to " + last);
+    Optional<String> during = words.length > 6 ? Optional.of(words[7]) : Optional.empty();
+    return part(line, () -> reader.fault(at, lasts, words[4], node, during), noFault);
+  }
+
+  private <T> T part(FaultLine line, Supplier<T> read, String complaint) {
+    try {
+      return read.get();
+    } catch (IllegalArgumentException | ArithmeticException e) {
+      throw refusal(line, complaint);
+    }
+  }
+
+  private IllegalArgumentException refusal(FaultLine line, String complaint) {
+    return new IllegalArgumentException(
+        "%s:%d: '%s' %s".formatted(file, line.number(), String.join(" ", line.words()), complaint));
   }
 
   private static int node(String word, int nodes) {

@@ -64,8 +64,18 @@ class CaseFileTest {
   void aFaultNeedsANodeThatIsThere() {
     for (String node : List.of("z", "A", "all")) {
       String line = "at 1s for 3s CUT_OFF " + node;
-      refused(line, "'" + line + "' is no fault");
+      refused(
+          line,
+          "'"
+              + line
+              + "' names no node of this case; write leader, leader+1 or a letter from a to");
     }
+  }
+
+  @Test
+  void theTimesOfAFaultNeedTheirUnit() {
+    refused(
+        "at 1s for 10 CUT_OFF a", "'at 1s for 10 CUT_OFF a' has the bad time '10'; write seconds");
   }
 
   private static void refused(String line, String complaint) {
