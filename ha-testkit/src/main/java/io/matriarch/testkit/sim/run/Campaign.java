@@ -86,7 +86,10 @@ public final class Campaign {
               election.ifPresent(e -> held.add(e, Duration.ofNanos(after - between)));
               result.violation().ifPresent(found -> progress.accept("seed " + seed + ": " + found));
               for (Exemption exemption : Exemption.values()) {
-                if (result.counts().runsWith(exemption) > 0 && used.add(exemption)) {
+                long runs =
+                    result.counts().runsWith(exemption)
+                        + election.map(e -> e.counts().runsWith(exemption)).orElse(0L);
+                if (runs > 0 && used.add(exemption)) {
                   progress.accept(
                       "the exemption \"%s\" is first used by seed %d"
                           .formatted(exemption.title(), seed));

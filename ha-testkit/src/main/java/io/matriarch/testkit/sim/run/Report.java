@@ -78,11 +78,11 @@ public record Report(ClusterTotals clusters, ElectionTotals elections, Duration 
                 + " %s in elections",
             share(clusters.pairs()), share(elections.pairs()))
         + line(
-            "  longest overlap of two primaries where no guard was promised: %.1f s",
+            "  longest overlap of two primaries under an exemption: %.1f s",
             clusters.longestOverlap().toMillis() / 1000.0)
         + line(
-            "  %d acknowledged commits, %d lost within what asynchronous replication allows;"
-                + " %d timelines created twice",
+            "  %d acknowledged commits, %d lost in asynchronous mode or under an exemption;"
+                + " %d timeline numbers used twice, which S5 allows",
             clusters.acknowledged(), clusters.lost(), clusters.twinTimelines())
         + line(
             "  %d elections without data in %.1f hours of %d participants; %.1f hours for each"

@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.internal.machine.HaMachine;
 import io.matriarch.testkit.sim.check.Exemption;
+import io.matriarch.testkit.sim.run.Report;
 import io.matriarch.testkit.sim.run.TracedRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -35,5 +37,20 @@ class ExemptionsTest {
 
     assertThat(excused).as("a run of %s that needs its exemption", file).isPresent();
     assertThat(excused.get().violation()).isEmpty();
+  }
+
+  @Test
+  void aTraceNamesEachInvariantThatAnExemptionExcuses() throws IOException {
+    String twoPrimaries =
+        Files.readString(CASES.resolve("pause.case"))
+            .replaceFirst("(?m)^nodes .*", "nodes 3")
+            .replaceFirst("(?m)^disturbed_for .*", "disturbed_for 90s")
+            .replaceFirst("for \\S+ CUT_OFF", "for 80s CUT_OFF");
+
+    TracedRun run = CaseFile.read("pause.case", twoPrimaries).run(HaMachine.standard());
+
+    assertThat(Report.trace(run, 0))
+        .containsOnlyOnce("S3 by pause")
+        .containsOnlyOnce("S1 by pause");
   }
 }
