@@ -7,6 +7,7 @@ import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Term;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.wire.FailoverCodec;
@@ -67,6 +68,10 @@ public final class ClusterFacts implements Checker {
 
   StoreImage image() {
     return store.image();
+  }
+
+  boolean wasReleased(Term term) {
+    return store.wasReleased(term);
   }
 
   ClusterView view() {

@@ -8,7 +8,6 @@ import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.model.MonoTime;
-import io.matriarch.core.model.Term;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.Wal;
 import io.matriarch.testkit.store.StoreImage;
@@ -90,7 +89,9 @@ public final class PlannedStopChecker implements Checker {
     for (SimNode node : facts.nodes()) {
       if (releasing.containsKey(node.index())
           && before.lease().filter(held -> held.holder().equals(node.name())).isPresent()) {
-        stopped(node, node.clock().now().isBefore(releasing.remove(node.index())));
+        // A clock that has stood still shows time left even when the key expires.
+        boolean inTime = node.clock().now().isBefore(releasing.remove(node.index()));
+        stopped(node, inTime && facts.wasReleased(before.lease().orElseThrow().term()));
       }
       if (facts.holdsLock(node)) {
         stop =
@@ -118,17 +119,6 @@ public final class PlannedStopChecker implements Checker {
   /** Less what a fast clock takes from it. */
   private Duration waitedFor() {
     return facts.config().failover().primaryStartTimeout().multipliedBy(97).dividedBy(100);
-  }
-
-  @Override
-  public void leaderKeyStolen(SimNode holder) {
-    releasing.replace(holder.index(), MonoTime.MIN);
-  }
-
-  /** The voters have removed the key, so the release has not arrived. */
-  @Override
-  public void takenOver(SimNode holder, Term term) {
-    releasing.replace(holder.index(), MonoTime.MIN);
   }
 
   /** The agent has ended while its release was unanswered, and the key goes with its session. */

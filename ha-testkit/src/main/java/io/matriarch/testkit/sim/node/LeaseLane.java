@@ -52,8 +52,9 @@ public final class LeaseLane {
           (keys, now) -> renew(renew, keys, sentAt, now),
           back(effect, answer, result -> counted(renew, sentAt, connection, result)));
     } else if (effect instanceof LeaseEffect.Release release) {
-      client.change(
-          (keys, now) -> keys.release(release.token(), release.last()),
+      client.release(
+          release.token(),
+          release.last(),
           back(effect, answer, done -> new LeaseEvent.Released(release.id())));
     }
   }

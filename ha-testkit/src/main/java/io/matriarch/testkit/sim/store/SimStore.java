@@ -1,6 +1,10 @@
 package io.matriarch.testkit.sim.store;
 
+import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.Term;
+import io.matriarch.core.store.LeaseToken;
+import io.matriarch.core.store.WriteResult;
 import io.matriarch.testkit.sim.net.Latency;
 import io.matriarch.testkit.sim.net.SimNetwork;
 import io.matriarch.testkit.sim.world.Dice;
@@ -14,6 +18,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -37,6 +42,7 @@ public final class SimStore {
   private final List<StoreClient> clients = new ArrayList<>();
   private final Deque<Past> past = new ArrayDeque<>();
   private StoreImage snapshot;
+  private Optional<Term> released = Optional.empty();
   private int outages;
   private int full;
   private long expiryChecks;
@@ -103,6 +109,20 @@ public final class SimStore {
 
   public boolean reachableFrom(int host) {
     return outages == 0 && network.connected(host, SimNetwork.STORE);
+  }
+
+  WriteResult release(LeaseToken token, LeaderBeacon last) {
+    return operate(
+        keys -> {
+          WriteResult result = keys.release(token, last);
+          released = result == WriteResult.APPLIED ? Optional.of(token.term()) : released;
+          return result;
+        });
+  }
+
+  /** The last key that its holder gave up had this term. Others expired, or were removed. */
+  public boolean wasReleased(Term term) {
+    return released.equals(Optional.of(term));
   }
 
   /** Applies one operation now. */

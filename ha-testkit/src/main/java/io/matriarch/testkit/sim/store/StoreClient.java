@@ -1,8 +1,11 @@
 package io.matriarch.testkit.sim.store;
 
 import io.matriarch.core.internal.event.Failure;
+import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Term;
+import io.matriarch.core.store.LeaseToken;
+import io.matriarch.core.store.WriteResult;
 import io.matriarch.testkit.sim.world.Dice;
 import io.matriarch.testkit.sim.world.World;
 import io.matriarch.testkit.store.HeldLease;
@@ -82,6 +85,10 @@ public final class StoreClient {
           return result;
         },
         back);
+  }
+
+  public void release(LeaseToken token, LeaderBeacon last, Back<WriteResult> back) {
+    inOrder(() -> store.release(token, last), back);
   }
 
   public <T> void read(Function<StoreImage, T> operation, Back<T> back) {
