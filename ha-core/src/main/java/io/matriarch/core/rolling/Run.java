@@ -112,8 +112,18 @@ public record Run(
 
   Run back(Server server) {
     Lsn next = server.leader() ? server.lsn() : mark;
+    List<String> told =
+        attempt
+            .flatMap(Attempt::candidate)
+            .filter(any -> server.leader())
+            .map(
+                to ->
+                    "the switchover to %s has failed, and %s has restarted in place"
+                        .formatted(to, server.name()))
+            .map(line -> plus(steps, line))
+            .orElse(steps);
     return new Run(
-        id, request, state, steps, plus(restarted, server.name()), Optional.empty(), next, "");
+        id, request, state, told, plus(restarted, server.name()), Optional.empty(), next, "");
   }
 
   /** This run at its end, with a line for people. */

@@ -98,6 +98,21 @@ class RollingTest {
   }
 
   @Test
+  void aLeaderThatComesBackAfterItsSwitchoverIsToldOf() {
+    member =
+        send -> {
+          Optional<CommandResult> result = obey(send);
+          leader = N1;
+          return result;
+        };
+
+    assertThat(run(N1).steps())
+        .containsExactly(
+            "switch over from n1 to n2",
+            "the switchover to n2 has failed, and n1 has restarted in place");
+  }
+
+  @Test
   void noSecondCommandIsSentWhileOneIsUnderWay() {
     member =
         send -> {
