@@ -125,6 +125,7 @@ final class SamplePlans {
             Optional.empty(),
             Optional.empty(),
             MonoTime.MIN,
+            Optional.empty(),
             Patience.NONE,
             Patience.NONE,
             Patience.NONE);

@@ -7,6 +7,8 @@ enum Behaviour {
   LOSES_ANSWERS,
   /** A store that answers reads and rejects writes. */
   READ_ONLY,
+  /** A store that answers reads, and drops writes with an error that tells nothing. */
+  DROPS_WRITES,
   /** Definitely does nothing, and says so. */
   UNAVAILABLE,
   /** Does nothing, and nobody can tell. */

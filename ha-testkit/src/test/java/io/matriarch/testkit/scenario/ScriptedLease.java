@@ -30,7 +30,7 @@ final class ScriptedLease {
   /** The completion, or nothing if the store is silent. */
   Optional<Event> perform(LeaseEffect effect, MonoTime sentAt) {
     return switch (behaviour) {
-      case ANSWERS, READ_ONLY -> Optional.of(answer(effect, sentAt));
+      case ANSWERS, READ_ONLY, DROPS_WRITES -> Optional.of(answer(effect, sentAt));
       case LOSES_ANSWERS -> {
         answer(effect, sentAt);
         yield Optional.of(failed(effect, Failure.Knowledge.UNKNOWN));

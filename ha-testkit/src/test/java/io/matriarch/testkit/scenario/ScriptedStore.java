@@ -80,6 +80,10 @@ final class ScriptedStore {
     if (behaviour == Behaviour.UNAVAILABLE || behaviour == Behaviour.UNKNOWN) {
       return Optional.of(failed(effect, read));
     }
+    if (behaviour == Behaviour.DROPS_WRITES) {
+      return Optional.of(
+          read ? new StoreEvent.Read(effect.id(), view(sentAt)) : failed(effect, false));
+    }
     if (behaviour == Behaviour.READ_ONLY) {
       return Optional.of(
           read

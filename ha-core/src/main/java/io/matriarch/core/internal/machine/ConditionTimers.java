@@ -9,10 +9,12 @@ import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.election.TwinTimeline;
 import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.election.Witness;
+import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.policy.ResourceFacts;
 import io.matriarch.core.internal.state.Continuity;
 import io.matriarch.core.internal.state.Creation;
 import io.matriarch.core.internal.state.HealthState;
+import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.Returning;
 import io.matriarch.core.internal.state.StandingClaim;
 import io.matriarch.core.internal.state.SurveyState;
@@ -115,6 +117,7 @@ final class ConditionTimers {
                     .creation(old.creation().filter(creation -> lasts(creation, situation)))
                     .build());
     updateIdentity(draft, situation);
+    giveUpPromotion(draft);
     draft.sync = draft.sync.leaving(SyncMembers.isToLeave(situation), draft.now);
     if (draft.watchdog.inherited()
         && situation.report().filter(ConditionTimers::tells).isPresent()) {
@@ -138,6 +141,35 @@ final class ConditionTimers {
       forgetOldVerdict(draft);
     }
     draft.switchover.returning().ifPresent(returning -> mayEnd(draft, returning));
+  }
+
+  /**
+   * A winner needs the store before it promotes. If only its renewals get through, it leaves the
+   * lead to others after a ttl.
+   */
+  private static void giveUpPromotion(Draft draft) {
+    boolean waits =
+        draft.lease instanceof LeaseState.Held
+            && draft.decision.filter(last -> last.facts().has(Fact.SYNC_PENDING)).isPresent()
+            && !draft.freeze().inStandbyCluster();
+    if (!waits) {
+      return;
+    }
+    Duration ttl = draft.config.timing().ttl();
+    boolean readsFail =
+        draft
+            .isolation
+            .storeFailingSince()
+            .filter(since -> draft.reached(since.plus(ttl)))
+            .isPresent();
+    boolean writesFail =
+        draft.store.writtenAt().equals(draft.now)
+            && draft.store.writesFailedFor().compareTo(ttl) >= 0;
+    if (readsFail || writesFail) {
+      draft.leadership =
+          draft.leadership.withRefusedUntil(
+              MonoTime.later(draft.leadership.refusedUntil(), draft.now.plus(ttl)));
+    }
   }
 
   private static void updateIdentity(Draft draft, Situation s) {

@@ -22,7 +22,7 @@ final class Deadlines {
     }
     if (draft.overdue(draft.store.writing().map(StoreState.Writing::request))) {
       StoreCalls.writeFailed(draft);
-      draft.store = draft.store.writeEnded(now);
+      draft.store = draft.store.writeFailed(now);
       draft.maintenance = draft.maintenance.announced(Optional.empty(), now);
       draft.storeDirty();
     }

@@ -4,7 +4,6 @@ import io.matriarch.core.internal.effect.LeaseEffect;
 import io.matriarch.core.internal.election.MissedTerm;
 import io.matriarch.core.internal.election.PromotionCause;
 import io.matriarch.core.internal.event.LeaseEvent;
-import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.LeaseGoal;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.policy.ResourceFacts;
@@ -39,13 +38,6 @@ public class LeaseManager {
     return draft.now.isBefore(draft.decidedAt.plus(LeaseTimes.share(held.times().guarantee(), 2)));
   }
 
-  /** A winner cannot promote without a read. While its reads fail, it lets the lease run out. */
-  private static boolean waitsBlind(Draft draft) {
-    return draft.store.failure().isPresent()
-        && !draft.freeze().inStandbyCluster()
-        && draft.decision.filter(decision -> decision.facts().has(Fact.SYNC_PENDING)).isPresent();
-  }
-
   private static boolean hasNews(Draft draft, LeaseState.Held held) {
     return BeaconPlan.isUrgent(draft, held.published()) && !MissedTerm.isUnread(draft.situation());
   }
@@ -68,7 +60,6 @@ public class LeaseManager {
       } else if ((draft.reached(held.renewAt()) || hasNews(draft, held))
           && goal == LeaseGoal.KEEP
           && stillMeant(draft, held)
-          && !waitsBlind(draft)
           && held.renewal().isEmpty()) {
         renew(draft, held);
       }

@@ -58,8 +58,9 @@ final class Maintenance {
     }
     StoreState store = draft.store;
     if (store.reachable() && store.dirtySince().isEmpty() && store.writing().isEmpty()) {
-      synchronize(draft, synchronizing)
-          .or(() -> firstWrite(draft.situation(), store.showsOwnWrites()))
+      boolean documents = store.showsOwnWrites() && draft.reached(store.noDocumentBefore());
+      (documents ? synchronize(draft, synchronizing) : Optional.<Write>empty())
+          .or(() -> firstWrite(draft.situation(), documents))
           .ifPresent(write -> emit(draft, write));
     }
     configure(draft);
@@ -79,7 +80,6 @@ final class Maintenance {
         // A write after a take-over would void the votes of the next leader.
         || draft.suspension.suspended()
         || UpgradeStanding.standsStill(draft.situation())
-        || !draft.store.showsOwnWrites()
         || draft.resource.barrier().isPresent()
         || draft.tasks.running().isPresent()) {
       return Optional.empty();
@@ -145,10 +145,10 @@ final class Maintenance {
                 new Write.Sync(Optional.of(sync.value()), new Expected.Version(sync.version())));
   }
 
-  private static Optional<Write> firstWrite(Situation situation, boolean showsOwnWrites) {
+  private static Optional<Write> firstWrite(Situation situation, boolean documents) {
     for (WritePlanner planner : PLANNERS) {
       Optional<Write> write = planner.plan(situation);
-      if (write.isPresent() && (showsOwnWrites || write.get() instanceof Write.Announcement)) {
+      if (write.isPresent() && (documents || write.get() instanceof Write.Announcement)) {
         return write;
       }
     }

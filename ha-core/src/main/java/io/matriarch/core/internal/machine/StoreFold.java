@@ -65,8 +65,10 @@ final class StoreFold {
       StoreCalls.writeFailed(draft);
       // A read at once would be followed by the same write, and so on without a pause.
       boolean rejected = failed.failure().knowledge() == Failure.Knowledge.REJECTED;
-      StoreState ended = draft.store.writeEnded(draft.now);
-      draft.store = rejected ? ended.withReadAt(draft.store.readAt()) : ended;
+      draft.store =
+          rejected
+              ? draft.store.writeEnded(draft.now).withReadAt(draft.store.readAt())
+              : draft.store.writeFailed(draft.now);
       draft.maintenance = draft.maintenance.announced(Optional.empty(), draft.now);
       if (failed.failure().unknown()) {
         draft.storeDirty();

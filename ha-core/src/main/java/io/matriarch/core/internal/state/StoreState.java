@@ -19,6 +19,7 @@ import java.util.Optional;
  * @param reading the read under way
  * @param writing the write under way
  * @param writtenAt when the last document write ended
+ * @param writesFailingSince every document write from then until {@code writtenAt} has failed
  * @param reads how long a read may take
  * @param writes how long a write may take
  * @param leaseCalls how long a claim or a renewal may take
@@ -34,6 +35,7 @@ public record StoreState(
     Optional<InFlight> reading,
     Optional<Writing> writing,
     MonoTime writtenAt,
+    Optional<MonoTime> writesFailingSince,
     Patience reads,
     Patience writes,
     Patience leaseCalls)
@@ -41,6 +43,9 @@ public record StoreState(
 
   /** A document that is older than the last one after this time was restored, and does not lag. */
   public static final Duration LONGEST_LAG = Duration.ofSeconds(5);
+
+  private static final Duration LONGEST_WRITE_PAUSE = Duration.ofSeconds(1);
+  private static final Duration SAME_SERIES = Duration.ofSeconds(10);
 
   /** What a write is for. */
   public enum Purpose {
@@ -97,9 +102,38 @@ public record StoreState(
 
   /** The write under way ended, well or not; a document's effect has yet to be seen. */
   public StoreState writeEnded(MonoTime now) {
-    boolean document = writing.filter(w -> w.purpose() != Purpose.ANNOUNCEMENT).isPresent();
     StoreState ended = withWriting(Optional.empty());
-    return document ? ended.withWrittenAt(now).old() : ended;
+    return writesDocument()
+        ? ended.withWrittenAt(now).withWritesFailingSince(Optional.empty()).old()
+        : ended;
+  }
+
+  /**
+   * The same after a failure that a repeat may cure. One long after the last begins a new series.
+   */
+  public StoreState writeFailed(MonoTime now) {
+    MonoTime since =
+        writesFailingSince
+            .filter(any -> writes.askedAt().isBefore(writtenAt.plus(SAME_SERIES)))
+            .orElse(now);
+    StoreState ended = writeEnded(now);
+    return writesDocument() ? ended.withWritesFailingSince(Optional.of(since)) : ended;
+  }
+
+  private boolean writesDocument() {
+    return writing.filter(w -> w.purpose() != Purpose.ANNOUNCEMENT).isPresent();
+  }
+
+  /** For how long document writes had failed when the last one ended. */
+  public Duration writesFailedFor() {
+    return writesFailingSince.map(writtenAt::since).orElse(Duration.ZERO);
+  }
+
+  /** A failed document write is repeated at once, and then with pauses that double. */
+  public MonoTime noDocumentBefore() {
+    return writesFailingSince.isEmpty()
+        ? MonoTime.MIN
+        : writtenAt.plus(LeaseTimes.shorter(writesFailedFor(), LONGEST_WRITE_PAUSE));
   }
 
   /** True if the view shows everything that this node has written. */

@@ -28,6 +28,22 @@ class StoreStateTest {
         .isEqualTo(at(15));
   }
 
+  @Test
+  void failuresThatAreFarApartAreNoSeries() {
+    StoreState twice = failedAt(300, failedAt(100, StoreState.unknown(START)));
+    assertThat(twice.writesFailedFor()).isEqualTo(Duration.ofMillis(200));
+    assertThat(twice.noDocumentBefore()).isEqualTo(at(500));
+
+    assertThat(failedAt(60_000, twice).writesFailedFor()).isZero();
+  }
+
+  private static StoreState failedAt(long millis, StoreState before) {
+    return before
+        .withWrites(before.writes().asked(at(millis), at(millis + 1000)))
+        .writing(new InFlight(1, at(millis + 1000)), Purpose.DOCUMENT)
+        .writeFailed(at(millis));
+  }
+
   private static MonoTime at(long millis) {
     return START.plus(Duration.ofMillis(millis));
   }

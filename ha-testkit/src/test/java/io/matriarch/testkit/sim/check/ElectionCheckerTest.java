@@ -164,6 +164,7 @@ class ElectionCheckerTest {
         Optional.empty(),
         Optional.empty(),
         NOW,
+        Optional.empty(),
         Patience.NONE,
         Patience.NONE,
         Patience.NONE);

@@ -212,6 +212,7 @@ class LossCheckerTest {
             Optional.empty(),
             Optional.empty(),
             MonoTime.MIN,
+            Optional.empty(),
             Patience.NONE,
             Patience.NONE,
             Patience.NONE);

@@ -106,7 +106,7 @@ final class LeadingRules {
               .then(s -> Plan.hold(RELEASE, SPENT)),
           row("700.17", "The promotion is forbidden here: leave the lead to others")
               .when(Fact.LEASE_HELD, Fact.PROMOTION_REFUSED)
-              .then(s -> Plan.hold(RELEASE, "released leader key: the promotion was refused")),
+              .then(s -> Plan.hold(RELEASE, "released leader key: " + refusal(s))),
           row("700.18", "It must not lead without a watchdog: leave the lead to others")
               .when(Fact.LEASE_HELD, Fact.WATCHDOG_MISSING)
               .then(s -> Plan.hold(RELEASE, "released leader key: " + noWatchdog(s))),
@@ -217,6 +217,12 @@ final class LeadingRules {
     return MissedTerm.isUnchecked(s)
         ? "before promoting: checking that nobody has led since the election"
         : "before promoting: writing down who may take over in synchronous replication";
+  }
+
+  private static String refusal(Situation s) {
+    return s.state().store().reachable() && s.state().store().writesFailingSince().isEmpty()
+        ? "the promotion was refused"
+        : "I cannot promote while my reads or writes in the store fail";
   }
 
   static String noWatchdog(Situation s) {

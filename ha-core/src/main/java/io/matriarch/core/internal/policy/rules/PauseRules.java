@@ -59,7 +59,7 @@ final class PauseRules {
               .then(s -> LeaderlessRules.close(s, KEEP, "PAUSE: ")),
           row("900.12", "Settle the synchronous standbys first")
               .when(Fact.LEASE_HELD, Fact.REQUEST_NAMES_ME, Fact.RUNNING, Fact.SYNC_PENDING)
-              .unless(Fact.SYNC_EXCLUDED)
+              .unless(Fact.SYNC_EXCLUDED, Fact.PROMOTION_REFUSED)
               .then(s -> Plan.hold(KEEP, "PAUSE: " + LeadingRules.settling(s))),
           row("900.15", "Promote the member that was named")
               .when(Fact.LEASE_HELD, Fact.REQUEST_NAMES_ME, Fact.RUNNING, Fact.PERMIT_VALID)
