@@ -3,6 +3,7 @@ package io.matriarch.testkit.sim.check;
 import io.matriarch.core.api.FastFailover;
 import io.matriarch.core.api.Succession;
 import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.internal.effect.StoreEffect;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.event.SuspensionEvent;
 import io.matriarch.core.internal.machine.Step;
@@ -56,8 +57,8 @@ public final class InForceChecker implements Checker {
   private final SimNetwork network;
   private final boolean slowMessages;
 
-  /** The leader ended its peer lease in this second, before any fault began. */
-  private boolean givenUp;
+  /** In this second, before any fault, the leader ended its peer lease or changed its standbys. */
+  private boolean mayHaveEnded;
 
   private long changes;
   private int calmSeconds;
@@ -89,17 +90,16 @@ public final class InForceChecker implements Checker {
 
   @Override
   public void stepped(SimNode node, Event event, Step step) {
-    if (event instanceof SuspensionEvent told
-        && unrest.changes() == changes
-        && leader.equals(Optional.of(node))) {
-      givenUp |= !told.suspension().bound();
+    if (unrest.changes() == changes && leader.equals(Optional.of(node))) {
+      mayHaveEnded |= event instanceof SuspensionEvent told && !told.suspension().bound();
+      mayHaveEnded |= Orders.include(step, StoreEffect.PutSync.class);
     }
   }
 
   /** The write that ends a peer lease can be applied although the fault takes its answer. */
   @Override
   public void ordered(SimNode node, PeerLeaseEffect effect) {
-    givenUp |=
+    mayHaveEnded |=
         effect instanceof PeerLeaseEffect.Put
             && unrest.changes() == changes
             && leader.equals(Optional.of(node));
@@ -118,10 +118,10 @@ public final class InForceChecker implements Checker {
   public void secondPassed() {
     long changed = unrest.changes() - changes;
     changes += changed;
-    if (givenUp && !FastFailover.of(Optional.of(facts.view()), config).inForce()) {
+    if (mayHaveEnded && !FastFailover.of(Optional.of(facts.view()), config).inForce()) {
       inForceSeconds = 0;
     }
-    givenUp = false;
+    mayHaveEnded = false;
     boolean ready =
         !slowMessages
             && inForceSeconds >= IN_FORCE_SECONDS
