@@ -470,7 +470,27 @@ public final class Planner {
 
   /** Why a run neither chooses this candidate nor waits for it. */
   private Optional<String> bar(Server candidate) {
-    return lastingObjection(candidate).or(() -> lostSlots(candidate));
+    return lastingObjection(candidate)
+        .or(() -> lostSlots(candidate))
+        .or(() -> noStandby(candidate));
+  }
+
+  /** The leader refuses a switchover after which the sites would let no commit be acknowledged. */
+  private Optional<String> noStandby(Server candidate) {
+    List<Server> others =
+        cluster.servers().stream()
+            .filter(other -> !other.name().equals(candidate.name()))
+            .filter(other -> !other.tags().nosync() && !other.tags().nostream())
+            .toList();
+    boolean barred =
+        sync.mode() != Mode.OFF
+            && sync.strict()
+            && !others.isEmpty()
+            && others.stream()
+                .noneMatch(other -> sync.crossSite().admits(candidate.site(), other.site()));
+    return Optional.of(
+            candidate.name() + " would have no synchronous standby under synchronous_cross_site")
+        .filter(any -> barred);
   }
 
   private Optional<String> objection(Server candidate) {

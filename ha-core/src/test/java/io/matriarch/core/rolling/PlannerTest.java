@@ -46,6 +46,27 @@ class PlannerTest {
   }
 
   @Test
+  void theLeadStaysWhereStrictModeHasAStandbyForIt() {
+    assertThat(steps(aloneInItsSite())).last().asString().startsWith("switch over from n1");
+
+    Model model = aloneInItsSite();
+    model.node("n1").tags.put("nosync", true);
+    assertThat(steps(model))
+        .last()
+        .asString()
+        .startsWith("restart n1 in place, because")
+        .contains("would have no synchronous standby");
+  }
+
+  private static Model aloneInItsSite() {
+    Model model =
+        changed(3, STRICT.replaceFirst("}$", ",\"synchronous_cross_site\":\"remote_only\"}"));
+    model.nodes.forEach(node -> node.site = Optional.of("south"));
+    model.node("n1").site = Optional.of("north");
+    return model;
+  }
+
+  @Test
   void theLeaderDoesNotRestartInPlaceBecauseItsRestartedReplicaHasVanished() {
     Model model = new Model(2, "{}");
     Run run = Run.of("id", ALL).back(model.snapshot().replicas().get(0));
