@@ -315,7 +315,9 @@ public final class Rehearsal {
 
   /** A copy that has gone past a fork cannot fetch a later timeline. */
   private Divergence fetching(PeerStatus self, PeerStatus peer, Position end) {
-    if ((mayBeTwin(self) && end.epoch() == self.position().orElseThrow().epoch())
+    long timeline = self.position().map(Position::epoch).orElse(0L);
+    if ((mayBeTwin(self) && end.epoch() == timeline)
+        || (self.signals().has(Signal.TWIN_TIMELINE) && end.epoch() > timeline)
         || self.position().filter(own -> forksBefore(peer, own)).isPresent()) {
       return Divergence.DIVERGED;
     }

@@ -27,6 +27,20 @@ public final class StoredHistory {
     return Optional.empty();
   }
 
+  /** The member whose promotion began this timeline. */
+  static Optional<String> promotedTo(ClusterView view, long timeline) {
+    for (Object line : lines(view)) {
+      if (line instanceof List<?> fork
+          && fork.size() > NEW_LEADER
+          && fork.get(0) instanceof Number left
+          && left.longValue() + 1 == timeline
+          && fork.get(NEW_LEADER) instanceof String name) {
+        return Optional.of(name);
+      }
+    }
+    return Optional.empty();
+  }
+
   /** The history ends with another member's promotion to this timeline. */
   public static boolean anotherBegan(Situation s, long timeline) {
     String text = s.view().flatMap(ClusterView::history).map(Versioned::value).orElse("");

@@ -14,17 +14,31 @@ public final class TwinTimeline {
   private TwinTimeline() {}
 
   /**
-   * This replica has the leader's timeline number, from a promotion of another member or itself.
+   * This replica has the number of the leader's timeline, or of one that the leader has left, from
+   * another promotion.
    */
   public static boolean suspected(Situation s) {
-    if (!s.running(Role.REPLICA) || !hasLeadersNumber(s)) {
+    if (!s.running(Role.REPLICA)) {
       return false;
     }
-    String leader = s.leaderMember().orElseThrow().name().value();
-    return claimedToBegin(s)
-        || author(s)
-            .filter(it -> !it.name().isEmpty() && !it.name().equalsIgnoreCase(leader))
+    if (hasLeadersNumber(s)) {
+      return claimedToBegin(s) || hasOtherAuthor(s, s.leaderMember().orElseThrow().name().value());
+    }
+    return leadersTimeline(s) > timeline(s)
+        && !followsLeader(s)
+        && StoredHistory.promotedTo(s.view().orElseThrow(), timeline(s))
+            .filter(name -> hasOtherAuthor(s, name))
             .isPresent();
+  }
+
+  private static boolean hasOtherAuthor(Situation s, String name) {
+    return author(s)
+        .filter(it -> !it.name().isEmpty() && !it.name().equalsIgnoreCase(name))
+        .isPresent();
+  }
+
+  private static boolean followsLeader(Situation s) {
+    return s.report().orElseThrow().streaming() || s.isInLineWith(s.otherLeader().orElseThrow());
   }
 
   /** Notes what this step has shown of the own timeline's author. */
@@ -33,10 +47,7 @@ public final class TwinTimeline {
     if (s.position().isEmpty()) {
       return before;
     }
-    if (s.running(Role.REPLICA)
-        && hasLeadersNumber(s)
-        && (s.report().orElseThrow().streaming()
-            || s.isInLineWith(s.otherLeader().orElseThrow()))) {
+    if (s.running(Role.REPLICA) && hasLeadersNumber(s) && followsLeader(s)) {
       // The timeline is the leader's: an own claim failed, or its timeline was rewound.
       LeadershipState after = writtenBy(s, s.leaderMember().orElseThrow().name().value());
       return claimedToBegin(s) ? after.withPromotion(Optional.empty()) : after;
@@ -73,13 +84,15 @@ public final class TwinTimeline {
 
   /** No promotion begins the first timeline, so it has no twin. */
   private static boolean hasLeadersNumber(Situation s) {
-    return timeline(s) > 1
-        && s.otherLeader().isPresent()
-        && s.leaderMember()
-            .filter(
-                leader ->
-                    leader.role() == Role.PRIMARY && leader.timeline().orElse(0) == timeline(s))
-            .isPresent();
+    return timeline(s) > 1 && leadersTimeline(s) == timeline(s);
+  }
+
+  /** 0 unless another member leads as a primary. */
+  private static long leadersTimeline(Situation s) {
+    return s.leaderMember()
+        .filter(leader -> s.otherLeader().isPresent() && leader.role() == Role.PRIMARY)
+        .map(leader -> leader.timeline().orElse(0))
+        .orElse(0L);
   }
 
   private static long timeline(Situation s) {
