@@ -219,7 +219,7 @@ final class LeadingRules {
         : "before promoting: writing down who may take over in synchronous replication";
   }
 
-  private static String refusal(Situation s) {
+  static String refusal(Situation s) {
     return s.state().store().reachable() && s.state().store().writesFailingSince().isEmpty()
         ? "the promotion was refused"
         : "I cannot promote while my reads or writes in the store fail";

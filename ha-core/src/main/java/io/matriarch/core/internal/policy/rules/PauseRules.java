@@ -74,6 +74,11 @@ final class PauseRules {
                           KEEP,
                           new Intent.Run(new TaskSpec.Promote(s.permit().orElseThrow())),
                           "PAUSE: promoted self to leader as requested")),
+          row("900.17", "The member that was named may not be promoted")
+              .when(Fact.LEASE_HELD, Fact.REQUEST_NAMES_ME, Fact.RUNNING, Fact.PROMOTION_REFUSED)
+              .then(
+                  s ->
+                      Plan.hold(RELEASE, "PAUSE: released leader key: " + LeadingRules.refusal(s))),
           row("900.20", "Somebody stopped or demoted the primary by hand")
               .when(Fact.LEASE_HELD, Fact.REPORT_KNOWN)
               .then(
