@@ -27,9 +27,6 @@ public final class Planner {
   /** A raised and a lowered limit in one change need two; a third restart would not help. */
   private static final int MOST_RESTARTS = 2;
 
-  /** Candidates within a WAL segment of the leader count as equal. */
-  private static final long NEAR_BYTES = 16 << 20;
-
   private static final Step PAUSED = new Step.Wait("the end of the pause");
   static final Step.Wait NO_LEADER = new Step.Wait("a leader");
   static final Step.Wait CONFIGURING = new Step.Wait("members to apply the configuration");
@@ -43,11 +40,12 @@ public final class Planner {
 
   private final Snapshot cluster;
   private final SynchronousReplication sync;
+  private final Candidates candidates;
 
   private Planner(Snapshot cluster) {
     this.cluster = cluster;
-    // Commits wait for no member of a standby cluster.
-    this.sync = isStandby() ? SynchronousReplication.OFF : cluster.config().synchronous();
+    this.sync = cluster.synchronous();
+    this.candidates = new Candidates(cluster);
   }
 
   /**
@@ -165,7 +163,7 @@ public final class Planner {
     Optional<NodeName> chosen = run.attempt().flatMap(Run.Attempt::candidate);
     return switchOver(
         leader,
-        this::bar,
+        candidates::bar,
         Comparator.comparing((Server server) -> refused.contains(server.name()))
             .thenComparing(server -> !chosen.equals(Optional.of(server.name()))));
   }
@@ -182,7 +180,7 @@ public final class Planner {
   /** A member has vanished since its restart, and no other could take over. */
   private Optional<Step> lostCandidate(Server leader, Run run) {
     return run.restarted().stream()
-        .filter(name -> cluster.server(name).isEmpty() && candidates(leader).isEmpty())
+        .filter(name -> cluster.server(name).isEmpty() && candidates.of(leader).isEmpty())
         .findFirst()
         .map(name -> new Step.Wait(name + " to come back"));
   }
@@ -214,8 +212,8 @@ public final class Planner {
         ? new Step.Done()
         : switchOver(
             cluster.leader().orElseThrow(),
-            this::lastingObjection,
-            Comparator.comparing(server -> lostSlots(server).isPresent()));
+            candidates::lastingObjection,
+            Comparator.comparing(server -> candidates.lostSlots(server).isPresent()));
   }
 
   /** During an election no replica streams, and each is needed. */
@@ -245,14 +243,14 @@ public final class Planner {
   private Step lastStep(Server leader, Predicate<Server> due) {
     // A standby that is named in order loses its place when it restarts.
     boolean displaced = sync.mode() == Mode.ON && !replicas(due.and(Server::synchronous)).isEmpty();
-    List<Server> all = candidates(leader);
+    List<Server> all = candidates.of(leader);
     List<Server> standbys = all.stream().filter(each -> each.synchronous() != displaced).toList();
     List<Server> offered = standbys.isEmpty() ? all : standbys;
     return offered.stream()
-        .filter(each -> bar(each).isEmpty())
+        .filter(each -> candidates.bar(each).isEmpty())
         .findFirst()
         .<Step>map(best -> new Step.Switchover(leader.name(), best.name()))
-        .orElseGet(() -> new Step.Restart(leader.name(), lines(offered, this::bar)));
+        .orElseGet(() -> new Step.Restart(leader.name(), lines(offered, candidates::bar)));
   }
 
   private List<String> warnings(Run run, List<Step> steps) {
@@ -330,7 +328,7 @@ public final class Planner {
     int restarts = run.restartsOf(server);
     Server leader = cluster.leader().orElseThrow();
     boolean primaryStays =
-        isStandby()
+        cluster.isStandby()
             ? restarts > 0
             : leader.lowersLimit()
                 && !run.covers(leader)
@@ -349,7 +347,7 @@ public final class Planner {
   }
 
   private boolean goesFirst(Server leader) {
-    return leader.lowersLimit() && !isStandby();
+    return leader.lowersLimit() && !cluster.isStandby();
   }
 
   /**
@@ -377,7 +375,7 @@ public final class Planner {
             Comparator.comparing(Server::delayed)
                 .thenComparing(server -> !server.ours())
                 .thenComparing(Server::synchronous)
-                .thenComparing(server -> !cascades(server))
+                .thenComparing(server -> !cluster.cascades(server))
                 .thenComparing(Server::name))
         .toList();
   }
@@ -399,7 +397,7 @@ public final class Planner {
   private boolean isIndispensable(Server replica) {
     return sync.mode() != Mode.OFF
         && sync.strict()
-        && (replica.synchronous() || mayConfirm(replica))
+        && (replica.synchronous() || cluster.mayConfirm(replica))
         && otherStandbys(replica).isEmpty();
   }
 
@@ -411,19 +409,19 @@ public final class Planner {
   }
 
   private List<Server> otherStandbys(Server replica) {
-    return replicas(other -> mayConfirm(other) && !other.name().equals(replica.name()));
+    return replicas(other -> cluster.mayConfirm(other) && !other.name().equals(replica.name()));
   }
 
   /** A wait, while the synchronous set lacks a replica that it could have. */
   private Optional<Step> unsettled() {
-    int possible = replicas(server -> server.ready() && mayConfirm(server)).size();
+    int possible = replicas(server -> server.ready() && cluster.mayConfirm(server)).size();
     // A listed replica whose source is back is about to cascade, and to be unlisted.
     int listed =
         replicas(
                 server ->
                     server.ready()
                         && server.synchronous()
-                        && source(server).filter(Server::running).isEmpty())
+                        && cluster.source(server).filter(Server::running).isEmpty())
             .size();
     int wanted = sync.mode() == Mode.OFF ? 0 : Math.min(sync.standbys(), possible);
     return listed < wanted ? Optional.of(new Step.Wait("a synchronous standby")) : Optional.empty();
@@ -435,8 +433,8 @@ public final class Planner {
    */
   private Step switchOver(
       Server leader, Function<Server, Optional<String>> bar, Comparator<Server> preference) {
-    List<Server> candidates = candidates(leader);
-    if (candidates.isEmpty()) {
+    List<Server> all = candidates.of(leader);
+    if (all.isEmpty()) {
       return new Step.Restart(leader.name());
     }
     // The leader switches over only to a synchronous standby, though others may win an election.
@@ -445,9 +443,9 @@ public final class Planner {
         sync.mode() != Mode.OFF
             && sync.crossSite() != CrossSite.ANY
             && leader.site().isPresent()
-            && candidates.stream().noneMatch(Server::synchronous);
+            && all.stream().noneMatch(Server::synchronous);
     List<Server> offered =
-        candidates.stream()
+        all.stream()
             .filter(each -> sync.mode() == Mode.OFF || each.synchronous() || takesIn)
             .toList();
     List<Server> free = offered.stream().filter(each -> bar.apply(each).isEmpty()).toList();
@@ -456,10 +454,10 @@ public final class Planner {
     }
     Optional<Server> best =
         free.stream()
-            .filter(each -> each.ready() && (takesIn || objection(each).isEmpty()))
+            .filter(each -> each.ready() && (takesIn || candidates.objection(each).isEmpty()))
             .sorted(preference)
             .findFirst();
-    String objections = String.join("; ", lines(free, this::objection));
+    String objections = String.join("; ", lines(free, candidates::objection));
     return unsettled()
         .or(() -> best.map(server -> new Step.Switchover(leader.name(), server.name())))
         .orElse(
@@ -468,109 +466,7 @@ public final class Planner {
                     + (objections.isEmpty() ? "" : " (" + objections + ")")));
   }
 
-  /** Why a run neither chooses this candidate nor waits for it. */
-  private Optional<String> bar(Server candidate) {
-    return lastingObjection(candidate)
-        .or(() -> lostSlots(candidate))
-        .or(() -> noStandby(candidate));
-  }
-
-  /** The leader refuses a switchover after which the sites would let no commit be acknowledged. */
-  private Optional<String> noStandby(Server candidate) {
-    List<Server> others =
-        cluster.servers().stream()
-            .filter(other -> !other.name().equals(candidate.name()))
-            .filter(other -> !other.tags().nosync() && !other.tags().nostream())
-            .toList();
-    boolean barred =
-        sync.mode() != Mode.OFF
-            && sync.strict()
-            && !others.isEmpty()
-            && others.stream()
-                .noneMatch(other -> sync.crossSite().admits(candidate.site(), other.site()));
-    return Optional.of(
-            candidate.name() + " would have no synchronous standby under synchronous_cross_site")
-        .filter(any -> barred);
-  }
-
-  private Optional<String> objection(Server candidate) {
-    return Optional.ofNullable(cluster.objections().get(candidate.name()))
-        .map(why -> candidate.name() + " " + why);
-  }
-
-  private Optional<String> lastingObjection(Server candidate) {
-    // A promotion would replay all that the delay holds back. A standby leader is not promoted.
-    return candidate.delayed() && !(isStandby() && candidate.ready())
-        ? Optional.of(candidate.name() + " replays with a delay")
-        : objection(candidate).filter(any -> candidate.watchdogFailed());
-  }
-
-  private Optional<String> lostSlots(Server candidate) {
-    return cluster
-        .leader()
-        .flatMap(Server::logicalSlots)
-        .flatMap(
-            slots ->
-                LostSlots.warning("switchover", slots, candidate.name(), candidate.logicalSlots()));
-  }
-
   private static List<String> lines(List<Server> servers, Function<Server, Optional<String>> line) {
     return servers.stream().flatMap(server -> line.apply(server).stream()).toList();
-  }
-
-  /** The replicas that the operator's tags offer for a switchover, the preferred one first. */
-  private List<Server> candidates(Server leader) {
-    return cluster.replicas().stream()
-        .filter(server -> !server.tags().nofailover() && !livesOnArchive(server))
-        .filter(server -> sync.mode() == Mode.OFF || mayConfirm(server))
-        .sorted(
-            Comparator.comparing(
-                    (Server server) ->
-                        leader.site().isPresent() && !server.site().equals(leader.site()))
-                .thenComparing(server -> -server.tags().priority())
-                .thenComparing(server -> leader.lsn().bytes() - server.lsn().bytes() > NEAR_BYTES)
-                .thenComparing(this::cascades)
-                .thenComparing(server -> !server.ours())
-                .thenComparing(Server::name))
-        .toList();
-  }
-
-  /**
-   * The leader's last WAL would not reach it: it has {@code nostream}, or cascades from such a one.
-   */
-  private boolean livesOnArchive(Server replica) {
-    Server source = replica;
-    for (int left = cluster.servers().size();
-        left > 0 && !source.tags().nostream() && cascades(source);
-        left--) {
-      source = source.tags().replicatefrom().flatMap(cluster::server).orElseThrow();
-    }
-    return source.tags().nostream();
-  }
-
-  private boolean mayConfirm(Server replica) {
-    return !replica.tags().nosync()
-        && !replica.tags().nostream()
-        && !cascades(replica)
-        && sync.crossSite().admits(cluster.leader().flatMap(Server::site), replica.site())
-        && (replica.ready() || !replica.delayed());
-  }
-
-  private boolean cascades(Server replica) {
-    return source(replica)
-        .filter(source -> source.running() || source.state() == RunState.UNKNOWN)
-        .isPresent();
-  }
-
-  private Optional<Server> source(Server replica) {
-    return replica
-        .tags()
-        .replicatefrom()
-        .flatMap(cluster::server)
-        .filter(source -> !source.leader());
-  }
-
-  private boolean isStandby() {
-    return cluster.config().standbyCluster().isPresent();
   }
 }

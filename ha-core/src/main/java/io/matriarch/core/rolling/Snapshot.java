@@ -3,7 +3,9 @@ package io.matriarch.core.rolling;
 import io.matriarch.core.api.Succession;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.Json;
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.internal.election.SwitchoverPreflight;
 import io.matriarch.core.internal.election.Upstream;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.FailoverRequest;
@@ -234,5 +236,31 @@ public record Snapshot(
 
   List<Server> replicas() {
     return servers.stream().filter(server -> !server.leader()).toList();
+  }
+
+  boolean isStandby() {
+    return config.standbyCluster().isPresent();
+  }
+
+  /** Commits wait for no member of a standby cluster. */
+  SynchronousReplication synchronous() {
+    return isStandby() ? SynchronousReplication.OFF : config.synchronous();
+  }
+
+  boolean mayConfirm(Server replica) {
+    return SwitchoverPreflight.mayConfirm(replica.tags())
+        && !cascades(replica)
+        && synchronous().crossSite().admits(leader().flatMap(Server::site), replica.site())
+        && (replica.ready() || !replica.delayed());
+  }
+
+  boolean cascades(Server replica) {
+    return source(replica)
+        .filter(source -> source.running() || source.state() == RunState.UNKNOWN)
+        .isPresent();
+  }
+
+  Optional<Server> source(Server replica) {
+    return replica.tags().replicatefrom().flatMap(this::server).filter(source -> !source.leader());
   }
 }

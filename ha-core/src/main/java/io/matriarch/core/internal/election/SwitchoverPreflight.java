@@ -2,6 +2,7 @@ package io.matriarch.core.internal.election;
 
 import io.matriarch.core.api.Command.Move;
 import io.matriarch.core.config.FailoverPolicy;
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.internal.state.SurveyState;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
@@ -9,6 +10,7 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.Signal;
+import io.matriarch.core.model.Tags;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.ResourceReport;
 import java.util.ArrayList;
@@ -83,5 +85,23 @@ public final class SwitchoverPreflight {
     return policy.checkTimeline() && epoch < s.clusterTimeline()
         ? Optional.of("is on timeline %d, the cluster on %d".formatted(epoch, s.clusterTimeline()))
         : Optional.empty();
+  }
+
+  /** These tags let a member be a synchronous standby. */
+  public static boolean mayConfirm(Tags tags) {
+    return !tags.nosync() && !tags.nostream();
+  }
+
+  /**
+   * A primary in this site could acknowledge no commit, only because of where the others are.
+   *
+   * @param others the sites of the other members that {@link #mayConfirm}
+   */
+  public static boolean sitesBarAll(
+      SynchronousReplication sync, Optional<String> site, List<Optional<String>> others) {
+    return sync.mode() != SynchronousReplication.Mode.OFF
+        && sync.strict()
+        && !others.isEmpty()
+        && others.stream().noneMatch(other -> sync.crossSite().admits(site, other));
   }
 }

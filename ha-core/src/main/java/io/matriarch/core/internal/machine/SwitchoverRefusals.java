@@ -123,7 +123,6 @@ final class SwitchoverRefusals {
     List<MemberRecord> candidates =
         SwitchoverPreflight.candidates(view, moving.oldLeader(), moving.move());
     if (!moving.switchover()
-        || !wanted.strict()
         || candidates.isEmpty()
         || !candidates.stream().allMatch(next -> sitesBarAllStandbys(view, next, wanted))) {
       return Optional.empty();
@@ -135,14 +134,15 @@ final class SwitchoverRefusals {
 
   private static boolean sitesBarAllStandbys(
       ClusterView view, MemberRecord next, SynchronousReplication wanted) {
-    List<MemberRecord> others =
+    List<Optional<String>> sites =
         view.members().values().stream()
-            .filter(member -> !member.name().equals(next.name()))
-            .filter(member -> !member.tags().nosync() && !member.tags().nostream())
+            .filter(
+                other ->
+                    !other.name().equals(next.name())
+                        && SwitchoverPreflight.mayConfirm(other.tags()))
+            .map(MemberRecord::site)
             .toList();
-    return !others.isEmpty()
-        && others.stream()
-            .noneMatch(member -> wanted.crossSite().admits(next.site(), member.site()));
+    return SwitchoverPreflight.sitesBarAll(wanted, next.site(), sites);
   }
 
   /** A request stands in the store. */
