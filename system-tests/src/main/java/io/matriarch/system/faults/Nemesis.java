@@ -224,7 +224,8 @@ final class Nemesis {
       case RESUME -> resume();
       case AWAIT_FAILOVER -> {
         if (!Wait.within(ttl.plus(ELECTION), this::hasFailedOver)) {
-          log.accept("  no new primary");
+          log.accept(
+              "  no new primary yet; these faults need not cause a failover, so the round goes on");
         }
       }
       case REQUIRE_FAILOVER -> {

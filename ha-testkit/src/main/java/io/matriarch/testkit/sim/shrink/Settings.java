@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.shrink;
 
+import io.matriarch.core.config.UnknownSettings;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -97,12 +98,17 @@ final class Settings {
     return get(key, wanted, read, value -> true);
   }
 
-  private <T> T get(String key, String wanted, Function<String, T> read, Predicate<T> valid) {
+  <T> T get(String key, String wanted, Function<String, T> read, Predicate<T> valid) {
     known.add(key);
     Setting setting = all.get(key);
     if (setting == null) {
       throw new IllegalArgumentException(
-          "%s: there is no '%s'; add it with %s".formatted(file, key, wanted));
+          UnknownSettings.nearest(key, all.keySet())
+              .map(
+                  typo ->
+                      "%s:%d: unknown setting '%s'; did you mean %s?"
+                          .formatted(file, all.get(typo).line(), typo, key))
+              .orElse("%s: there is no '%s'; add it with %s".formatted(file, key, wanted)));
     }
     try {
       T value = read.apply(setting.value());
