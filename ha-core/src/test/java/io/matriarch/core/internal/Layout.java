@@ -41,6 +41,8 @@ public final class Layout {
   public final Map<String, Long> lsns = new HashMap<>();
   public String expiredRecords = "";
   public Optional<String> failover = Optional.empty();
+  public Optional<String> history = Optional.empty();
+  public long leadersTimeline = 1;
   private Optional<String> sync = Optional.empty();
   private Optional<String> peerLease = Optional.empty();
   private final String sites;
@@ -83,6 +85,8 @@ public final class Layout {
               "running",
               "role",
               i == 0 ? "primary" : "replica",
+              "timeline",
+              i == 0 ? leadersTimeline : 1,
               "matriarch",
               "1",
               "site",
@@ -101,7 +105,7 @@ public final class Layout {
         Optional.empty(),
         stored(Optional.of("7000")),
         stored(failover),
-        Optional.empty(),
+        stored(history),
         stored(sync),
         Optional.empty(),
         LeaderBeacon.EMPTY.withSite(site),

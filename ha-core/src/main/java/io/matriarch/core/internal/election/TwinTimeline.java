@@ -2,8 +2,11 @@ package io.matriarch.core.internal.election;
 
 import io.matriarch.core.internal.state.LeadershipState;
 import io.matriarch.core.internal.state.LeadershipState.Author;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.Position;
+import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.resource.ResourceReport;
 import java.util.Optional;
 
 /**
@@ -37,8 +40,14 @@ public final class TwinTimeline {
         .isPresent();
   }
 
+  /** A stream from a replica does not outweigh a known author: both may be on the twin. */
   private static boolean followsLeader(Situation s) {
-    return s.report().orElseThrow().streaming() || s.isInLineWith(s.otherLeader().orElseThrow());
+    ResourceReport report = s.report().orElseThrow();
+    MemberRecord leader = s.leaderMember().orElseThrow();
+    boolean direct =
+        s.asSource(leader).map(ReplicationSource::address).equals(report.sourceAddress());
+    return (report.streaming() && (direct || !hasOtherAuthor(s, leader.name().value())))
+        || s.isInLineWith(s.otherLeader().orElseThrow());
   }
 
   /** Notes what this step has shown of the own timeline's author. */
