@@ -161,15 +161,16 @@ public final class SimMain {
     KeptCase kept = CaseFile.read(file.toString(), text(file, "a .case file"));
     TracedRun run = kept.run(HaMachine.standard());
     System.out.print(Report.trace(run, options.lines(SOME_LINES)));
-    lateFaults(kept).forEach(warning -> System.out.println(file + ": " + warning));
-    System.out.println(
-        run.violation()
-            .map(found -> "FAILED " + file + ": " + found)
-            .orElse(file + ": " + Report.passed(run)));
-    return run.violation().isPresent() ? 1 : 0;
+    List<String> failures = new ArrayList<>(lateFaults(kept));
+    run.violation().ifPresent(found -> failures.add(found.toString()));
+    failures.forEach(failure -> System.out.println("FAILED " + file + ": " + failure));
+    if (failures.isEmpty()) {
+      System.out.println(file + ": " + Report.passed(run));
+    }
+    return failures.size();
   }
 
-  /** A warning for each fault that comes too late to happen. */
+  /** A line for each fault that comes too late to happen. */
   static List<String> lateFaults(KeptCase kept) {
     return kept instanceof SimCase cluster
         ? cluster.swarm().faults().stream()

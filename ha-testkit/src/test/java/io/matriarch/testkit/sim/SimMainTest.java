@@ -29,7 +29,15 @@ class SimMainTest {
     String text = Files.readString(Path.of("src/test/resources/exemptions/pause.case"));
 
     assertThat(verdict(text)).contains("exemptions used: pause");
-    assertThat(verdict(text.replaceAll("(?m)^at .*", ""))).isEqualTo("no finding");
+    assertThat(verdict(text.replaceAll("(?m)^at .*", "")))
+        .matches("no finding; 0 of [1-9]\\d* acknowledged commits lost");
+  }
+
+  @Test
+  void aVerdictTellsOfLostCommits() throws IOException {
+    String text = Files.readString(Path.of("src/test/resources/exemptions/failover-by-hand.case"));
+
+    assertThat(verdict(text)).containsPattern("; [1-9]\\d* of \\d+ acknowledged commits lost");
   }
 
   @Test

@@ -124,16 +124,25 @@ public record Report(ClusterTotals clusters, ElectionTotals elections, Duration 
         + line("  again:   ./verify --seed %d", run.seed());
   }
 
-  /** The verdict on a run without a finding, with the exemptions that it used. */
+  /**
+   * The verdict on a run without a finding, with its lost commits and the exemptions that it used.
+   */
   public static String passed(TracedRun run) {
     String used =
         Stream.of(Exemption.values())
             .filter(exemption -> run.counts().runsWith(exemption) > 0)
             .map(Exemption::title)
             .collect(Collectors.joining(", "));
-    return used.isEmpty()
-        ? "no finding"
-        : "no finding; exemptions used: " + used + " (see ha-testkit/spec/simulator.md)";
+    String commits =
+        run instanceof RunResult cluster
+            ? "; %d of %d acknowledged commits lost"
+                .formatted(cluster.lost(), cluster.acknowledged())
+            : "";
+    return "no finding"
+        + commits
+        + (used.isEmpty()
+            ? ""
+            : "; exemptions used: " + used + " (see ha-testkit/spec/simulator.md)");
   }
 
   /** The last lines of a run's trace, after the faults and milestones that came before them. */

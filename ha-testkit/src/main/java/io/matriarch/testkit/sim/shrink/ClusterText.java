@@ -59,7 +59,11 @@ final class ClusterText {
             nodes,
             settings.choice("store", StoreFlavour.class),
             settings.flag("guarded"),
-            settings.get("ttl", "3s or more", CaseText::time, ttl -> ttl.toSeconds() >= 3),
+            settings.get(
+                "ttl",
+                "seconds such as 20s, at least 3s",
+                CaseText::time,
+                ttl -> ttl.toSeconds() >= 3),
             settings.period("loop_wait"),
             settings.period("retry_timeout"),
             settings.number("maximum_lag"),

@@ -53,7 +53,7 @@ class CaseFileTest {
   void aBadSettingGetsARemedy() {
     refused("guarded yes", "bad value 'yes' for guarded; write true or false");
     refused("write_every 0s", "bad value '0s' for write_every; write 0.001s or more");
-    refused("ttl 2s", "bad value '2s' for ttl; write 3s or more");
+    refused("ttl 2s", "bad value '2s' for ttl; write seconds such as 20s, at least 3s");
     assertThatThrownBy(() -> CaseFile.read("x.case", "seed 1\nndoes 3"))
         .hasMessage("x.case:2: unknown setting 'ndoes'; did you mean nodes?");
     refused("nodes 0", "bad value '0' for nodes; write a number from 1 to 26");
