@@ -9,6 +9,7 @@ import io.matriarch.core.model.Position;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.ResourceReport.HistoryEntry;
 import io.matriarch.core.resource.StartRequest;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.TaskCancelled;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
@@ -115,6 +117,39 @@ class FetchTest {
   }
 
   @Test
+  void historiesAreInLineUpToWhereOneLeavesTheOther() throws Exception {
+    write(a, 1, b);
+    fetch(c, b);
+    write(a, 2, b);
+    b.resource.stopFollowing(b.cluster, new TestTask());
+    Position fork = leaveTimeline(c);
+
+    assertThat(fetch(b, c)).isEqualTo(Divergence.DIVERGED);
+    assertThat(b.resource.fetch(from(c), fork, new TestTask())).isEqualTo(Divergence.IN_LINE);
+    assertThat(c.resource.fetch(from(b), fork, new TestTask())).isEqualTo(Divergence.IN_LINE);
+    assertThat(b.dataDir.resolve("pg_wal/00000002.history")).doesNotExist();
+  }
+
+  @Test
+  void aTwinDiffersBeforeTheFork() throws Exception {
+    a.stop(StopMode.FAST);
+    fetch(c, b);
+    fetch(b, c);
+    assertThat(leaveTimeline(b)).isEqualTo(leaveTimeline(c));
+    Position fork = leaveTimeline(c);
+    b.stop(StopMode.FAST);
+    Files.delete(b.dataDir.resolve("standby.signal"));
+    b.startByHand();
+    writeAndReturnAsReplica(b);
+    assertThat(b.look().position().orElseThrow())
+        .isGreaterThan(fork)
+        .isLessThan(new Position(3, 0));
+
+    assertThat(b.resource.fetch(from(c), fork, new TestTask())).isEqualTo(Divergence.DIVERGED);
+    assertThat(c.resource.fetch(from(b), fork, new TestTask())).isEqualTo(Divergence.DIVERGED);
+  }
+
+  @Test
   void aFetchFollowsNobodyAlsoAfterItsAgentHasDied() throws Exception {
     write(a, 1, b);
     Position upTo = b.look().position().orElseThrow();
@@ -163,6 +198,22 @@ class FetchTest {
     assertThatThrownBy(() -> fetch(c, b))
         .hasMessageContaining("nothing arrives; replay here is paused");
     assertThat(c.ask("SHOW primary_conninfo")).isEmpty();
+  }
+
+  /** Promotes the replica by hand, and returns where its former timeline ends. */
+  private static Position leaveTimeline(TestNode node) throws Exception {
+    node.promote();
+    writeAndReturnAsReplica(node);
+    List<HistoryEntry> history = node.look().history();
+    HistoryEntry fork = history.get(history.size() - 1);
+    return new Position(fork.epoch(), fork.offset());
+  }
+
+  private static void writeAndReturnAsReplica(TestNode node) throws Exception {
+    node.sql("INSERT INTO t SELECT generate_series(1, 100)");
+    node.stop(StopMode.FAST);
+    node.resource.start(
+        new StartRequest(Optional.empty(), Optional.empty(), node.cluster), new TestTask());
   }
 
   private static void write(TestNode primary, int row, TestNode replica) throws Exception {

@@ -37,7 +37,8 @@ public interface EpochResource extends SynchronousResource {
    * without any.
    *
    * @param request from whom
-   * @param upTo the position that the source has told; it may be behind this copy
+   * @param upTo the position that the source has told, or where one of the two copies has left a
+   *     timeline; it may be behind either copy
    * @param task where to report, and whether to go on
    * @return {@link Divergence#IN_LINE} if this copy now contains the source's history up to there;
    *     {@link Divergence#DIVERGED} if each has something that the other lacks, and this copy is as

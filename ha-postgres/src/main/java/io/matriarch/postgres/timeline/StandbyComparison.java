@@ -56,7 +56,13 @@ public final class StandbyComparison {
     LocalCopy copy =
         new LocalCopy(
             DivergenceCheck.Local.REPLICA, control, new Position(end.epoch(), common), true, false);
-    WalComparison.Result wal = new WalComparison(dataDir, copy, own, source).with(theirs);
+    // A source sends an earlier timeline only up to where it has left that.
+    Lineage present =
+        now.timeline() == upTo.epoch() ? theirs : Comparison.lineage(source, now.timeline());
+    if (!present.equals(theirs) && !(present.contains(theirs) && present.continues(upTo))) {
+      throw new SQLException("it has gone on to timeline " + now.timeline());
+    }
+    WalComparison.Result wal = new WalComparison(dataDir, copy, own, source).with(present);
     // The source has WAL up to there, so a local record beyond its end is another record.
     if (wal == WalComparison.Result.DIFFERENT || wal == WalComparison.Result.AHEAD) {
       return Outcome.DIVERGED;

@@ -254,6 +254,17 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
         .map(at -> new Position(at.start().epoch(), rank.offset()));
   }
 
+  /**
+   * Where this copy has left the last leader's timeline, if the other copy goes on under that
+   * number and has never noted the leader's opening.
+   */
+  Optional<Position> forkFromUnnoted(Copy other, Sync sync) {
+    return fork()
+        .filter(any -> forksBefore(other.position) && other.noted() < noted())
+        .filter(any -> sync.epoch().orElseThrow().open())
+        .filter(any -> sync.opening().equals(epochs.flatMap(Epochs::joined)));
+  }
+
   /** This copy has left that timeline before that LSN. */
   boolean forksBefore(Position end) {
     return fork().filter(at -> at.epoch() == end.epoch() && at.offset() < end.offset()).isPresent();

@@ -32,7 +32,7 @@ final class Evidence {
     String what;
     if (isEvidence(s, peer)) {
       what = " is ahead of me" + whyNotFetched(s, peer);
-    } else if (hasWhatILeft(s, peer)) {
+    } else if (mayHaveWhatILeft(s, peer) && !isOnTwinOfWhatILeft(s, peer)) {
       what = " has more of an earlier timeline";
     } else if (mayHaveTheTwin(s, peer)) {
       what = " has a timeline with the number of the one that I fetched" + whyNotFetched(s, peer);
@@ -90,14 +90,14 @@ final class Evidence {
         .isPresent();
   }
 
-  private static boolean hasDiverged(Situation s, PeerStatus peer) {
+  static boolean hasDiverged(Situation s, PeerStatus peer) {
     return Fetching.result(s, peer)
         .filter(last -> last.outcome() == Divergence.DIVERGED)
         .isPresent();
   }
 
   /** This copy may be an old one, and the member has WAL of the leaders that it has turned from. */
-  private static boolean hasWhatILeft(Situation s, PeerStatus peer) {
+  static boolean mayHaveWhatILeft(Situation s, PeerStatus peer) {
     return SyncMembers.heedsEverybody(s)
         && tellsItsCopy(peer)
         && peer.position()
@@ -105,6 +105,14 @@ final class Evidence {
             .filter(
                 end -> RequiredPosition.strayedBefore(s, end) || leftLastLeaderBefore(s, peer, end))
             .isPresent();
+  }
+
+  /** The member's WAL differs from the last leader's before this copy has left that. */
+  private static boolean isOnTwinOfWhatILeft(Situation s, PeerStatus peer) {
+    return ranked(s, peer)
+        .flatMap(copy -> s.copy().orElseThrow().forkFromUnnoted(copy, s.epoch().orElseThrow()))
+        .flatMap(fork -> Fetching.result(s, peer).filter(last -> last.differsBefore(fork)))
+        .isPresent();
   }
 
   /** No election explains this copy's fork, and the member has no rank that would show it ahead. */

@@ -4,6 +4,7 @@ import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.Fetched;
 import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.Position;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.Signal;
@@ -34,7 +35,7 @@ public final class Fetching {
         .filter(peer -> !peer.primary() && source(s, peer).isPresent())
         .flatMap(peer -> Copy.of(peer, own.position()).filter(c -> isDue(s, peer, c)).stream())
         .max(Comparator.comparing(Copy::rank).thenComparing(Copy::position))
-        .map(copy -> fetch(s, own, copy));
+        .map(copy -> fetch(s, copy));
   }
 
   /** Nobody leads, and nothing but its LSN keeps this replica from leading. */
@@ -53,16 +54,36 @@ public final class Fetching {
     Optional<Fetched> last = result(s, peer);
     boolean awaited = awaitsVote(s, copy) || Evidence.mayHaveTheTwin(s, peer);
     if (last.isEmpty()) {
-      return awaited || (Evidence.isAhead(s, peer) && isWanted(s, peer, copy));
+      return awaited
+          || (Evidence.isAhead(s, peer) && isWanted(s, peer, copy))
+          || forkToCompare(s, peer, copy).isPresent();
     }
     // A member that still receives may grow without end, so only a voter is fetched from twice.
     return switch (last.get().outcome()) {
       case IN_LINE -> awaited && !last.get().reached(copy.position());
       case UNKNOWN ->
-          (awaited || Evidence.isEvidence(s, peer) || !s.eligibility().yes())
+          (awaited || Evidence.objection(s, peer).isPresent() || !s.eligibility().yes())
               && s.reached(last.get().at().plus(AGAIN));
-      case DIVERGED -> false;
+      case DIVERGED ->
+          forkToCompare(s, peer, copy).filter(at -> !at.equals(last.get().upTo())).isPresent();
     };
+  }
+
+  /**
+   * Where one of the two copies has left the other one's timeline, if this copy has missed the note
+   * of an opening there, or the member has. Only the WAL up to the fork tells whether the copy
+   * without the note is on that leader's timeline, or on a twin.
+   */
+  private static Optional<Position> forkToCompare(Situation s, PeerStatus peer, Copy copy) {
+    Copy own = s.copy().orElseThrow();
+    if (Evidence.mayHaveWhatILeft(s, peer)) {
+      return s.epoch().flatMap(sync -> own.forkFromUnnoted(copy, sync));
+    }
+    return copy.fork()
+        .filter(fork -> fork.epoch() == own.position().epoch())
+        .filter(fork -> fork.offset() <= own.position().offset())
+        .filter(any -> Evidence.hasDiverged(s, peer) && toLearn(s, copy).isPresent())
+        .filter(any -> awaitsVote(s, copy) || Evidence.isEvidence(s, peer));
   }
 
   /** Without epochs only the store's history says that a newer timeline is the cluster's. */
@@ -92,21 +113,26 @@ public final class Fetching {
     return result(s, peer).filter(last -> last.outcome() == Divergence.IN_LINE).isPresent();
   }
 
-  private static TaskSpec.Fetch fetch(Situation s, Copy own, Copy copy) {
+  private static TaskSpec.Fetch fetch(Situation s, Copy copy) {
     PeerStatus peer = s.survey().answers().get(copy.name());
-    Epochs mine = own.epochs().orElseThrow();
-    long joined = mine.joined().map(Epochs.Opening::epoch).orElse(0L);
-    Optional<Epochs> learned =
-        copy.epochs()
-            .filter(any -> s.epoch().isPresent())
-            .flatMap(Epochs::joined)
-            .filter(opening -> opening.epoch() > joined && copy.rank().epoch() >= opening.epoch())
-            .map(opening -> new Epochs(mine.copy(), opening.epoch(), 0, Optional.of(opening)));
+    Optional<Position> fork = forkToCompare(s, peer, copy);
     return new TaskSpec.Fetch(
         new FollowRequest(source(s, peer).orElseThrow(), s.state().config().text()),
-        copy.position(),
-        learned,
+        fork.orElse(copy.position()),
+        fork.isEmpty(),
+        toLearn(s, copy),
         awaitsVote(s, copy) || Evidence.isEvidence(s, peer) || !s.eligibility().yes());
+  }
+
+  /** The note of a newer opening that the member's copy contains. */
+  private static Optional<Epochs> toLearn(Situation s, Copy copy) {
+    Epochs mine = s.toldEpochs();
+    long joined = mine.joined().map(Epochs.Opening::epoch).orElse(0L);
+    return copy.epochs()
+        .filter(any -> s.epoch().isPresent())
+        .flatMap(Epochs::joined)
+        .filter(opening -> opening.epoch() > joined && copy.rank().epoch() >= opening.epoch())
+        .map(opening -> new Epochs(mine.copy(), opening.epoch(), 0, Optional.of(opening)));
   }
 
   private static Optional<ReplicationSource> source(Situation s, PeerStatus peer) {

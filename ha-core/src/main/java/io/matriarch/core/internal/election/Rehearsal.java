@@ -216,7 +216,9 @@ public final class Rehearsal {
       peer.position()
           .filter(any -> epochs.isPresent())
           .ifPresent(
-              end -> fetched.put(peer.name(), new Fetched(end, fetching(self, peer, end), now)));
+              end ->
+                  fetched.put(
+                      peer.name(), new Fetched(end, fetching(self, peer, end), false, now)));
     }
     boolean intact = !self.signals().has(Signal.RESTARTED);
     Continuity continuity =

@@ -138,13 +138,15 @@ final class TaskFold {
   private static void ordered(Draft draft, TaskSlot.Running task, Outcome outcome) {
     boolean done = outcome instanceof Outcome.Done;
     if (task.spec() instanceof TaskSpec.Fetch fetch) {
+      boolean differs = outcome instanceof Outcome.Refused;
       Divergence result =
-          done
+          done && fetch.whole()
               ? Divergence.IN_LINE
-              : outcome instanceof Outcome.Refused ? Divergence.DIVERGED : Divergence.UNKNOWN;
+              : done || differs ? Divergence.DIVERGED : Divergence.UNKNOWN;
       draft.sync =
           draft.sync.fetched(
-              fetch.request().source().name(), new Fetched(fetch.upTo(), result, draft.now));
+              fetch.request().source().name(),
+              new Fetched(fetch.upTo(), result, differs, draft.now));
       // The copy may have left the history on which it was compared.
       draft.resource = draft.resource.judged(Optional.empty());
     } else if (outcome instanceof Outcome.Refused) {

@@ -114,10 +114,12 @@ public sealed interface TaskSpec {
   /**
    * Gets another replica's history before an election.
    *
+   * @param whole the replica's WAL ends there; otherwise the two copies part there at the latest
    * @param learned what the copy is to remember once it has that
    * @param needed this node cannot take over without it
    */
-  record Fetch(FollowRequest request, Position upTo, Optional<Epochs> learned, boolean needed)
+  record Fetch(
+      FollowRequest request, Position upTo, boolean whole, Optional<Epochs> learned, boolean needed)
       implements TaskSpec {
     @Override
     public String label() {

@@ -537,7 +537,7 @@ final class EpochModel {
             ? position(own).compareTo(position(theirs)) >= 0
             : own.startsWith(theirs);
     Divergence outcome = inLine ? Divergence.IN_LINE : Divergence.DIVERGED;
-    return Optional.of(new Fetched(position(theirs), outcome, MonoTime.MIN))
+    return Optional.of(new Fetched(position(theirs), outcome, false, MonoTime.MIN))
         .filter(any -> inLine || !theirs.startsWith(own));
   }
 
