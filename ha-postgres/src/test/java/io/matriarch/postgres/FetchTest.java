@@ -131,6 +131,26 @@ class FetchTest {
   }
 
   @Test
+  void recycledWalBeforeAForkProvesNothing() throws Exception {
+    write(a, 1, b);
+    fetch(c, b);
+    write(a, 2, b);
+    b.resource.stopFollowing(b.cluster, new TestTask());
+    Position fork = leaveTimeline(c);
+    c.promote();
+    c.sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots");
+    for (int segment = 0; segment < 11; segment++) {
+      c.sql("INSERT INTO t VALUES (3)");
+      c.sql("SELECT pg_switch_wal()");
+    }
+    c.sql("CHECKPOINT");
+    writeAndReturnAsReplica(c);
+
+    assertThatThrownBy(() -> b.resource.fetch(from(c), fork, new TestTask()))
+        .hasMessageEndingWith("is recycled");
+  }
+
+  @Test
   void aTwinDiffersBeforeTheFork() throws Exception {
     a.stop(StopMode.FAST);
     fetch(c, b);

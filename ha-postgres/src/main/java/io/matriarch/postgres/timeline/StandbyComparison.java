@@ -68,6 +68,10 @@ public final class StandbyComparison {
       return Outcome.DIVERGED;
     }
     if (common == upTo.offset()) {
+      // A comparison up to the source's fork is there to tell twins apart, which numbers cannot.
+      if (wal == WalComparison.Result.UNKNOWN && !present.equals(theirs)) {
+        throw new SQLException("the WAL before its fork at " + new Lsn(common) + " is recycled");
+      }
       return Outcome.CONTAINS;
     }
     if (common < end.offset()) {

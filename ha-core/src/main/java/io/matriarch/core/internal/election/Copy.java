@@ -1,6 +1,7 @@
 package io.matriarch.core.internal.election;
 
 import io.matriarch.core.config.Json;
+import io.matriarch.core.internal.state.Fetched;
 import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.Epochs.Opening;
 import io.matriarch.core.model.NodeName;
@@ -263,6 +264,14 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
         .filter(any -> forksBefore(other.position) && other.noted() < noted())
         .filter(any -> sync.epoch().orElseThrow().open())
         .filter(any -> sync.opening().equals(epochs.flatMap(Epochs::joined)));
+  }
+
+  /** The comparison has shown that this copy has all that the other has of the last leader. */
+  boolean agreesUpToForkOf(Copy other, Sync sync, Optional<Fetched> result) {
+    return other
+        .forkFromUnnoted(this, sync)
+        .flatMap(fork -> result.filter(it -> it.agreesUpTo(fork)))
+        .isPresent();
   }
 
   /** This copy has left that timeline before that LSN. */

@@ -61,7 +61,7 @@ final class Evidence {
             || isOnUnconfirmedTwin(s, peer))) {
       return false;
     }
-    if (!elsewhere && lacksOnlyItsNote(s, peer)) {
+    if (elsewhere ? agreesUpToItsFork(s, peer) : lacksOnlyItsNote(s, peer)) {
       return false;
     }
     return SyncMembers.heedsEverybody(s)
@@ -105,6 +105,14 @@ final class Evidence {
             .filter(
                 end -> RequiredPosition.strayedBefore(s, end) || leftLastLeaderBefore(s, peer, end))
             .isPresent();
+  }
+
+  private static boolean agreesUpToItsFork(Situation s, PeerStatus peer) {
+    Copy own = s.copy().orElseThrow();
+    return ranked(s, peer)
+        .filter(
+            copy -> own.agreesUpToForkOf(copy, s.epoch().orElseThrow(), Fetching.result(s, peer)))
+        .isPresent();
   }
 
   /** The member's WAL differs from the last leader's before this copy has left that. */

@@ -35,7 +35,7 @@ public final class Fetching {
         .filter(peer -> !peer.primary() && source(s, peer).isPresent())
         .flatMap(peer -> Copy.of(peer, own.position()).filter(c -> isDue(s, peer, c)).stream())
         .max(Comparator.comparing(Copy::rank).thenComparing(Copy::position))
-        .map(copy -> fetch(s, copy));
+        .map(copy -> fetch(s, own, copy));
   }
 
   /** Nobody leads, and nothing but its LSN keeps this replica from leading. */
@@ -61,28 +61,30 @@ public final class Fetching {
     // A member that still receives may grow without end, so only a voter is fetched from twice.
     return switch (last.get().outcome()) {
       case IN_LINE -> awaited && !last.get().reached(copy.position());
-      case UNKNOWN ->
-          (awaited || Evidence.objection(s, peer).isPresent() || !s.eligibility().yes())
-              && s.reached(last.get().at().plus(AGAIN));
+      case UNKNOWN -> (awaited || isNeeded(s, peer)) && s.reached(last.get().at().plus(AGAIN));
       case DIVERGED ->
           forkToCompare(s, peer, copy).filter(at -> !at.equals(last.get().upTo())).isPresent();
     };
   }
 
+  private static boolean isNeeded(Situation s, PeerStatus peer) {
+    return Evidence.isEvidence(s, peer)
+        || Evidence.mayHaveWhatILeft(s, peer)
+        || !s.eligibility().yes();
+  }
+
   /**
-   * Where one of the two copies has left the other one's timeline, if this copy has missed the note
-   * of an opening there, or the member has. Only the WAL up to the fork tells whether the copy
-   * without the note is on that leader's timeline, or on a twin.
+   * Where one copy has left the last leader's timeline, if the other goes on under that number
+   * without a note of that leader. Only the WAL up to there tells whether the other is on a twin.
    */
   private static Optional<Position> forkToCompare(Situation s, PeerStatus peer, Copy copy) {
     Copy own = s.copy().orElseThrow();
     if (Evidence.mayHaveWhatILeft(s, peer)) {
       return s.epoch().flatMap(sync -> own.forkFromUnnoted(copy, sync));
     }
-    return copy.fork()
-        .filter(fork -> fork.epoch() == own.position().epoch())
-        .filter(fork -> fork.offset() <= own.position().offset())
-        .filter(any -> Evidence.hasDiverged(s, peer) && toLearn(s, copy).isPresent())
+    return s.epoch()
+        .flatMap(sync -> copy.forkFromUnnoted(own, sync))
+        .filter(any -> Evidence.hasDiverged(s, peer))
         .filter(any -> awaitsVote(s, copy) || Evidence.isEvidence(s, peer));
   }
 
@@ -113,26 +115,24 @@ public final class Fetching {
     return result(s, peer).filter(last -> last.outcome() == Divergence.IN_LINE).isPresent();
   }
 
-  private static TaskSpec.Fetch fetch(Situation s, Copy copy) {
+  private static TaskSpec.Fetch fetch(Situation s, Copy own, Copy copy) {
     PeerStatus peer = s.survey().answers().get(copy.name());
+    Epochs mine = own.epochs().orElseThrow();
+    long joined = mine.joined().map(Epochs.Opening::epoch).orElse(0L);
+    Optional<Epochs> learned =
+        copy.epochs()
+            .filter(any -> s.epoch().isPresent())
+            .flatMap(Epochs::joined)
+            .filter(opening -> opening.epoch() > joined && copy.rank().epoch() >= opening.epoch())
+            .map(opening -> new Epochs(mine.copy(), opening.epoch(), 0, Optional.of(opening)));
+    // A part of the member's WAL earns no note: that would rank all of this copy's WAL, for good.
     Optional<Position> fork = forkToCompare(s, peer, copy);
     return new TaskSpec.Fetch(
         new FollowRequest(source(s, peer).orElseThrow(), s.state().config().text()),
         fork.orElse(copy.position()),
         fork.isEmpty(),
-        toLearn(s, copy),
-        awaitsVote(s, copy) || Evidence.isEvidence(s, peer) || !s.eligibility().yes());
-  }
-
-  /** The note of a newer opening that the member's copy contains. */
-  private static Optional<Epochs> toLearn(Situation s, Copy copy) {
-    Epochs mine = s.toldEpochs();
-    long joined = mine.joined().map(Epochs.Opening::epoch).orElse(0L);
-    return copy.epochs()
-        .filter(any -> s.epoch().isPresent())
-        .flatMap(Epochs::joined)
-        .filter(opening -> opening.epoch() > joined && copy.rank().epoch() >= opening.epoch())
-        .map(opening -> new Epochs(mine.copy(), opening.epoch(), 0, Optional.of(opening)));
+        learned.filter(any -> fork.isEmpty()),
+        awaitsVote(s, copy) || isNeeded(s, peer));
   }
 
   private static Optional<ReplicationSource> source(Situation s, PeerStatus peer) {

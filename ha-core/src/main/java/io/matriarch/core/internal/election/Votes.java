@@ -67,6 +67,7 @@ public record Votes(long missing, List<String> awaited) {
     boolean elsewhere = result.filter(it -> it.outcome() == Divergence.DIVERGED).isPresent();
     return own.covers(voter, sync)
         || result.filter(it -> it.reached(voter.position())).isPresent()
+        || own.agreesUpToForkOf(voter, sync, result)
         || (elsewhere && voter.hasMissedForkOf(own, sync))
         || (elsewhere && own.isCurrent(sync) && !voter.outranks(own, sync));
   }

@@ -19,6 +19,11 @@ public record Fetched(Position upTo, Divergence outcome, boolean differs, MonoTi
     return outcome == Divergence.IN_LINE && position.compareTo(upTo) <= 0;
   }
 
+  /** The member's WAL was compared up to this fork, and is the own. */
+  public boolean agreesUpTo(Position fork) {
+    return outcome == Divergence.DIVERGED && !differs && upTo.equals(fork);
+  }
+
   /** The member's WAL was compared up to this fork, and is not the own. */
   public boolean differsBefore(Position fork) {
     return differs && upTo.equals(fork);

@@ -3,6 +3,7 @@ package io.matriarch.testkit.sim.check;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.event.ResourceEvent;
 import io.matriarch.core.internal.machine.Step;
+import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.world.World;
@@ -37,6 +38,10 @@ public final class SingleWriterChecker implements Checker {
   private final Map<Integer, Excuse> unknowing = new TreeMap<>();
   private final Set<Integer> paused = new TreeSet<>();
   private final Set<Integer> overlooked = new TreeSet<>();
+
+  /** By node, the server whose leash ended in pause, until another agent holds a lease for it. */
+  private final Map<Integer, Long> leftInPause = new TreeMap<>();
+
   private long overlapSince = -1;
   private Duration longest = Duration.ZERO;
 
@@ -82,7 +87,10 @@ public final class SingleWriterChecker implements Checker {
     } else if (paused.remove(node.index())) {
       excuse(node, Exemption.ADOPTION, AFTER_SLEEP);
     }
-    if (!guarded && event instanceof ResourceEvent.Reported look) {
+    if (step.next().lease() instanceof LeaseState.Held) {
+      leftInPause.remove(node.index());
+    }
+    if (hasNoLeash(node) && event instanceof ResourceEvent.Reported look) {
       if (PermitChecker.overlooks(look, node)) {
         overlooked.add(node.index());
       } else if (overlooked.remove(node.index()) && !paused.contains(node.index())) {
@@ -91,9 +99,17 @@ public final class SingleWriterChecker implements Checker {
     }
   }
 
+  private boolean hasNoLeash(SimNode node) {
+    return !guarded
+        || overlooked.contains(node.index())
+        || leftInPause.getOrDefault(node.index(), -1L) == node.server().instance();
+  }
+
   @Override
   public void asleep(SimNode node) {
-
+    if (paused.contains(node.index()) && node.agent().isEmpty()) {
+      leftInPause.put(node.index(), node.server().instance());
+    }
     if (!guarded) {
       unfenced.put(node.index(), new Excuse(Exemption.NO_LEASH, NEVER));
     }

@@ -332,12 +332,12 @@ public final class SyncChecker implements Checker {
 
   /**
    * A restore has taken the confirmed WAL, and this log has a stranger's in its place, under the
-   * same timeline number. It lacks that WAL even if the promise has ended with the mode since.
+   * same timeline number or a later one. Nobody can tell whether that WAL held a promised commit.
    */
   boolean hasStrangersInstead(Wal wal, Position confirmed) {
     Branch branch = wal.upTo(confirmed.offset()).branch();
     return restoredAfter(confirmed)
-        && branch.timeline() == confirmed.epoch()
+        && branch.timeline() >= confirmed.epoch()
         && !led.contains(branch);
   }
 
