@@ -62,6 +62,12 @@ public final class Layout {
     return this;
   }
 
+  public Layout listing(SyncCodec.Sync document) {
+    config.put("synchronous_mode", "on");
+    sync = Optional.of(SyncCodec.encode(document));
+    return this;
+  }
+
   public Layout voting(List<NodeName> voters) {
     config.put("fast_failover", true);
     peerLease =

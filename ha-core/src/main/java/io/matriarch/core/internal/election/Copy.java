@@ -151,6 +151,13 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
         : position.compareTo(other.position) > 0;
   }
 
+  /** Both contain the same opening, and by the numbers this one has all of the other and more. */
+  boolean extendsByLsn(Copy other) {
+    return !other.hasTail()
+        && rank.epoch() == other.rank.epoch()
+        && rank.offset() > other.rank.offset();
+  }
+
   /** The other copy may continue this one, with commits that were acknowledged. */
   boolean isBehind(Copy other, Sync sync) {
     boolean further = other.position.compareTo(position) > 0;

@@ -106,6 +106,21 @@ public final class Fetching {
             .isPresent();
   }
 
+  /**
+   * This copy has been out of sight, and outranks the member only by its LSN. A server that was
+   * started by hand as a primary writes on under the same timeline, so the WAL is compared first.
+   * If the member cannot be asked for it, the numbers count.
+   */
+  static boolean doubtsLeadOver(Situation s, PeerStatus peer) {
+    return SyncMembers.heedsEverybody(s)
+        && Candidacy.ranked(s, peer)
+            .filter(copy -> s.copy().orElseThrow().extendsByLsn(copy))
+            .isPresent()
+        && result(s, peer)
+            .map(last -> last.outcome() == Divergence.DIVERGED)
+            .orElseGet(() -> isPossible(s) && source(s, peer).isPresent());
+  }
+
   static Optional<Fetched> result(Situation s, PeerStatus peer) {
     return Optional.ofNullable(s.state().sync().fetched().get(peer.name()));
   }
@@ -125,13 +140,15 @@ public final class Fetching {
             .flatMap(Epochs::joined)
             .filter(opening -> opening.epoch() > joined && copy.rank().epoch() >= opening.epoch())
             .map(opening -> new Epochs(mine.copy(), opening.epoch(), 0, Optional.of(opening)));
-    // A part of the member's WAL earns no note: that would rank all of this copy's WAL, for good.
     Optional<Position> fork = forkToCompare(s, peer, copy);
+    Position upTo = fork.orElse(copy.position());
+    // A note ranks all WAL of its timeline for good, so the comparison must reach this copy's end.
+    boolean comparesAll = fork.isEmpty() && upTo.compareTo(own.position()) >= 0;
     return new TaskSpec.Fetch(
         new FollowRequest(source(s, peer).orElseThrow(), s.state().config().text()),
-        fork.orElse(copy.position()),
+        upTo,
         fork.isEmpty(),
-        learned.filter(any -> fork.isEmpty()),
+        learned.filter(any -> comparesAll),
         awaitsVote(s, copy) || isNeeded(s, peer));
   }
 

@@ -291,7 +291,10 @@ public final class SyncMembers {
                 Votes.count(
                     sync,
                     own,
-                    answers.stream().filter(peer -> tellsEpochs(s, sync, peer)).toList(),
+                    answers.stream()
+                        .filter(
+                            peer -> tellsEpochs(s, sync, peer) && !Fetching.doubtsLeadOver(s, peer))
+                        .toList(),
                     s.state().sync().fetched()));
   }
 
