@@ -149,7 +149,8 @@ public final class Fetching {
         upTo,
         fork.isEmpty(),
         learned.filter(any -> comparesAll),
-        awaitsVote(s, copy) || isNeeded(s, peer));
+        // A restarted voter sends only what it has replayed, and may need hours for that.
+        !doubtsLeadOver(s, peer) && (awaitsVote(s, copy) || isNeeded(s, peer)));
   }
 
   private static Optional<ReplicationSource> source(Situation s, PeerStatus peer) {

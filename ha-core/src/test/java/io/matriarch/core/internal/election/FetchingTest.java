@@ -76,6 +76,7 @@ class FetchingTest {
 
     assertThat(unasked.candidacy().yes()).isFalse();
     assertThat(Fetching.next(unasked).orElseThrow().upTo()).isEqualTo(shorter);
+    assertThat(Fetching.next(unasked).orElseThrow().needed()).as("waits without limit").isFalse();
     for (Divergence outcome : Divergence.values()) {
       boolean differs = outcome == Divergence.DIVERGED;
       Map<NodeName, Fetched> fetched = Map.of(B, new Fetched(shorter, outcome, differs, NOW));
