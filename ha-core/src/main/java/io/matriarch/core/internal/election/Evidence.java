@@ -7,6 +7,7 @@ import static io.matriarch.core.internal.election.Candidacy.ranked;
 import static io.matriarch.core.internal.election.Candidacy.tellsItsCopy;
 import static io.matriarch.core.internal.election.Candidacy.theirs;
 
+import io.matriarch.core.internal.state.Fetched;
 import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.Epochs.Opening;
 import io.matriarch.core.model.Position;
@@ -108,10 +109,10 @@ final class Evidence {
   }
 
   private static boolean agreesUpToItsFork(Situation s, PeerStatus peer) {
-    Copy own = s.copy().orElseThrow();
+    Optional<Fetched> result = Fetching.result(s, peer);
     return ranked(s, peer)
         .filter(
-            copy -> own.agreesUpToForkOf(copy, s.epoch().orElseThrow(), Fetching.result(s, peer)))
+            copy -> s.copy().orElseThrow().agreesUpToForkOf(copy, s.epoch().orElseThrow(), result))
         .isPresent();
   }
 
