@@ -117,7 +117,7 @@ class FetchTest {
   }
 
   @Test
-  void historiesAreInLineUpToWhereOneLeavesTheOther() throws Exception {
+  void historiesAreInLineUpToAForkUntilThatWalIsRecycled() throws Exception {
     write(a, 1, b);
     fetch(c, b);
     write(a, 2, b);
@@ -128,15 +128,7 @@ class FetchTest {
     assertThat(b.resource.fetch(from(c), fork, new TestTask())).isEqualTo(Divergence.IN_LINE);
     assertThat(c.resource.fetch(from(b), fork, new TestTask())).isEqualTo(Divergence.IN_LINE);
     assertThat(b.dataDir.resolve("pg_wal/00000002.history")).doesNotExist();
-  }
 
-  @Test
-  void recycledWalBeforeAForkProvesNothing() throws Exception {
-    write(a, 1, b);
-    fetch(c, b);
-    write(a, 2, b);
-    b.resource.stopFollowing(b.cluster, new TestTask());
-    Position fork = leaveTimeline(c);
     c.promote();
     c.sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots");
     for (int segment = 0; segment < 11; segment++) {
