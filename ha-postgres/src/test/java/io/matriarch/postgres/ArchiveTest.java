@@ -161,6 +161,28 @@ class ArchiveTest {
   }
 
   @Test
+  void aFormerPrimaryStartsAloneThoughItsSuccessorForkedAtItsShutdownCheckpoint() throws Exception {
+    TestNode b = replicaOf(a, "b");
+    b.stop(StopMode.FAST);
+    a.sql("INSERT INTO t VALUES (1)");
+    a.stop(StopMode.FAST);
+    startAlone(b);
+    until(() -> "1".equals(b.ask(ROWS)));
+    b.promote();
+    b.retainFor("a");
+    archived(b);
+
+    startAlone(a);
+
+    assertThat(a.ask(ROWS)).isEqualTo("1");
+    a.stop(StopMode.FAST);
+    until(() -> !b.look().checkpointPending());
+    a.resource.realign(new FollowRequest(b.asSource(), a.cluster), new TestTask());
+    a.startFollowing(b);
+    until(() -> "2".equals(a.ask(ROWS)));
+  }
+
+  @Test
   void aGapBeyondTheForkIsNone() throws Exception {
     TestNode b = replicaOf(a, "b");
     hearsOfGap(b, 1L << 30, 2L << 30);

@@ -100,9 +100,14 @@ public final class LocalPosition {
     return ofFiles(control, BYTES_PER_LOOK_AT_FILES);
   }
 
-  /** Likewise, however much WAL there is to read. */
+  /**
+   * What a timeline must continue for a stopped server to start on it, however much WAL there is to
+   * read. That includes a primary's shutdown checkpoint, which a successor can do without.
+   */
   Optional<Position> ofStopped(ControlFile control) {
-    return ofFiles(control, Long.MAX_VALUE / 2);
+    return control.isShutDownAsPrimary()
+        ? Optional.of(new Position(control.checkpointTimeline(), control.checkpoint().bytes() + 1))
+        : ofFiles(control, Long.MAX_VALUE / 2);
   }
 
   private Optional<Position> ofFiles(ControlFile control, long mostBytes) {
