@@ -36,6 +36,10 @@ final class Blame {
       List<Map<String, Object>> history) {
     Map<String, ParameterChange> pending = cluster.leader().map(Server::pending).orElse(Map.of());
     boolean stands = cluster.server(attempt.member()).flatMap(Server::failedStart).isPresent();
+    if (stands && failure.changed().isEmpty()) {
+      // The member reports a failed start that its last good values have not cured.
+      return Map.of();
+    }
     Map<String, Object> patch = new TreeMap<>();
     for (String name : suspects(attempt, failure)) {
       Object stored = value(config, name);

@@ -85,6 +85,14 @@ class BlameTest {
     assertThat(patch(ssl, "{\"ssl\":\"on\"}", "{}")).isEqualTo("{\"ssl\":null}");
   }
 
+  @Test
+  void nothingIsTakenBackIfTheLastGoodValuesDoNotStartEither() {
+    Step.TakeBack panic = failure("PANIC: could not locate a valid checkpoint record");
+    model.node("n2").tags.put("failed_start", panic.reason());
+
+    assertThat(patch(panic, TRIED, "{}")).isEqualTo("{}");
+  }
+
   private static Step.TakeBack failure(String line, String... changed) {
     return new Step.TakeBack(
         NodeName.of("n2"), "any words on " + List.of(changed) + ": " + line, List.of(changed));
