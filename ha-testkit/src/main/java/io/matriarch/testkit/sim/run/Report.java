@@ -62,8 +62,8 @@ public record Report(ClusterTotals clusters, ElectionTotals elections, Duration 
             "simulator: %d seeds, %.1f simulated cluster-hours, %d faults",
             clusters.runs(), hours, clusters.faults())
         + line(
-            "  %.1f cluster-hours per second on %d threads, beside the elections;"
-                + " %.1f for each second that a processor worked on clusters; %d events",
+            "  speed: %.2f simulated hours a second on %d threads, and %.2f for each second of"
+                + " processor time; %d events",
             hours / Math.max(0.001, took.toMillis() / 1000.0),
             threads,
             clusters.speed(),
@@ -74,8 +74,7 @@ public record Report(ClusterTotals clusters, ElectionTotals elections, Duration 
             fired.size() + silent.size(),
             silent.isEmpty() ? "none" : String.join(" ", silent))
         + line(
-            "  seen together of all pairs of these rows and a kind of fault: %s in clusters,"
-                + " %s in elections",
+            "  pairs of such a row and a kind of fault that met: %s in clusters, %s in elections",
             share(clusters.pairs()), share(elections.pairs()))
         + line(
             "  longest overlap of two primaries under an exemption: %.1f s",
@@ -85,8 +84,8 @@ public record Report(ClusterTotals clusters, ElectionTotals elections, Duration 
                 + " %d timeline numbers used twice, which S5 allows",
             clusters.acknowledged(), clusters.lost(), clusters.twinTimelines())
         + line(
-            "  %d elections without data in %.1f hours of %d participants; %.1f hours for each"
-                + " second of a processor; %d events",
+            "  the runs without data: %d elections, %.1f simulated hours, %d participants; %.2f"
+                + " hours for each second of processor time; %d events",
             elections.elections(),
             elections.hours(),
             elections.participants(),
