@@ -94,6 +94,8 @@ public final class SyncCodec {
    * @param elected the rank with which the leader has won its election; empty once it has opened
    * @param forced timeline and LSN of the leader when an operator named it; empty once it has
    *     opened
+   * @param led timeline and LSN of the leader when it won, if it had led on that timeline before
+   *     without opening; empty once it has opened
    */
   public record Epoch(
       long number,
@@ -101,7 +103,8 @@ public final class SyncCodec {
       boolean open,
       SortedMap<String, String> copies,
       Optional<Position> elected,
-      Optional<Position> forced) {
+      Optional<Position> forced,
+      Optional<Position> led) {
     /**
      * An epoch that tells of no election.
      *
@@ -112,7 +115,7 @@ public final class SyncCodec {
      */
     public Epoch(
         long number, Optional<Opening> opening, boolean open, SortedMap<String, String> copies) {
-      this(number, opening, open, copies, Optional.empty(), Optional.empty());
+      this(number, opening, open, copies, Optional.empty(), Optional.empty(), Optional.empty());
     }
 
     /** Keeps a copy that does not tell the names' case apart. */
@@ -160,6 +163,7 @@ public final class SyncCodec {
     fields.put("open", epoch.open());
     epoch.elected().ifPresent(rank -> fields.put("elected", List.of(rank.epoch(), rank.offset())));
     epoch.forced().ifPresent(end -> fields.put("forced", List.of(end.epoch(), end.offset())));
+    epoch.led().ifPresent(end -> fields.put("led", List.of(end.epoch(), end.offset())));
     epoch.opening().ifPresent(opening -> fields.put("opening", EpochsCodec.encode(opening)));
     return fields;
   }
@@ -201,7 +205,8 @@ public final class SyncCodec {
             Boolean.TRUE.equals(fields.get("open")),
             copies,
             EpochsCodec.rank(fields.get("elected")),
-            EpochsCodec.rank(fields.get("forced")));
+            EpochsCodec.rank(fields.get("forced")),
+            EpochsCodec.rank(fields.get("led")));
     boolean belongs =
         leader.equals(fields.get("leader"))
             && copies.size() == standbys.size() + 1

@@ -175,6 +175,7 @@ final class Evidence {
         && peer.position().filter(end -> RequiredPosition.rulesOut(s, end)).isEmpty()
         && !RequiredPosition.rulesOutFork(s, peer)
         && (!SyncMembers.wasLastPrimary(s) || hasFetchedItsTimeline(s))
+        && !SyncMembers.ledUnopenedTimeline(s)
         && ranked(s, peer)
             .filter(copy -> s.copy().orElseThrow().mayBeTwinOf(copy, s.epoch().orElseThrow()))
             .isPresent()

@@ -226,6 +226,7 @@ public final class Rehearsal {
             intact,
             intact,
             writtenTimeline(self),
+            0,
             false,
             view.sync(),
             Optional.empty(),

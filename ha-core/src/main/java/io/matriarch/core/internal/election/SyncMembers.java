@@ -343,6 +343,24 @@ public final class SyncMembers {
         && s.position().filter(own -> own.epoch() == written).isPresent();
   }
 
+  /**
+   * This copy has led on its present timeline and confirmed nothing since, as this agent saw or an
+   * earlier one wrote down. Nobody has opened on a twin, so each commit there would have waited for
+   * this listed copy.
+   */
+  public static boolean ledUnopenedTimeline(Situation s) {
+    Sync sync = s.epoch().filter(it -> !it.epoch().orElseThrow().open()).orElse(null);
+    Position own = s.position().orElse(null);
+    if (sync == null || own == null || !isListed(s, s.self())) {
+      return false;
+    }
+    boolean written =
+        RequiredPosition.wasElectedSince(s, sync)
+            && sync.epoch().orElseThrow().led().equals(s.position());
+    return (written || continuity(s).ledTimeline() == own.epoch())
+        && sync.opening().filter(last -> last.start().epoch() < own.epoch()).isPresent();
+  }
+
   /** There has been a document, and nothing shows that this copy has led or followed under any. */
   private static boolean missedEveryEpoch(Situation s) {
     return s.state().sync().seenEpoch() > 0 && s.epochs().joined().isEmpty();

@@ -49,6 +49,7 @@ public final class Witness {
         (wentBackAt.isEmpty() || s.epoch().isPresent()) && SyncMembers.replaced(s)
             ? (s.epoch().isPresent() && !hasMovedOn(s) ? Continuity.REPLACED : 0)
             : writtenTimeline(s, before.writtenTimeline()),
+        ledTimeline(s, before.ledTimeline()),
         s.view().isPresent()
             && (s.state().config().synchronous().mode() == Mode.OFF || before.asynchronous())
             && s.state().store().documents().sync().isEmpty(),
@@ -133,6 +134,26 @@ public final class Witness {
         .flatMap(ResourceReport::position)
         .map(Position::epoch)
         .orElse(before);
+  }
+
+  private static long ledTimeline(Situation s, long before) {
+    long timeline = s.position().map(Position::epoch).orElse(before);
+    if (s.running(Role.PRIMARY) && s.lease().isPresent()) {
+      return timeline;
+    }
+    boolean replaced =
+        s.state()
+            .tasks()
+            .running()
+            .map(TaskSlot.Running::spec)
+            .filter(
+                task ->
+                    task instanceof TaskSpec.Rewind
+                        || task instanceof TaskSpec.Reinitialize
+                        || task instanceof TaskSpec.Restore)
+            .isPresent();
+    boolean streams = s.report().filter(ResourceReport::streaming).isPresent();
+    return timeline == before && !replaced && !streams ? before : 0;
   }
 
   /** Another member may have led since: it holds the lock, or an answer tells of its opening. */

@@ -4,6 +4,7 @@ import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.election.Copy;
 import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.state.SyncState;
 import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.Epochs.Opening;
@@ -88,7 +89,8 @@ public final class EpochPlanner {
                 open,
                 copies,
                 open ? Optional.empty() : elected(s, before),
-                open ? Optional.empty() : forced(s, before))));
+                open ? Optional.empty() : forced(s, before),
+                open ? Optional.empty() : led(s, before))));
   }
 
   /**
@@ -110,6 +112,16 @@ public final class EpochPlanner {
         .or(() -> named);
   }
 
+  /** The winner may fall before it is promoted, and its next agent has not seen it lead. */
+  private static Optional<Position> led(Situation s, Optional<Sync> before) {
+    return unopened(s, before)
+        .flatMap(Epoch::led)
+        .or(
+            () ->
+                s.position()
+                    .filter(any -> s.running(Role.REPLICA) && SyncMembers.ledUnopenedTimeline(s)));
+  }
+
   private static Optional<Epoch> unopened(Situation s, Optional<Sync> before) {
     return before
         .filter(sync -> sync.leader().equalsIgnoreCase(s.self().value()))
@@ -128,7 +140,13 @@ public final class EpochPlanner {
 
   private static Epoch numbered(Epoch epoch, long number) {
     return new Epoch(
-        number, epoch.opening(), epoch.open(), epoch.copies(), epoch.elected(), epoch.forced());
+        number,
+        epoch.opening(),
+        epoch.open(),
+        epoch.copies(),
+        epoch.elected(),
+        epoch.forced(),
+        epoch.led());
   }
 
   /** A promotion opens at its fork. A primary that was not promoted opens where it is now. */

@@ -36,7 +36,8 @@ class SyncCodecEpochTest {
             false,
             OPEN.epoch().orElseThrow().copies(),
             Optional.of(new Position(5, 5_000_000_120L)),
-            Optional.of(new Position(3, 5_000_000_200L)));
+            Optional.of(new Position(3, 5_000_000_200L)),
+            Optional.of(new Position(3, 5_000_000_300L)));
     Sync sync = new Sync("a", List.of("b", "c"), 1, Optional.of(epoch));
     assertThat(SyncCodec.decode(SyncCodec.encode(sync))).contains(sync);
   }

@@ -128,6 +128,7 @@ final class LagBugs {
               seen.intact(),
               seen.keptRunning(),
               seen.writtenTimeline(),
+              seen.ledTimeline(),
               true,
               seen.document(),
               seen.wentBackAt(),

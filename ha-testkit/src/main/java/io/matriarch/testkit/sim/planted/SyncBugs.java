@@ -181,7 +181,14 @@ final class SyncBugs {
             .epoch()
             .map(
                 e ->
-                    new Epoch(e.number(), e.opening(), e.open(), copies, e.elected(), e.forced())));
+                    new Epoch(
+                        e.number(),
+                        e.opening(),
+                        e.open(),
+                        copies,
+                        e.elected(),
+                        e.forced(),
+                        e.led())));
   }
 
   private static String unnumbered(Sync sync) {
