@@ -33,6 +33,7 @@ class UnopenedTimelineTest {
   private Optional<Position> written = Optional.empty();
   private long ledTimeline = 2;
   private Position position = END;
+  private boolean streaming;
 
   @Test
   void onlyAListedCopyHasHeldUpTheCommitsOfATwin() {
@@ -66,6 +67,12 @@ class UnopenedTimelineTest {
     assertThat(Witness.next(situation()).ledTimeline()).isZero();
   }
 
+  @Test
+  void theAgentForgetsWhenItsCopyMayConfirmCommits() {
+    streaming = true;
+    assertThat(Witness.next(situation()).ledTimeline()).isZero();
+  }
+
   private boolean hasLed() {
     return SyncMembers.ledUnopenedTimeline(situation());
   }
@@ -88,6 +95,7 @@ class UnopenedTimelineTest {
         ResourceReport.builder(
                 ResourceReport.DataState.PRESENT, ResourceReport.RunPhase.RUNNING, Role.REPLICA)
             .position(position)
+            .following("a:5432", streaming)
             .identity(Optional.of("7000"))
             .build()
             .withEpochs(new Epochs("c1", 5, 5, Optional.of(OPENING)));
