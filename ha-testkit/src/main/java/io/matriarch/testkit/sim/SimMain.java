@@ -73,8 +73,9 @@ public final class SimMain {
             .withElectionEvery(4)
             .run(options.firstSeed(), options.endSeed(), options.budget(), System.out::println);
     Path pairs = Files.createDirectories(options.cases()).resolve("coverage.md");
-    Files.writeString(pairs, report.pairs());
-    System.out.println(report.text() + "rules and faults that never met: " + pairs + "\n");
+    Files.writeString(pairs, report.unreached() + report.pairs());
+    System.out.println(
+        report.text() + "unreached rows, and rows and faults that never met: " + pairs + "\n");
     CaseKeeper keeper = new CaseKeeper(options.cases(), HaMachine::standard);
     // Shrinking takes a minute, so only the first finding of each invariant gets it.
     Set<String> shown = new HashSet<>();
@@ -87,7 +88,10 @@ public final class SimMain {
       tellOf(keeper.keep(failed));
     }
     if (report.failed().isEmpty() && options.alone()) {
-      System.out.print(Report.trace(aloud(options.firstSeed()), options.lines(SOME_LINES)));
+      RunResult run = aloud(options.firstSeed());
+      System.out.print(Report.trace(run, options.lines(SOME_LINES)));
+      System.out.println("the cluster of seed " + run.seed() + ": " + Report.passed(run));
+      System.out.println("  make-up: " + run.swarm().summary());
     }
     for (ElectionRun.Result failed : report.failedElections()) {
       if (!shown.add("election " + failed.violation().orElseThrow().invariant())) {

@@ -1,17 +1,24 @@
 package io.matriarch.testkit.sim.check;
 
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /** Which exemptions were used, and how long the checkers were armed: in one run, or summed up. */
 public final class CheckCounts {
   private final Map<Exemption, Long> runs = new EnumMap<>(Exemption.class);
+  private final Map<Use, Long> uses = new HashMap<>();
   private final Map<Invariant, Long> seconds = new EnumMap<>(Invariant.class);
   private final Map<Invariant, Long> armedSeconds = new EnumMap<>(Invariant.class);
 
-  void used(Exemption exemption) {
+  private record Use(Exemption exemption, Invariant invariant) {}
+
+  /** Counts the use once in a run, and tells whether it is the first. */
+  boolean used(Exemption exemption, Invariant invariant) {
     runs.put(exemption, 1L);
+    return uses.put(new Use(exemption, invariant), 1L) == null;
   }
 
   void second(Invariant invariant, boolean armed) {
@@ -21,6 +28,7 @@ public final class CheckCounts {
 
   public void add(CheckCounts other) {
     other.runs.forEach((key, count) -> runs.merge(key, count, Long::sum));
+    other.uses.forEach((key, count) -> uses.merge(key, count, Long::sum));
     other.seconds.forEach((key, count) -> seconds.merge(key, count, Long::sum));
     other.armedSeconds.forEach((key, count) -> armedSeconds.merge(key, count, Long::sum));
   }
@@ -36,9 +44,17 @@ public final class CheckCounts {
 
   /** Lines for a report. */
   public String text() {
-    StringBuilder text = new StringBuilder("  runs that used an exemption:\n");
+    StringBuilder text =
+        new StringBuilder("  runs that used an exemption, in all and for each invariant:\n");
     for (Exemption exemption : Exemption.values()) {
-      text.append(String.format(Locale.ROOT, "  %7d %s\n", runsWith(exemption), exemption.title()));
+      String each =
+          exemption.invariants().stream()
+              .sorted()
+              .map(it -> it + ": " + uses.getOrDefault(new Use(exemption, it), 0L))
+              .collect(Collectors.joining(", "));
+      text.append(
+          String.format(
+              Locale.ROOT, "  %7d %s (%s)\n", runsWith(exemption), exemption.title(), each));
     }
     text.append("  checkers that are not always armed:\n");
     for (Invariant invariant : Invariant.values()) {

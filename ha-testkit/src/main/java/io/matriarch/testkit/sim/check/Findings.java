@@ -2,9 +2,7 @@ package io.matriarch.testkit.sim.check;
 
 import io.matriarch.testkit.sim.world.TraceLine;
 import io.matriarch.testkit.sim.world.World;
-import java.util.EnumMap;
 import java.util.EnumSet;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -17,7 +15,6 @@ public final class Findings {
 
   private final World world;
   private final CheckCounts counts = new CheckCounts();
-  private final Map<Exemption, Set<Invariant>> traced = new EnumMap<>(Exemption.class);
   private Predicate<Invariant> heeded = any -> true;
   private Optional<Violation> first = Optional.empty();
 
@@ -47,10 +44,9 @@ public final class Findings {
     if (!exemption.invariants().contains(invariant)) {
       throw new IllegalArgumentException(exemption + " does not excuse " + invariant);
     }
-    if (traced.computeIfAbsent(exemption, any -> EnumSet.noneOf(Invariant.class)).add(invariant)) {
+    if (counts.used(exemption, invariant)) {
       world.note(TraceLine.WORLD, "EXCUSED", 0, () -> invariant + " by " + exemption.title());
     }
-    counts.used(exemption);
   }
 
   /** Whether the exemption applies. It is counted then, so ask only about a broken invariant. */

@@ -94,6 +94,13 @@ public record Report(ClusterTotals clusters, ElectionTotals elections, Duration 
         + counts().text();
   }
 
+  /** The rows that decided nothing, each with its title. */
+  public String unreached() {
+    return RowCoverage.without(rows()).stream()
+        .map(row -> line("- %s %s", row.id(), row.title()))
+        .collect(Collectors.joining("", "No seed reached these rows:\n\n", "\n"));
+  }
+
   /** Rows and kinds of faults that never met, in clusters and in elections. */
   public String pairs() {
     return PairCoverage.TOGETHER

@@ -3,6 +3,7 @@ package io.matriarch.testkit.sim.shrink;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.internal.machine.HaMachine;
+import io.matriarch.testkit.sim.check.CheckCounts;
 import io.matriarch.testkit.sim.check.Exemption;
 import io.matriarch.testkit.sim.run.Report;
 import io.matriarch.testkit.sim.run.TracedRun;
@@ -52,5 +53,9 @@ class ExemptionsTest {
     assertThat(Report.trace(run, 0))
         .containsOnlyOnce("S3 by pause")
         .containsOnlyOnce("S1 by pause");
+    CheckCounts twice = new CheckCounts();
+    twice.add(run.counts());
+    twice.add(run.counts());
+    assertThat(twice.text()).contains(" 2 pause (S1: 2, S3: 2)", " 0 unread lsn (S2: 0)");
   }
 }
