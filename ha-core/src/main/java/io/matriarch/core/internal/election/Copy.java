@@ -269,14 +269,27 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
   Optional<Position> forkFromUnnoted(Copy other, Sync sync) {
     return fork()
         .filter(any -> forksBefore(other.position) && other.noted() < noted())
-        .filter(any -> sync.epoch().orElseThrow().open())
-        .filter(any -> sync.opening().equals(epochs.flatMap(Epochs::joined)));
+        .filter(any -> isOnStrangersTimeline(sync));
   }
 
-  /** The comparison has shown that this copy has all that the other has of the last leader. */
-  boolean agreesUpToForkOf(Copy other, Sync sync, Optional<Fetched> result) {
-    return other
-        .forkFromUnnoted(this, sync)
+  /**
+   * Where the member has left the last leader's timeline number, if this copy goes on under it and
+   * one of the two lacks that leader's note. No leader wrote the member's WAL after the fork.
+   */
+  Optional<Position> uncomparedForkOf(PeerStatus member, Sync sync) {
+    long opened = sync.opening().orElse(Opening.NONE).start().epoch();
+    return of(member, position)
+        .flatMap(other -> other.forkFromUnnoted(this, sync))
+        .or(
+            () ->
+                unnotedForkOf(member)
+                    .filter(fork -> fork.epoch() == opened && sync.epoch().orElseThrow().open())
+                    .filter(any -> reachesUnnotedForkOf(member)));
+  }
+
+  /** The comparison has shown that this copy has all that the member has of the last leader. */
+  boolean agreesUpToForkOf(PeerStatus member, Sync sync, Optional<Fetched> result) {
+    return uncomparedForkOf(member, sync)
         .flatMap(fork -> result.filter(it -> it.agreesUpTo(fork)))
         .isPresent();
   }
@@ -293,7 +306,15 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
         && other.hasTail()
         && (rank.epoch() == other.rank.epoch()
             || Math.max(rank.epoch(), other.rank.epoch()) < newest)
-        && position.epoch() == other.position.epoch();
+        && position.epoch() == other.position.epoch()
+        && !(isOnStrangersTimeline(sync) && other.isOnStrangersTimeline(sync));
+  }
+
+  /** This copy has left the last leader's timeline, and no election has followed that leader. */
+  private boolean isOnStrangersTimeline(Sync sync) {
+    return fork().isPresent()
+        && sync.epoch().orElseThrow().open()
+        && sync.opening().equals(epochs.flatMap(Epochs::joined));
   }
 
   /**
@@ -309,7 +330,7 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
             .isPresent();
   }
 
-  private long noted() {
+  long noted() {
     return epochs.flatMap(Epochs::joined).map(Opening::epoch).orElse(0L);
   }
 

@@ -110,10 +110,8 @@ final class Evidence {
 
   private static boolean agreesUpToItsFork(Situation s, PeerStatus peer) {
     Optional<Fetched> result = Fetching.result(s, peer);
-    return ranked(s, peer)
-        .filter(
-            copy -> s.copy().orElseThrow().agreesUpToForkOf(copy, s.epoch().orElseThrow(), result))
-        .isPresent();
+    return ranked(s, peer).isPresent()
+        && s.copy().orElseThrow().agreesUpToForkOf(peer, s.epoch().orElseThrow(), result);
   }
 
   /** The member's WAL differs from the last leader's before this copy has left that. */

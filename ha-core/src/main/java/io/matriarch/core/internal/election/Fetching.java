@@ -83,7 +83,7 @@ public final class Fetching {
       return s.epoch().flatMap(sync -> own.forkFromUnnoted(copy, sync));
     }
     return s.epoch()
-        .flatMap(sync -> copy.forkFromUnnoted(own, sync))
+        .flatMap(sync -> own.uncomparedForkOf(peer, sync))
         .filter(any -> Evidence.hasDiverged(s, peer))
         .filter(any -> awaitsVote(s, copy) || Evidence.isEvidence(s, peer));
   }

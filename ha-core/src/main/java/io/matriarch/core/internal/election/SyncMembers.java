@@ -361,6 +361,30 @@ public final class SyncMembers {
         && sync.opening().filter(last -> last.start().epoch() < own.epoch()).isPresent();
   }
 
+  /**
+   * This replica was the primary that wrote the document's opening, and fell before any copy had
+   * noted that. Its next agent will not see a primary's data, so this one writes the note. A member
+   * that has the note could show this disk to be a restored one, so the members are asked first.
+   */
+  public static boolean openedWithoutNote(Situation s) {
+    Sync sync = s.epoch().filter(it -> it.epoch().orElseThrow().open()).orElse(null);
+    if (sync == null
+        || replaced(s)
+        || !isListed(s, s.self())
+        || !s.running(Role.REPLICA)
+        || !wasLastPrimary(s)
+        || !s.surveyDone()
+        || mayMissWitness(s, s.survey().doneAt())) {
+      return false;
+    }
+    long opened = sync.opening().orElse(Opening.NONE).epoch();
+    Copy own = s.copy().orElseThrow();
+    return own.rank().epoch() == opened
+        && s.survey().answers().values().stream()
+            .flatMap(peer -> Copy.of(peer, own.position()).stream())
+            .allMatch(copy -> copy.noted() < opened);
+  }
+
   /** There has been a document, and nothing shows that this copy has led or followed under any. */
   private static boolean missedEveryEpoch(Situation s) {
     return s.state().sync().seenEpoch() > 0 && s.epochs().joined().isEmpty();

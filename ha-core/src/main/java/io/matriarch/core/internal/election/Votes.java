@@ -53,7 +53,8 @@ public record Votes(long missing, List<String> awaited) {
       boolean closes = own.ranksWith(voter, sync);
       boolean votes =
           closes
-              ? voter.hasClosed(sync) && has(own, voter, sync, result)
+              ? voter.hasClosed(sync)
+                  && (has(own, voter, sync, result) || own.agreesUpToForkOf(peer, sync, result))
               : votesByTimeline(peer, voter, own, sync, result);
       if (votes && awaited.removeIf(peer.name().value()::equalsIgnoreCase)) {
         // The last leader has every commit, and acknowledges no more.
@@ -67,7 +68,6 @@ public record Votes(long missing, List<String> awaited) {
     boolean elsewhere = result.filter(it -> it.outcome() == Divergence.DIVERGED).isPresent();
     return own.covers(voter, sync)
         || result.filter(it -> it.reached(voter.position())).isPresent()
-        || own.agreesUpToForkOf(voter, sync, result)
         || (elsewhere && voter.hasMissedForkOf(own, sync))
         || (elsewhere && own.isCurrent(sync) && !voter.outranks(own, sync));
   }

@@ -103,13 +103,22 @@ public final class EpochPlanner {
         .orElseGet(() -> s.copy().filter(own -> !own.hasTail()).map(Copy::rank));
   }
 
-  /** The failover request is deleted soon, and its candidate may fall before it is promoted. */
+  /**
+   * The failover request is deleted soon, and its candidate may fall before it is promoted. The
+   * next winner keeps the operator's choice if it has just the candidate's WAL.
+   */
   private static Optional<Position> forced(Situation s, Optional<Sync> before) {
     Optional<Position> named = s.position().filter(any -> FailoverRequests.decidedFor(s, s.self()));
     return unopened(s, before)
         .flatMap(Epoch::forced)
         .filter(end -> named.isEmpty() || named.get().epoch() == end.epoch())
-        .or(() -> named);
+        .or(() -> named)
+        .or(
+            () ->
+                before
+                    .flatMap(Sync::epoch)
+                    .flatMap(Epoch::forced)
+                    .filter(end -> s.position().equals(Optional.of(end))));
   }
 
   /** The winner may fall before it is promoted, and its next agent has not seen it lead. */
@@ -239,7 +248,7 @@ public final class EpochPlanner {
                 && s.isInLineWith(s.otherLeader().orElseThrow());
     return sync.opening()
         .filter(at -> at.start().epoch() == own.epoch() && at.start().offset() <= own.offset())
-        .filter(any -> onItsHistory);
+        .filter(any -> onItsHistory || SyncMembers.openedWithoutNote(s));
   }
 
   /**

@@ -19,6 +19,7 @@ import io.matriarch.core.model.Tags;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.ResourceReport.HistoryEntry;
 import io.matriarch.core.wire.SyncCodec.Epoch;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import java.time.Instant;
@@ -45,6 +46,8 @@ class FetchingTest {
   private static final Position STRANGERS = new Position(2, 900);
   private static final MonoTime NOW = new MonoTime(0);
 
+  private Optional<Opening> theirNote = Optional.of(OPENING);
+
   @Test
   void aCopyGetsTheNoteOnlyIfAllOfItsWalIsCompared() {
     assertThat(next(new Position(1, 600), Map.of()).learned()).isPresent();
@@ -70,6 +73,15 @@ class FetchingTest {
   }
 
   @Test
+  void aMemberWithoutTheNoteIsComparedUpToTheForkThatItTells() {
+    theirNote = Optional.empty();
+
+    assertThat(next(STRANGERS, diverged(STRANGERS, true)).upTo()).isEqualTo(FORK);
+    assertThat(situation(STRANGERS, diverged(FORK, false)).candidacy().reasons()).isEmpty();
+    assertThat(situation(STRANGERS, diverged(FORK, true)).candidacy().yes()).isFalse();
+  }
+
+  @Test
   void aLongerCopyWithTheNoteComparesItsWalBeforeItCountsAVote() {
     Position shorter = new Position(1, 450);
     Situation unasked = situation(shorter, Map.of(), Optional.of(OPENING));
@@ -91,23 +103,22 @@ class FetchingTest {
     return Map.of(B, new Fetched(upTo, Divergence.DIVERGED, differs, NOW));
   }
 
-  private static TaskSpec.Fetch next(Position theirs, Map<NodeName, Fetched> fetched) {
+  private TaskSpec.Fetch next(Position theirs, Map<NodeName, Fetched> fetched) {
     return Fetching.next(situation(theirs, fetched)).orElseThrow();
   }
 
-  private static Situation situation(Position theirs, Map<NodeName, Fetched> fetched) {
+  private Situation situation(Position theirs, Map<NodeName, Fetched> fetched) {
     return situation(theirs, fetched, Optional.empty());
   }
 
-  private static Situation situation(
+  private Situation situation(
       Position theirs, Map<NodeName, Fetched> fetched, Optional<Opening> ownNote) {
-    Copy b =
-        new Copy(
-            B,
-            theirs,
-            Optional.of(new Epochs("b1", 3, 3, Optional.of(OPENING))),
-            new Position(3, theirs.epoch() == 1 ? theirs.offset() : FORK.offset()));
-    Tags tags = new Tags(Map.of(Signal.EPOCHS.tag(), b.tag(), "nofailover", true));
+    List<HistoryEntry> history =
+        theirs.epoch() == 1 ? List.of() : List.of(new HistoryEntry(1, FORK.offset(), "", ""));
+    Copy b = Copy.of(B, theirs, history, new Epochs("b1", 3, 3, theirNote), Optional.of(SYNC));
+    Map<String, Object> tag = b.tag();
+    tag.putAll(b.unnotedFork(history, SYNC));
+    Tags tags = new Tags(Map.of(Signal.EPOCHS.tag(), tag, "nofailover", true));
     PeerStatus answer =
         new PeerStatus(B, true, false, Optional.of(theirs), tags, false, Optional.empty());
     ResourceReport report =
