@@ -364,7 +364,7 @@ public final class SyncMembers {
   /**
    * This replica was the primary that wrote the document's opening, and fell before any copy had
    * noted that. Its next agent will not see a primary's data, so this one writes the note. A member
-   * that has the note could show this disk to be a restored one, so the members are asked first.
+   * that has the note could show this disk to be a restored one, so all standbys must answer.
    */
   public static boolean openedWithoutNote(Situation s) {
     Sync sync = s.epoch().filter(it -> it.epoch().orElseThrow().open()).orElse(null);
@@ -379,10 +379,14 @@ public final class SyncMembers {
     }
     long opened = sync.opening().orElse(Opening.NONE).epoch();
     Copy own = s.copy().orElseThrow();
-    return own.rank().epoch() == opened
-        && s.survey().answers().values().stream()
+    List<Copy> others =
+        s.survey().answers().values().stream()
             .flatMap(peer -> Copy.of(peer, own.position()).stream())
-            .allMatch(copy -> copy.noted() < opened);
+            .toList();
+    return own.rank().epoch() == opened
+        && !RequiredPosition.lacksOwn(s)
+        && others.stream().filter(copy -> copy.isListedIn(sync)).count() == sync.standbys().size()
+        && others.stream().allMatch(copy -> copy.noted() < opened);
   }
 
   /** There has been a document, and nothing shows that this copy has led or followed under any. */
