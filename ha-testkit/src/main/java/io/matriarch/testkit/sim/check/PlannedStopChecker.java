@@ -41,10 +41,11 @@ public final class PlannedStopChecker implements Checker {
       Wal lastCommit,
       Duration awaitedUntil,
       boolean synchronous,
+      boolean hadDocument,
       Optional<Exemption> exemption) {
     Stop excused(Exemption why, boolean applies) {
       return applies && exemption.isEmpty()
-          ? new Stop(leader, lastCommit, awaitedUntil, synchronous, Optional.of(why))
+          ? new Stop(leader, lastCommit, awaitedUntil, synchronous, hadDocument, Optional.of(why))
           : this;
     }
   }
@@ -111,7 +112,12 @@ public final class PlannedStopChecker implements Checker {
     if (last != null && (released || stop.isEmpty())) {
       Stop made =
           new Stop(
-              leader, last, facts.now().plus(waitedFor()), facts.synchronous(), Optional.empty());
+              leader,
+              last,
+              facts.now().plus(waitedFor()),
+              facts.synchronous(),
+              facts.sync().isPresent(),
+              Optional.empty());
       stop = Optional.of(made.excused(Exemption.STOP_NOT_RECORDED, !released));
     }
   }
@@ -156,7 +162,10 @@ public final class PlannedStopChecker implements Checker {
   }
 
   private void lost(Stop made, SimNode successor) {
-    boolean twin = !made.synchronous() && claims.seemedToHave(successor, made.lastCommit());
+    // A mode that is switched on during the stop has no epochs yet.
+    boolean twin =
+        !(made.synchronous() && made.hadDocument())
+            && claims.seemedToHave(successor, made.lastCommit());
     made.excused(Exemption.FAILOVER_BY_HAND, claims.byHand(successor))
         .excused(Exemption.TWIN_TIMELINE, twin)
         .excused(
