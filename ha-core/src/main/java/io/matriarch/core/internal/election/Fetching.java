@@ -84,8 +84,18 @@ public final class Fetching {
     }
     return s.epoch()
         .flatMap(sync -> own.uncomparedForkOf(peer, sync))
-        .filter(any -> Evidence.hasDiverged(s, peer))
+        .filter(any -> Evidence.hasDiverged(s, peer) && !mayBeRestoredVoter(s, peer, copy))
         .filter(any -> awaitsVote(s, copy) || Evidence.isEvidence(s, peer));
+  }
+
+  /**
+   * This listed member has no note of the leader, and lacks WAL that standbys had confirmed. WAL
+   * that agrees with its own may be a twin that both have.
+   */
+  private static boolean mayBeRestoredVoter(Situation s, PeerStatus peer, Copy copy) {
+    return s.epoch().filter(copy::isListedIn).isPresent()
+        && Copy.unnotedForkOf(peer).isPresent()
+        && RequiredPosition.rulesOutFork(s, peer);
   }
 
   /** Without epochs only the store's history says that a newer timeline is the cluster's. */
