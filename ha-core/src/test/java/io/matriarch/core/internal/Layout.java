@@ -42,6 +42,7 @@ public final class Layout {
   public String expiredRecords = "";
   public Optional<String> failover = Optional.empty();
   public Optional<String> history = Optional.empty();
+  public Optional<Position> confirmed = Optional.empty();
   public long leadersTimeline = 1;
   private Optional<String> sync = Optional.empty();
   private Optional<String> peerLease = Optional.empty();
@@ -114,7 +115,7 @@ public final class Layout {
         stored(history),
         stored(sync),
         Optional.empty(),
-        LeaderBeacon.EMPTY.withSite(site),
+        LeaderBeacon.EMPTY.withSite(site).withRequired(confirmed, List.of()),
         stored(peerLease));
   }
 

@@ -46,6 +46,7 @@ class FetchingTest {
   private static final Position STRANGERS = new Position(2, 900);
   private static final MonoTime NOW = new MonoTime(0);
 
+  private Optional<Position> confirmed = Optional.empty();
   private Optional<Opening> theirNote = Optional.of(OPENING);
 
   @Test
@@ -79,6 +80,19 @@ class FetchingTest {
     assertThat(next(STRANGERS, diverged(STRANGERS, true)).upTo()).isEqualTo(FORK);
     assertThat(situation(STRANGERS, diverged(FORK, false)).candidacy().reasons()).isEmpty();
     assertThat(situation(STRANGERS, diverged(FORK, true)).candidacy().yes()).isFalse();
+  }
+
+  @Test
+  void aStandbyWithoutTheNoteThatForksBeforeTheConfirmedLsnGivesNoVote() {
+    theirNote = Optional.empty();
+    confirmed = Optional.of(FORK);
+    assertThat(next(STRANGERS, diverged(STRANGERS, true)).upTo()).isEqualTo(FORK);
+
+    confirmed = Optional.of(new Position(1, 401));
+    Situation restored = situation(STRANGERS, diverged(STRANGERS, true));
+
+    assertThat(Fetching.next(restored)).isEmpty();
+    assertThat(restored.candidacy().yes()).isFalse();
   }
 
   @Test
@@ -129,6 +143,7 @@ class FetchingTest {
             .build()
             .withEpochs(new Epochs("c1", 3, 3, ownNote));
     Layout layout = new Layout("---").listing(SYNC);
+    layout.confirmed = confirmed;
     layout.expiredRecords = "a";
     NodeState empty = layout.seenBy("c").state().capableOf(new Capabilities(true, true, true));
     return new Situation(
