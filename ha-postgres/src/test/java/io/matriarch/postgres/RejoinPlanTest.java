@@ -127,6 +127,24 @@ class RejoinPlanTest {
   }
 
   @Test
+  void aReplicaThatDoesNotStopIsEndedAndRewound() throws Exception {
+    a.stop(StopMode.FAST);
+    a.with(config -> config.copyPatience(Duration.ofSeconds(4)));
+    a.startFollowing(b);
+    // With this file and an LSN beyond b's, it must still count as a copy on the first timeline.
+    await().atMost(LONG).until(() -> Files.exists(a.dataDir.resolve("pg_wal/00000002.history")));
+    String checkpointer =
+        a.ask("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'");
+    assertThat(TestNode.signal("STOP", checkpointer)).isTrue();
+
+    a.resource.realign(fromB(), new TestTask());
+
+    a.startFollowing(b);
+    await().atMost(LONG).until(() -> a.look().streaming());
+    assertThat(a.ask("SELECT count(*) FROM pg_class WHERE relname = 'more'")).isEqualTo("0");
+  }
+
+  @Test
   void programsThatHangAreEndedAndSlowOnesAreNot() throws Exception {
     Duration patience = Duration.ofSeconds(2);
     String hangs = tool("hangs", "sleep 1000");

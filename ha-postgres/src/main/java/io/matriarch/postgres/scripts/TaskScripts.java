@@ -71,8 +71,9 @@ public final class TaskScripts {
    * Lets the operator prepare for a stop. Whatever it ends with the stop goes on.
    *
    * @param alive whether there is still a server to be stopped
+   * @param deadline of the whole stop
    */
-  public void beforeStop(BooleanSupplier alive, TaskContext task)
+  public void beforeStop(BooleanSupplier alive, MonoTime deadline, TaskContext task)
       throws TaskCancelled, InterruptedException {
     Optional<Script> script = hooks.get().beforeStop();
     if (script.isEmpty()) {
@@ -84,7 +85,7 @@ public final class TaskScripts {
           scripts.run(
               script.get().words(),
               Map.of(),
-              halfOf(task),
+              halfOf(deadline),
               () -> {
                 task.checkCancelled();
                 return !alive.getAsBoolean();
@@ -101,11 +102,11 @@ public final class TaskScripts {
     }
   }
 
-  /** The rest of the task's time is for the stop itself. */
-  private MonoTime halfOf(TaskContext task) {
+  /** The rest of the time is for the stop itself. */
+  private MonoTime halfOf(MonoTime deadline) {
     MonoTime now = ticker.now();
-    return task.deadline().isFinite()
-        ? now.plus(task.deadline().since(now).dividedBy(2))
+    return deadline.isFinite()
+        ? now.plus(deadline.since(now).dividedBy(2))
         : now.plus(Duration.ofMinutes(5));
   }
 }

@@ -27,9 +27,15 @@ public final class StopTask {
 
   public void run(StopMode mode, TaskContext task)
       throws ResourceException, TaskCancelled, InterruptedException {
+    run(mode, MonoTime.MAX, task);
+  }
+
+  /** For a task that may last for days: from {@code quitAt} on, the stop is an immediate one. */
+  public void run(StopMode mode, MonoTime quitAt, TaskContext task)
+      throws ResourceException, TaskCancelled, InterruptedException {
     boolean ran = instance.postmaster().alive();
     Role role = instance.kind();
-    stop(mode, false, task);
+    stop(mode, false, quitAt, task);
     if (ran) {
       instance.callbacks().stopped(role);
     }
@@ -38,10 +44,10 @@ public final class StopTask {
   /** The same, of which nobody is told. */
   public void stop(StopMode mode, TaskContext task)
       throws ResourceException, TaskCancelled, InterruptedException {
-    stop(mode, true, task);
+    stop(mode, true, MonoTime.MAX, task);
   }
 
-  private void stop(StopMode mode, boolean restarting, TaskContext task)
+  private void stop(StopMode mode, boolean restarting, MonoTime quitAt, TaskContext task)
       throws ResourceException, TaskCancelled, InterruptedException {
     task.checkCancelled();
     if (!instance.data().holdsData()) {
@@ -53,7 +59,10 @@ public final class StopTask {
       task.checkCancelled();
     }
     if (mode != StopMode.IMMEDIATE && instance.postmaster().alive()) {
-      instance.asking().beforeStop(instance.postmaster()::alive, task);
+      instance
+          .asking()
+          .beforeStop(
+              instance.postmaster()::alive, MonoTime.earlier(quitAt, task.deadline()), task);
     }
     if (mode == StopMode.IMMEDIATE) {
       instance.postmaster().signal(Signal.QUIT);
@@ -68,7 +77,7 @@ public final class StopTask {
           senders.askWhoStreams(instance.admin());
         }
         instance.postmaster().signal(Signal.INT);
-        awaitShutdown(new ShutdownWatch(instance, task, senders, restarting), task);
+        awaitShutdown(new ShutdownWatch(instance, task, senders, restarting), quitAt, task);
       }
     }
     instance.admin().close();
@@ -89,7 +98,7 @@ public final class StopTask {
   }
 
   /** A suspended server goes on with its shutdown when it is resumed, or else it is fenced. */
-  private void awaitShutdown(ShutdownWatch watch, TaskContext task)
+  private void awaitShutdown(ShutdownWatch watch, MonoTime quitAt, TaskContext task)
       throws ResourceException, TaskCancelled, InterruptedException {
     boolean ended =
         Poll.until(
@@ -99,16 +108,19 @@ public final class StopTask {
               watch.look(gone);
               return gone || watch.isOverdue();
             },
-            task.deadline(),
+            MonoTime.earlier(quitAt, task.deadline()),
             instance.ticker());
     if (ended && !instance.postmaster().alive()) {
       return;
     }
-    if (!watch.isFinal()) {
+    if (watch.isFinal()) {
+      // Everything is saved; only archiving hangs. The rest is archived after the start.
+      task.stage(TaskStage.progress("archiving hangs; ending the server without it"));
+    } else if (instance.ticker().now().hasReached(quitAt)) {
+      task.stage(TaskStage.progress("stopping takes too long: stopping at once"));
+    } else {
       throw new ResourceException("PostgreSQL did not stop in time");
     }
-    // Everything is saved; only archiving hangs. What is not archived yet will be after the start.
-    task.stage(TaskStage.progress("archiving hangs; ending the server without it"));
     instance.postmaster().signal(Signal.QUIT);
     awaitEndAfterQuit();
   }

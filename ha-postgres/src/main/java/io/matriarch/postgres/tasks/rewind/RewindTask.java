@@ -71,7 +71,7 @@ public final class RewindTask {
     int major = instance.programs().major(task.deadline());
     instance.passFile().write(request.source());
     plan(request.source(), settings, task);
-    stop.run(StopMode.FAST, task);
+    stop.run(StopMode.FAST, instance.in(settings.copying().patience()), task);
     instance.epochs().forgetIfRestored();
     if (!instance.control().read(task.deadline()).isShutDown()
         && !new CrashRecovery(instance).run(task)) {
