@@ -116,6 +116,23 @@ class EqualTimelineNumbersTest {
   }
 
   @Test
+  void otherWalBeforeTheForkIsNoticedByAReplicaThatHasTheNewHistoryFile() throws Exception {
+    startOnTheSameTimeline(a);
+    a.sql("INSERT INTO t SELECT 1 FROM generate_series(1, 5000)");
+    // The WAL receiver would overwrite the last segment with b's.
+    a.sql("SELECT pg_switch_wal()");
+    writeOnTheFirstTimeline(b, 2);
+    promote(b, 3);
+    b.retainFor("a");
+    restart(a, Optional.of(b.asSource()));
+    await()
+        .atMost(Duration.ofSeconds(20))
+        .until(() -> Files.exists(a.dataDir.resolve(SECOND_HISTORY)));
+
+    assertThatThrownBy(() -> rewind(a, b.asSource())).hasMessageContaining("other WAL");
+  }
+
+  @Test
   void aTimelineThatThePrimaryNeverHadIsKeptFromRecovery() throws Exception {
     promote(b, 2);
     Path archive = Files.createDirectories(harness.folder().resolve("archive"));

@@ -256,7 +256,8 @@ public final class Comparison {
     }
     Lineage own = files.lineage(timeline).orElse(source.upTo(timeline));
     Lineage followed = files.newest(timeline).orElse(own);
-    Lineage compared = followed.contains(own) ? followed : own;
+    // A replica that is past the fork gets the new history file, but never enters that timeline.
+    Lineage compared = followed.contains(own) && followed.continues(copy.end()) ? followed : own;
     WalComparison wal = new WalComparison(instance.data().path(), copy, compared, connection);
     return new Finding(copy, own, followed, source, wal.with(source));
   }

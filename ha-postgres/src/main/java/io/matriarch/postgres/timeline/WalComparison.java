@@ -80,10 +80,8 @@ final class WalComparison {
     boolean ahead = false;
     if (now.timeline() == span.timeline()) {
       long flushed = now.flushed().bytes();
-      // A replica that is past the fork gets the new history file, but never enters that timeline.
-      boolean entered = copy.end().epoch() >= span.timeline();
       ahead =
-          entered && copy.hasReachedEnd() && Math.min(copy.end().offset(), limit) > flushed
+          copy.hasReachedEnd() && Math.min(copy.end().offset(), limit) > flushed
               || ours.stream().anyMatch(record -> record.end() > flushed);
       limit = Math.min(limit, flushed);
     }

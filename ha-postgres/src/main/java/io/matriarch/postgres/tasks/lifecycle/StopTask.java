@@ -12,9 +12,12 @@ import io.matriarch.postgres.os.Poll;
 import io.matriarch.postgres.os.Signals.Signal;
 import io.matriarch.postgres.process.WalSenders;
 import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Stops the server. */
 public final class StopTask {
+  private static final Logger LOG = LoggerFactory.getLogger(StopTask.class);
   private static final Duration AFTER_QUIT = Duration.ofSeconds(5);
 
   private final Instance instance;
@@ -117,7 +120,7 @@ public final class StopTask {
       // Everything is saved; only archiving hangs. The rest is archived after the start.
       task.stage(TaskStage.progress("archiving hangs; ending the server without it"));
     } else if (instance.ticker().now().hasReached(quitAt)) {
-      task.stage(TaskStage.progress("stopping takes too long: stopping at once"));
+      LOG.warn("stopping takes too long: stopping at once");
     } else {
       throw new ResourceException("PostgreSQL did not stop in time");
     }
