@@ -1,6 +1,7 @@
 package io.matriarch.testkit.sim;
 
 import io.matriarch.core.internal.machine.HaMachine;
+import io.matriarch.testkit.sim.check.RowCoverage;
 import io.matriarch.testkit.sim.election.ElectionRun;
 import io.matriarch.testkit.sim.planted.StrengthReport;
 import io.matriarch.testkit.sim.replay.Replay;
@@ -101,7 +102,13 @@ public final class SimMain {
       System.out.print(Report.failure(again, options.lines(SOME_LINES)));
       tellOf(keeper.keep(failed));
     }
-    return report.failed().size() + report.failedElections().size();
+    int findings = report.failed().size() + report.failedElections().size();
+    if (!options.alone()) {
+      System.out.printf(
+          "%d findings in %d seeds, which left %d rows untested%n",
+          findings, report.clusters().runs(), RowCoverage.without(report.rows()).size());
+    }
+    return findings;
   }
 
   private static int vary(List<Variations> originals, SimOptions options) throws IOException {
