@@ -78,7 +78,9 @@ public final class Candidacy {
     return FailoverRequests.namesMe(s)
         && s.state().config().unbuiltModes().isEmpty()
         && !(SyncMembers.inForce(s)
-            ? SyncMembers.proven(s) && s.candidacy().yes()
+            ? SyncMembers.proven(s)
+                && !UnledPrimary.mayHaveMissedSwitchover(s)
+                && s.candidacy().yes()
             : RequiredPosition.hasEndOfPlannedStop(s))
         && !(surveyed && s.eligibility().yes() && s.candidacy().yes());
   }

@@ -1,6 +1,8 @@
 package io.matriarch.core.internal.election;
 
+import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.model.RunState;
 import io.matriarch.core.resource.ResourceReport;
 
 /**
@@ -25,11 +27,32 @@ public final class UnledPrimary {
         && !s.report().orElseThrow().attributes().containsKey(ResourceReport.SOURCE_IS_NO_LEADER);
   }
 
-  /** The same as far as the store tells, so each look asks the source itself. */
+  /**
+   * This replica neither votes nor takes over. A failover by hand overrules that for its candidate.
+   */
+  public static boolean holdsThisNodeBack(Situation s) {
+    return feedsThisNode(s) && (!FailoverRequests.namesMe(s) || mayHaveMissedSwitchover(s));
+  }
+
+  /** A switchover is requested, and its unguarded leader is not seen to have stopped its server. */
+  static boolean mayHaveMissedSwitchover(Situation s) {
+    return !s.state().leadership().leaderGuarded()
+        && s.move()
+            .flatMap(FailoverRequest::leader)
+            .filter(
+                name ->
+                    s.view()
+                        .flatMap(view -> view.member(name))
+                        .map(it -> it.role() == Role.PRIMARY && it.state() == RunState.RUNNING)
+                        .orElse(true))
+            .isPresent();
+  }
+
+  /** As {@link #feedsThisNode}, as far as the store tells, so each look asks the source itself. */
   public static boolean isSuspected(Situation s) {
     if (s.state().leadership().leaderGuarded()
         || s.state().leadership().leaderlessSince().isEmpty()
-        || s.state().config().paused()
+        || (s.state().config().paused() && !mayHaveMissedSwitchover(s))
         || s.state().inStandbyCluster()) {
       return false;
     }

@@ -22,6 +22,10 @@ import java.util.Optional;
 final class LeaderlessRules {
   private LeaderlessRules() {}
 
+  static final String UNLED =
+      "not taking over: I still stream from a primary that holds no lock;"
+          + " start its agent, or stop that server";
+
   private static final String NOT_ME = "following a different leader because I am not ";
 
   static final List<Rule> ROWS =
@@ -67,13 +71,7 @@ final class LeaderlessRules {
               .then(s -> Plan.hold(NONE, "failsafe: a leader may be alive without the DCS")),
           row("600.16", "A primary has outlived its agent and a pause")
               .when(Fact.PRIMARY_UNLED)
-              .unless(Fact.REQUEST_NAMES_ME)
-              .then(
-                  s ->
-                      Plan.hold(
-                          NONE,
-                          "not taking over: I still stream from a primary that holds no lock;"
-                              + " start its agent, or stop that server")),
+              .then(s -> Plan.hold(NONE, UNLED)),
           row("600.17", "Nobody is elected in pause")
               .when(Fact.ELECTION_PAUSED)
               .unless(Fact.REQUEST_NAMES_ME)

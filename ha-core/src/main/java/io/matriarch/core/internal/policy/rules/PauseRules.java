@@ -23,6 +23,10 @@ final class PauseRules {
 
   static final List<Rule> ROWS =
       List.of(
+          row("900.01", "The leader's agent ended before it stopped its server for a switchover")
+              .when(Fact.PRIMARY_UNLED)
+              .unless(Fact.LEASE_HELD, Fact.PRIMARY)
+              .then(s -> Plan.hold(NONE, "PAUSE: " + LeaderlessRules.UNLED)),
           row("900.02", "Nobody leads a cluster with another cluster's data")
               .when(Fact.LEASE_HELD, Fact.DATA_FOREIGN)
               .then(
