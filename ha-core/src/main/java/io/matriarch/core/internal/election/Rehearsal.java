@@ -74,9 +74,14 @@ public final class Rehearsal {
             .toList();
     ClusterView vacant = view.withLeader(Optional.empty());
     Rehearsal first = new Rehearsal(vacant, config, others, Duration.ZERO);
-    return first.winners().isEmpty()
-        ? new Rehearsal(vacant, config, others, SyncMembers.LISTED_FIRST)
-        : first;
+    List<NodeName> winners = first.winners();
+    if (others.stream()
+        .anyMatch(it -> winners.contains(it.name()) && first.situation(it).eligibility().yes())) {
+      return first;
+    }
+    // While a cascading winner catches up, the others can fetch what they lack.
+    Rehearsal later = new Rehearsal(vacant, config, others, SyncMembers.LISTED_FIRST);
+    return winners.isEmpty() || later.winners().containsAll(winners) ? later : first;
   }
 
   /** Our members close the epoch, and add a tag to their answers, once nobody leads. */
