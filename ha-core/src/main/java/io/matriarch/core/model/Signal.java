@@ -52,7 +52,9 @@ public enum Signal {
   /** Object: the values that the member uses in place of those. */
   KEPT_SETTINGS(Map.class),
   /** Text: the name of the replica that this one streams from. */
-  CASCADES_FROM(String.class);
+  CASCADES_FROM(String.class),
+  /** Text: the name of the leader that this replica streams from, if no leash may guard it. */
+  UNGUARDED_SOURCE(String.class);
 
   private static final Map<String, Signal> BY_TAG =
       Arrays.stream(values()).collect(Collectors.toMap(Signal::tag, signal -> signal));

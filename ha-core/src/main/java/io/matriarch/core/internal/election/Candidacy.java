@@ -175,7 +175,7 @@ public final class Candidacy {
     if (peer.reachable() && peer.primary()) {
       return Optional.of(peer.name() + " is still alive as primary");
     }
-    if (peer.signals().has(Signal.STREAMS_FROM_PRIMARY)) {
+    if (UnledPrimary.feeds(s, peer)) {
       return Optional.of(peer.name() + " still streams from a primary");
     }
     if (!counts(peer) || !couldLead(s, peer)) {

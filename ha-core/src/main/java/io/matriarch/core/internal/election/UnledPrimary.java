@@ -1,9 +1,14 @@
 package io.matriarch.core.internal.election;
 
+import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.FailoverRequest;
+import io.matriarch.core.model.LeaderRecord;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
-import io.matriarch.core.model.RunState;
+import io.matriarch.core.model.Signal;
+import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.ResourceReport;
+import java.util.Optional;
 
 /**
  * In pause no leash guards a primary. If its agent ends then, the primary outlives its lock and the
@@ -13,12 +18,13 @@ public final class UnledPrimary {
 
   private UnledPrimary() {}
 
-  /** Whether a leader has been seen at work outside of a pause, and no pause since. */
+  /** Whether a leader has been seen at work outside of a pause, and no pause can have followed. */
   public static boolean leaderGuarded(Situation s) {
     return !s.state().config().paused()
-        && (s.state().leadership().leaderGuarded()
-            || s.lease().isPresent()
-            || s.leaderMember().filter(leader -> !leader.paused()).isPresent());
+        && (s.lease().isPresent()
+            || s.leaderMember()
+                .map(leader -> !leader.paused())
+                .orElse(s.state().leadership().leaderGuarded()));
   }
 
   /** Nobody holds the lock, and this replica streams from a server that nothing may stop. */
@@ -43,19 +49,51 @@ public final class UnledPrimary {
                 name ->
                     s.view()
                         .flatMap(view -> view.member(name))
-                        .map(it -> it.role() == Role.PRIMARY && it.state() == RunState.RUNNING)
+                        .map(it -> it.role() != Role.REPLICA && it.role() != Role.DEMOTED)
                         .orElse(true))
             .isPresent();
   }
 
   /** As {@link #feedsThisNode}, as far as the store tells, so each look asks the source itself. */
   public static boolean isSuspected(Situation s) {
-    if (s.state().leadership().leaderGuarded()
-        || s.state().leadership().leaderlessSince().isEmpty()
-        || (s.state().config().paused() && !mayHaveMissedSwitchover(s))
-        || s.state().inStandbyCluster()) {
-      return false;
-    }
+    return mayExist(s) && streamsDirectly(s);
+  }
+
+  /** The leader that feeds this replica, and would go on if its lock were gone by now. */
+  public static Optional<NodeName> unguardedSource(Situation s) {
+    return s.state()
+        .leadership()
+        .lastViewWithLeader()
+        .filter(
+            any -> !s.state().leadership().leaderGuarded() && !mayExist(s) && streamsDirectly(s))
+        .flatMap(ClusterView::leader)
+        .map(LeaderRecord::holder);
+  }
+
+  /**
+   * The member streams from such a primary. If it has not read yet that the lock is free, it tells
+   * only whom it streams from. That source counts unless it answers for itself.
+   */
+  static boolean feeds(Situation s, PeerStatus peer) {
+    return peer.signals().has(Signal.STREAMS_FROM_PRIMARY)
+        || peer.signals()
+            .text(Signal.UNGUARDED_SOURCE)
+            .filter(source -> mayExist(s) && !source.equals(s.self().value()))
+            .filter(
+                source ->
+                    s.survey().answers().values().stream()
+                        .noneMatch(it -> it.reachable() && it.name().value().equals(source)))
+            .isPresent();
+  }
+
+  private static boolean mayExist(Situation s) {
+    return !s.state().leadership().leaderGuarded()
+        && s.state().leadership().leaderlessSince().isPresent()
+        && (!s.state().config().paused() || mayHaveMissedSwitchover(s))
+        && !s.state().inStandbyCluster();
+  }
+
+  private static boolean streamsDirectly(Situation s) {
     return s.report()
         .filter(report -> report.role() == Role.REPLICA && report.streaming())
         .filter(report -> report.sourceAddress().isPresent())

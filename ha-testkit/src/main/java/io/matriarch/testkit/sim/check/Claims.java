@@ -75,7 +75,7 @@ public final class Claims implements Checker {
         && missed.plus(RECENT).compareTo(facts.now()) < 0;
   }
 
-  private static boolean readsItsName(SimNode node) {
+  static boolean readsItsName(SimNode node) {
     return ClusterFacts.byHand(
         node.agent().flatMap(agent -> agent.state().store().view()).flatMap(ClusterView::failover),
         node.name());

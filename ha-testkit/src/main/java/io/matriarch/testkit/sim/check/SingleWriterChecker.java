@@ -1,10 +1,12 @@
 package io.matriarch.testkit.sim.check;
 
+import io.matriarch.core.internal.effect.LeaseEffect;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.event.ResourceEvent;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.world.World;
 import java.time.Duration;
@@ -42,6 +44,9 @@ public final class SingleWriterChecker implements Checker {
   /** By node, the server whose leash ended in pause, until another agent holds a lease for it. */
   private final Map<Integer, Long> leftInPause = new TreeMap<>();
 
+  /** By node, the paused primary that it knowingly streamed from at a claim of its own accord. */
+  private final Map<Integer, Integer> claimedBeside = new TreeMap<>();
+
   private long overlapSince = -1;
   private Duration longest = Duration.ZERO;
 
@@ -72,6 +77,7 @@ public final class SingleWriterChecker implements Checker {
   @Override
   public void readOnly(SimNode node) {
     writers.remove(node.index());
+    claimedBeside.values().removeIf(writer -> writer == node.index());
     if (writers.size() == 1) {
       Duration overlap = Duration.ofNanos(world.nanos() - overlapSince);
       longest = overlap.compareTo(longest) > 0 ? overlap : longest;
@@ -87,6 +93,9 @@ public final class SingleWriterChecker implements Checker {
     } else if (paused.remove(node.index())) {
       excuse(node, Exemption.ADOPTION, AFTER_SLEEP);
     }
+    if (Orders.include(step, LeaseEffect.Acquire.class)) {
+      claimed(node, step);
+    }
     if (step.next().lease() instanceof LeaseState.Held) {
       leftInPause.remove(node.index());
     }
@@ -96,6 +105,18 @@ public final class SingleWriterChecker implements Checker {
       } else if (overlooked.remove(node.index()) && !paused.contains(node.index())) {
         excuse(node, Exemption.ADOPTION, AFTER_SLEEP);
       }
+    }
+  }
+
+  private void claimed(SimNode node, Step step) {
+    claimedBeside.remove(node.index());
+    if (step.next().resource().report().filter(ResourceReport::streaming).isPresent()
+        && !Claims.readsItsName(node)) {
+      writers.values().stream()
+          .filter(
+              writer ->
+                  paused.contains(writer.index()) && node.server().streamsFrom(writer.server()))
+          .forEach(writer -> claimedBeside.put(node.index(), writer.index()));
     }
   }
 
@@ -170,7 +191,16 @@ public final class SingleWriterChecker implements Checker {
   private Optional<Exemption> exemption(int index) {
     return overlooked.contains(index)
         ? Optional.of(Exemption.NO_LEASH)
-        : lasting(unknowing, index).or(() -> lasting(unfenced, index));
+        : lasting(unknowing, index)
+            .or(() -> lasting(unfenced, index))
+            .filter(why -> why != Exemption.PAUSE || !wasAvoidable(index));
+  }
+
+  /** A pause excuses neither of two primaries if one streamed from the other when it claimed. */
+  private boolean wasAvoidable(int index) {
+    return claimedBeside.entrySet().stream()
+        .filter(claim -> writers.containsKey(claim.getKey()))
+        .anyMatch(claim -> claim.getKey() == index || claim.getValue() == index);
   }
 
   private Optional<Exemption> lasting(Map<Integer, Excuse> excuses, int index) {

@@ -171,6 +171,11 @@ public final class SimPostgres {
     return receiver.streaming();
   }
 
+  /** Whether that server itself sends this one its WAL now. */
+  public boolean streamsFrom(SimPostgres server) {
+    return receiver.streamsFrom(server);
+  }
+
   public Optional<Wal> wal() {
     return data.wal();
   }

@@ -55,6 +55,10 @@ final class WalReceiver {
     return stream.isPresent() && !fetching;
   }
 
+  boolean streamsFrom(SimPostgres server) {
+    return streaming() && stream.orElseThrow().host() == server.host();
+  }
+
   boolean sourceIsNoLeader() {
     return streaming()
         && (stream.filter(this::tellsOfNoStream).isPresent()

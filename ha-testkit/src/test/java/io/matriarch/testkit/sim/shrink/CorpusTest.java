@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What once failed, for whatever reason, never fails again. */
 class CorpusTest {
@@ -44,10 +45,11 @@ class CorpusTest {
     }
   }
 
-  /** S1 excuses a primary whose agent has ended in pause, so it cannot hold this. */
-  @Test
-  void noReplicaTakesOverWhileACascadeFeedsItFromAPrimary() throws IOException {
-    Path file = CORPUS.resolve("unled-primary-behind-a-cascade.case");
+  /** S1 looks only at the stream of the candidate itself, so it cannot hold this. */
+  @ParameterizedTest
+  @ValueSource(strings = {"unled-primary-behind-a-cascade", "a-cascade-hears-late-of-a-free-lock"})
+  void noReplicaTakesOverWhileACascadeFeedsItFromAPrimary(String name) throws IOException {
+    Path file = CORPUS.resolve(name + ".case");
     SimCase kept = (SimCase) CaseFile.read(file.toString(), Files.readString(file));
 
     assertThat(kept.quietly(HaMachine.standard()).longestOverlap()).isZero();

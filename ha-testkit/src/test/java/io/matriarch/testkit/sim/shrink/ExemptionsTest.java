@@ -3,8 +3,12 @@ package io.matriarch.testkit.sim.shrink;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.internal.machine.HaMachine;
+import io.matriarch.core.internal.plan.Fact;
+import io.matriarch.core.internal.plan.FactSet;
+import io.matriarch.core.internal.policy.ElectionFacts;
 import io.matriarch.testkit.sim.check.CheckCounts;
 import io.matriarch.testkit.sim.check.Exemption;
+import io.matriarch.testkit.sim.planted.PlantedBug;
 import io.matriarch.testkit.sim.run.Report;
 import io.matriarch.testkit.sim.run.TracedRun;
 import java.io.IOException;
@@ -12,9 +16,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** An exemption stays only while a case shows that the product needs it. */
 class ExemptionsTest {
@@ -38,6 +44,34 @@ class ExemptionsTest {
 
     assertThat(excused).as("a run of %s that needs its exemption", file).isPresent();
     assertThat(excused.get().violation()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "at 1s for 10s PAUSE leader\nat 5s for 60s AGENT_CRASH leader",
+        "at 1s for 64s PAUSE leader\nat 5s for 60s AGENT_CRASH leader\nat 6s for 1s SWITCHOVER leader+1"
+      })
+  void aPauseDoesNotExcuseAReplicaThatStreamsFromTheOtherPrimary(String faults) throws IOException {
+    String text =
+        Files.readString(CASES.resolve("pause.case")).replaceAll("(?m)^at .*\n", "") + faults;
+    var unled = CaseFile.read("unled.case", text);
+    HaMachine heedless =
+        PlantedBug.finding(
+            ElectionFacts.class,
+            s -> {
+              FactSet found = new ElectionFacts().find(s);
+              return FactSet.of(
+                  Stream.of(Fact.values())
+                      .filter(fact -> fact != Fact.PRIMARY_UNLED && found.has(fact))
+                      .toArray(Fact[]::new));
+            });
+
+    assertThat(unled.quietly(HaMachine.standard()).violation()).isEmpty();
+    assertThat(unled.quietly(heedless).violation())
+        .get()
+        .asString()
+        .contains("clients can write to");
   }
 
   @Test
