@@ -107,7 +107,14 @@ final class Operator {
     }
   }
 
+  /** A paused cluster has to refuse it. */
   void beginRollingRestart(Member at) throws InterruptedException {
+    if (calm && allSayPause(true)) {
+      if (send(at, "POST", ROLLING, Map.of())) {
+        throw new TrialException("it has begun in pause");
+      }
+      return;
+    }
     cluster.members().forEach(member -> toRestart.put(member, member.node().postmaster()));
     command(at, "POST", ROLLING, Map.of("timeout", ROLLING_STEP_SECONDS), () -> true);
   }
