@@ -144,8 +144,14 @@ public record Report(ClusterTotals clusters, ElectionTotals elections, Duration 
             ? "; %d of %d acknowledged commits lost"
                 .formatted(cluster.lost(), cluster.acknowledged())
             : "";
+    String overlap =
+        run instanceof RunResult cluster && !cluster.longestOverlap().isZero()
+            ? String.format(
+                Locale.ROOT, "; two primaries for %.3f s", cluster.longestOverlap().toNanos() / 1e9)
+            : "";
     return "no finding"
         + commits
+        + overlap
         + (used.isEmpty()
             ? ""
             : "; exemptions used: " + used + " (see ha-testkit/spec/simulator.md)");

@@ -87,6 +87,7 @@ class ExemptionsTest {
     assertThat(Report.trace(run, 0))
         .containsOnlyOnce("S3 by pause")
         .containsOnlyOnce("S1 by pause");
+    assertThat(Report.passed(run)).containsPattern("; two primaries for [1-9]\\d\\.\\d+ s;");
     CheckCounts twice = new CheckCounts();
     twice.add(run.counts());
     twice.add(run.counts());
