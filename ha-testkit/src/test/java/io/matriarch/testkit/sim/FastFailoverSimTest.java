@@ -56,6 +56,19 @@ class FastFailoverSimTest {
     assertThat(fastest).isBetween(1.3, 2.2);
   }
 
+  @Test
+  void aVoterThatLagsTakesOverIfTheOtherOneMayNot() {
+    List<PlannedFault> faults =
+        List.of(
+            Calm.of(NEXT, Fault.NOFAILOVER, 0, 60),
+            Calm.of(LAST, Fault.STALLED_STREAM, 0, 22),
+            ofLeader(Fault.NODE_CRASH, 21, 39));
+
+    RunResult run = run(1, Calm.fast(3, Replication.QUORUM, false, 0, faults));
+
+    assertThat(time(run, "FIRST COMMIT") - time(run, "FAULT") - 21).isBetween(1.5, 6.0);
+  }
+
   private static double outage(RunResult run) {
     double promoting = time(run, "PROMOTED") - time(run, "BECOMING PRIMARY");
     return time(run, "FIRST COMMIT") - time(run, "FAULT") - promoting;

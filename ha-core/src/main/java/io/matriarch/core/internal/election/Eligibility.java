@@ -21,6 +21,14 @@ public final class Eligibility {
     return Verdict.of(objections);
   }
 
+  /** This node lacks at most WAL of its own timeline, which it would fetch in an election. */
+  public static boolean holdsAfterFetching(Situation s) {
+    return s.epoch().isPresent()
+        && s.copy().isPresent()
+        && s.position().filter(own -> own.epoch() >= s.clusterTimeline()).isPresent()
+        && bars(s).isEmpty();
+  }
+
   /** The objections that no further WAL would remove. */
   static List<String> bars(Situation s) {
     List<String> objections = new ArrayList<>();

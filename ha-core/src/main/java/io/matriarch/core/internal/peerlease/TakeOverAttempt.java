@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.peerlease;
 
+import io.matriarch.core.internal.election.Eligibility;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.peerlease.PeerMessage.Kind;
 import io.matriarch.core.model.Call;
@@ -89,9 +90,15 @@ final class TakeOverAttempt {
     if (isGone(s, times)
         && s.reached(silentFrom)
         && s.running(Role.REPLICA)
-        && s.eligibility().yes()) {
+        && mayTakeOver(s, times)) {
       collect(s, standing.get(), times);
     }
+  }
+
+  /** A voter that has to fetch WAL lets the others go first. */
+  private boolean mayTakeOver(Situation s, PeerLeaseTimes times) {
+    return s.eligibility().yes()
+        || s.reached(silentFrom.plus(times.margin())) && Eligibility.holdsAfterFetching(s);
   }
 
   private boolean isGone(Situation s, PeerLeaseTimes times) {
@@ -136,9 +143,11 @@ final class TakeOverAttempt {
 
   /**
    * A leader that nobody can succeed is better suspended than replaced: it goes on when it is back.
+   * A voter that lacks WAL also needs a standby to fetch from.
    */
   private boolean hasVotes(Situation s) {
-    return canElect(s, Stream.concat(voting.stream(), Stream.of(s.self())));
+    return canElect(s, Stream.concat(voting.stream(), Stream.of(s.self())))
+        && (s.eligibility().yes() || voting.stream().anyMatch(s.sync().orElseThrow()::lists));
   }
 
   static boolean canElect(Situation s, Stream<NodeName> voters) {
