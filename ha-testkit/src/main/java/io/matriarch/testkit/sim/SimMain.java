@@ -105,7 +105,7 @@ public final class SimMain {
     int findings = report.failed().size() + report.failedElections().size();
     if (!options.alone()) {
       System.out.printf(
-          "%d findings in %d seeds, which left %d rows untested%n",
+          "%d findings in %d seeds, which left %d rules untested%n",
           findings, report.clusters().runs(), RowCoverage.without(report.rows()).size());
     }
     return findings;
@@ -170,6 +170,7 @@ public final class SimMain {
 
   private static int runCase(Path file, SimOptions options) throws IOException {
     KeptCase kept = CaseFile.read(file.toString(), text(file, "a .case file"));
+    System.out.println("running " + file + "; a long case can take minutes");
     TracedRun run = kept.run(HaMachine.standard());
     System.out.print(Report.trace(run, options.lines(SOME_LINES)));
     List<String> failures = new ArrayList<>(lateFaults(kept));

@@ -102,6 +102,11 @@ final class Surveyor {
         draft.store =
             draft.store.reading().isPresent() ? draft.store.dirty(draft.now) : draft.store.old();
       }
+    } else if (draft.situation().leader().isEmpty()
+        && draft.situation().lease().isEmpty()
+        && draft.survey.isContradictedBy(event.status())) {
+      // An earlier question may have been answered last, so the election asks again.
+      draft.survey = SurveyState.NONE;
     }
   }
 

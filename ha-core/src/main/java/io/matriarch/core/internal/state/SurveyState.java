@@ -85,6 +85,19 @@ public record SurveyState(
     return answers.values().stream().anyMatch(PeerStatus::primary);
   }
 
+  /** The member is primary, or has more WAL, although its answer in this round did not say so. */
+  public boolean isContradictedBy(PeerStatus status) {
+    PeerStatus known = answers.get(status.name());
+    if (known == null || known.primary()) {
+      return false;
+    }
+    return status.primary()
+        || status
+            .position()
+            .filter(told -> known.position().filter(it -> it.compareTo(told) >= 0).isEmpty())
+            .isPresent();
+  }
+
   public boolean running() {
     return id != 0 && doneAt.equals(MonoTime.MAX);
   }
