@@ -21,6 +21,7 @@ public final class TaskFacts implements FactFinder {
   private static final Duration FIRST_BACKOFF = Duration.ofSeconds(1);
   private static final Duration LONGEST_BACKOFF = Duration.ofSeconds(10);
   private static final Duration RESTART_BEFORE_ELECTION = Duration.ofSeconds(10);
+  private static final Duration UNGUARDED_STOP = Duration.ofSeconds(2);
   private static final int PROMOTIONS = 2;
   private static final int STARTS = 2;
 
@@ -58,7 +59,8 @@ public final class TaskFacts implements FactFinder {
         .with(Fact.TASK_CANCELLED, task.filter(TaskSlot.Running::cancelled).isPresent())
         .with(
             Fact.TASK_OVERDUE,
-            task.filter(t -> s.reached(t.deadline()) || Hangs.holdsUp(s, t)).isPresent())
+            task.filter(t -> s.reached(t.deadline()) || Hangs.holdsUp(s, t) || stopsUnguarded(t, s))
+                .isPresent())
         .with(
             Fact.TASK_STUCK,
             task.flatMap(TaskSlot.Running::cancelledAt)
@@ -103,6 +105,18 @@ public final class TaskFacts implements FactFinder {
   public static MonoTime retryAt(TaskSlot.Failures failures) {
     Duration wait = FIRST_BACKOFF.multipliedBy(1L << Math.min(failures.count() - 1, 4));
     return failures.at().plus(wait.compareTo(LONGEST_BACKOFF) > 0 ? LONGEST_BACKOFF : wait);
+  }
+
+  /**
+   * A primary without its required watchdog gets only a moment to stop. It may have ignored the
+   * signal, and nothing would end it if this process died.
+   */
+  private static boolean stopsUnguarded(TaskSlot.Running task, Situation s) {
+    return task.spec() instanceof TaskSpec.Stop
+        && s.state().watchdog().missing()
+        && !s.state().config().paused()
+        && ResourceFacts.mayBeWritable(s.state())
+        && s.reached(task.startedAt().plus(UNGUARDED_STOP));
   }
 
   /** The replica still answers, so its stop has not begun, and an election needs it more. */
