@@ -433,6 +433,9 @@ final class PostgresReporter {
         new LinkedHashMap<>(recovery.ofFiles(control, phase == RunPhase.STARTING));
     addUnusedSettings(attributes, phase == RunPhase.UNRESPONSIVE);
     addArchiveWait(attributes);
+    if (phase.alive() && instance.postmaster().isStopping()) {
+      attributes.put(ResourceReport.STOPPING, true);
+    }
     if (!control.isInProduction() && promotion.isSet()) {
       attributes.put(ResourceReport.PROMOTING, true);
     }
@@ -507,7 +510,9 @@ final class PostgresReporter {
         Optional.empty(),
         role == Role.REPLICA && promotion.isSet()
             ? Map.of(ResourceReport.PROMOTING, true)
-            : Map.of(),
+            : phase.alive() && instance.postmaster().isStopping()
+                ? Map.of(ResourceReport.STOPPING, true)
+                : Map.of(),
         false,
         state == DataState.EMPTY && !instance.settings().copying().withoutLeader().isEmpty());
   }

@@ -109,6 +109,12 @@ public record ResourceReport(
   public static final String PROMOTING = "promoting";
 
   /**
+   * Name of the attribute of a resource that has begun to stop and will end by itself. A node whose
+   * required watchdog has failed fences a primary that lacks it 2 s into a stop.
+   */
+  public static final String STOPPING = "stopping";
+
+  /**
    * Beginning of the names among a leader's {@link #slots} that are no slots, but tell how far its
    * history is archived. They reach the replicas like the others.
    */

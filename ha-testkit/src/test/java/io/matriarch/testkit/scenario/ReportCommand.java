@@ -16,9 +16,9 @@ import java.util.TreeMap;
 /**
  * What the resource is from now on, with a hint: {@code report replica 1:0/5000000 follows a
  * streaming}, {@code report primary 1:0/5000000}; further words: {@code stopped clean starting
- * unresponsive hung realignable spoiled checkpoint-pending source-is-no-leader silently}, {@code
- * system 7…}, {@code ended 1 [at 0/100]}; or {@code report empty [restorable]}, {@code report
- * inaccessible the reason}.
+ * unresponsive hung realignable spoiled checkpoint-pending source-is-no-leader stopping silently},
+ * {@code system 7…}, {@code ended 1 [at 0/100]}; or {@code report empty [restorable]}, {@code
+ * report inaccessible the reason}.
  */
 final class ReportCommand implements Command {
   static final String SYSTEM_ID = "7000000000000000001";
@@ -82,7 +82,7 @@ final class ReportCommand implements Command {
         Optional.empty(),
         words.has("source-is-no-leader")
             ? Map.of(ResourceReport.SOURCE_IS_NO_LEADER, true)
-            : Map.of(),
+            : words.has("stopping") ? Map.of(ResourceReport.STOPPING, true) : Map.of(),
         words.has("stuck"),
         words.has("restorable"),
         phase(words, stopped) == RunPhase.RUNNING ? confirmations : Optional.empty());

@@ -123,6 +123,7 @@ final class ObservationScheduler {
                         || resource.report().isEmpty()
                         || lacksStandbys(draft)
                         || mayInheritPromotion(draft)
+                        || (draft.watchdog.missing() && resource.mayWrite())
                         || UnledPrimary.isSuspected(draft.situation())
                     ? AFTER_FAILURE
                     : usualLook(draft));

@@ -108,15 +108,18 @@ public final class TaskFacts implements FactFinder {
   }
 
   /**
-   * A primary without its required watchdog gets only a moment to stop. It may have ignored the
-   * signal, and nothing would end it if this process died.
+   * A primary without its required watchdog gets only a moment to begin its stop, because nothing
+   * would end it if this process died. Once it has begun, it may send its last WAL.
    */
   private static boolean stopsUnguarded(TaskSlot.Running task, Situation s) {
     return task.spec() instanceof TaskSpec.Stop
         && s.state().watchdog().missing()
         && !s.state().config().paused()
         && ResourceFacts.mayBeWritable(s.state())
-        && s.reached(task.startedAt().plus(UNGUARDED_STOP));
+        && s.state().resource().askedAt().hasReached(task.startedAt().plus(UNGUARDED_STOP))
+        && s.report()
+            .filter(it -> !it.attributes().containsKey(ResourceReport.STOPPING))
+            .isPresent();
   }
 
   /** The replica still answers, so its stop has not begun, and an election needs it more. */

@@ -80,6 +80,9 @@ public final class Reporter {
     if (withSource && server.receiver().sourceIsNoLeader()) {
       all.put(ResourceReport.SOURCE_IS_NO_LEADER, true);
     }
+    if (server.phase() == ServerPhase.STOPPING && !server.writable() && !server.suspended()) {
+      all.put(ResourceReport.STOPPING, true);
+    }
     if (server.promoting()) {
       all.put(ResourceReport.PROMOTING, true);
     }
