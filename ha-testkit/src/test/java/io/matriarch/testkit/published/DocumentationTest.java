@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * What others may rely on says what it is. Whether that is well-formed is Javadoc's own business.
  */
+@Isolated("its syntax trees cause pauses of the JVM, in which the leases of other tests can expire")
 class DocumentationTest {
 
   @Test

@@ -8,8 +8,10 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** A change of what others compile against is seen in review, and in the changelog. */
+@Isolated("its syntax trees cause pauses of the JVM, in which the leases of other tests can expire")
 class SignaturesTest {
   private static final Path FILE = Path.of("src/test/resources/signatures.txt");
 

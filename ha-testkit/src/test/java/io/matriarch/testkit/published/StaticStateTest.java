@@ -8,8 +8,10 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Two nodes of one JVM have nothing in common but what they were both given. */
+@Isolated("its syntax trees cause pauses of the JVM, in which the leases of other tests can expire")
 class StaticStateTest {
 
   /**
