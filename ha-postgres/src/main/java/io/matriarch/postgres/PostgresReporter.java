@@ -433,7 +433,7 @@ final class PostgresReporter {
         new LinkedHashMap<>(recovery.ofFiles(control, phase == RunPhase.STARTING));
     addUnusedSettings(attributes, phase == RunPhase.UNRESPONSIVE);
     addArchiveWait(attributes);
-    if (phase.alive() && instance.postmaster().isStopping()) {
+    if (phase.alive() && instance.postmaster().isInFastShutdown()) {
       attributes.put(ResourceReport.STOPPING, true);
     }
     if (!control.isInProduction() && promotion.isSet()) {
@@ -510,7 +510,7 @@ final class PostgresReporter {
         Optional.empty(),
         role == Role.REPLICA && promotion.isSet()
             ? Map.of(ResourceReport.PROMOTING, true)
-            : phase.alive() && instance.postmaster().isStopping()
+            : phase.alive() && instance.postmaster().isInFastShutdown()
                 ? Map.of(ResourceReport.STOPPING, true)
                 : Map.of(),
         false,

@@ -60,4 +60,13 @@ public interface TaskContext {
   default boolean handedOver() {
     return false;
   }
+
+  /**
+   * {@return whether a stop must cut its preparations short} The required watchdog of this primary
+   * has failed, so the node fences it unless it soon reports {@link ResourceReport#STOPPING}. Never
+   * blocks.
+   */
+  default boolean urgent() {
+    return false;
+  }
 }

@@ -33,6 +33,7 @@ import java.util.function.Supplier;
  */
 public final class Postmaster {
   private static final Duration LONGEST_FENCE = Duration.ofSeconds(2);
+  private static final int SIGNAL_ATTEMPTS = 3;
 
   private final PostgresConfig config;
   private final Supplier<Map<String, String>> environment;
@@ -46,6 +47,7 @@ public final class Postmaster {
   private final AtomicLong fences = new AtomicLong();
   private final AtomicInteger fencing = new AtomicInteger();
   private volatile Optional<Process> launched = Optional.empty();
+  private volatile OptionalLong toldToStop = OptionalLong.empty();
 
   /**
    * @param environment what the server shall find in its environment
@@ -137,6 +139,32 @@ public final class Postmaster {
   /** True if the server says of itself that it is about to end. */
   public boolean isStopping() {
     return status().equals("stopping");
+  }
+
+  /**
+   * Sends SIGINT, and repeats it if its delivery is not confirmed. Blocks for half a second at
+   * most.
+   */
+  public void beginFastShutdown() {
+    OptionalLong pid = pid();
+    for (int attempt = 0; attempt < SIGNAL_ATTEMPTS && pid.isPresent(); attempt++) {
+      if (Signals.send(Signals.Signal.INT, pid.getAsLong())) {
+        toldToStop = pid;
+        return;
+      }
+    }
+  }
+
+  /**
+   * True if the server has taken up {@link #beginFastShutdown}. {@link #isStopping} also holds in a
+   * smart shutdown, in which sessions go on committing.
+   */
+  public boolean isInFastShutdown() {
+    OptionalLong told = toldToStop;
+    return told.isPresent()
+        && told.equals(pid())
+        && isStopping()
+        && !ServerProcesses.hasPendingSigint(told.getAsLong());
   }
 
   private String status() {

@@ -147,6 +147,18 @@ final class ServerProcesses {
     }
   }
 
+  /** Whether a SIGINT still waits for the process; false where the kernel does not tell. */
+  static boolean hasPendingSigint(long pid) {
+    try {
+      // The mask is hexadecimal, and SIGINT is its second bit.
+      return Files.readAllLines(PROC.resolve(pid + "/status")).stream()
+          .filter(line -> line.startsWith("ShdPnd:"))
+          .anyMatch(mask -> (Character.digit(mask.charAt(mask.length() - 1), 16) & 2) != 0);
+    } catch (IOException goneOrNoProc) {
+      return false;
+    }
+  }
+
   /** Whether SIGSTOP holds the process. */
   static boolean isStopped(long pid) {
     return state(pid).equals(Optional.of('T'));

@@ -22,6 +22,7 @@ import org.slf4j.LoggerFactory;
 /** Runs what a task has to wait for. Task lane. */
 public final class TaskScripts {
   private static final Logger LOG = LoggerFactory.getLogger(TaskScripts.class);
+  private static final Duration BEFORE_URGENT_STOP = Duration.ofMillis(500);
 
   private final Supplier<Hooks> hooks;
   private final Scripts scripts;
@@ -80,6 +81,7 @@ public final class TaskScripts {
       return;
     }
     task.stage(TaskStage.progress("before_stop"));
+    MonoTime urgentEnd = ticker.now().plus(BEFORE_URGENT_STOP);
     try {
       CommandResult result =
           scripts.run(
@@ -88,7 +90,8 @@ public final class TaskScripts {
               halfOf(deadline),
               () -> {
                 task.checkCancelled();
-                return !alive.getAsBoolean();
+                return !alive.getAsBoolean()
+                    || (task.urgent() && ticker.now().hasReached(urgentEnd));
               });
       if (!result.succeeded()) {
         LOG.warn(

@@ -14,6 +14,7 @@ import io.matriarch.core.internal.event.ResourceEvent;
 import io.matriarch.core.internal.event.StoreEvent;
 import io.matriarch.core.internal.event.WatchdogEvent;
 import io.matriarch.core.internal.state.GuardOrders;
+import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
@@ -75,6 +76,12 @@ final class Dispatcher implements AutoCloseable {
     this.watchdogLane = new Lane<>(LaneKind.WATCHDOG, queue::completion, ticker, threads, counters);
     this.watchdog = plugins.watchdog();
     this.tasks = new TaskRunner(resource, plugins.peers(), queue, ticker, permits, threads);
+  }
+
+  /** Tells the tasks whether a stop is urgent in this state. */
+  void stepped(NodeState state) {
+    tasks.urgent(
+        state.watchdog().missing() && !state.config().paused() && state.resource().mayWrite());
   }
 
   void perform(Effect effect) {

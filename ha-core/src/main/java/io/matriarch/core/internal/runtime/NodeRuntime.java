@@ -504,6 +504,7 @@ public final class NodeRuntime implements HaNode {
     counters.stepped(state, event, step.next(), news);
     state = step.next();
     wakeAt = step.wakeAt();
+    dispatcher.stepped(state);
     publish(new StatusBuilder(step, refusals.standing()), news);
     Optional<ExitReason> exit = Optional.empty();
     for (Effect effect : step.effects()) {

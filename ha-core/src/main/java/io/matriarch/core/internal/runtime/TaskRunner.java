@@ -45,6 +45,7 @@ final class TaskRunner implements AutoCloseable {
   private final NodeThreads threads;
   private final PeerGateway peers;
   private volatile Running current;
+  private volatile boolean urgent;
 
   TaskRunner(
       ManagedResource resource,
@@ -83,6 +84,11 @@ final class TaskRunner implements AutoCloseable {
     if (running != null && running.id == effect.id()) {
       running.cancel(effect.reason());
     }
+  }
+
+  /** Sets {@link TaskContext#urgent} for the running task and for later ones. */
+  void urgent(boolean value) {
+    urgent = value;
   }
 
   /** Tells the running task that the lease is being released. */
@@ -252,6 +258,11 @@ final class TaskRunner implements AutoCloseable {
     @Override
     public boolean handedOver() {
       return handedOver;
+    }
+
+    @Override
+    public boolean urgent() {
+      return urgent;
     }
 
     @Override

@@ -79,7 +79,7 @@ public final class StopTask {
         if (instance.postmaster().acceptsConnections()) {
           senders.askWhoStreams(instance.admin());
         }
-        instance.postmaster().signal(Signal.INT);
+        instance.postmaster().beginFastShutdown();
         awaitShutdown(new ShutdownWatch(instance, task, senders, restarting), quitAt, task);
       }
     }
