@@ -51,10 +51,12 @@ final class PeerCommand implements Command {
               epochs.get(),
               Optional.empty());
       Map<String, Object> told = copy.tag();
-      words
-          .after("left")
-          .map(Words::position)
-          .ifPresent(fork -> told.put("left", List.of(fork.epoch(), fork.offset())));
+      for (String field : List.of("left", "rank")) {
+        words
+            .after(field)
+            .map(Words::position)
+            .ifPresent(at -> told.put(field, List.of(at.epoch(), at.offset())));
+      }
       return new Tags(Map.of(Signal.EPOCHS.tag(), told, "nofailover", words.has("nofailover")));
     }
     if (words.has("streams_from_primary")) {

@@ -299,14 +299,13 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
     return fork().filter(at -> at.epoch() == end.epoch() && at.offset() < end.offset()).isPresent();
   }
 
-  /** Both tails have one timeline number, and the newest opening does not tell them apart. */
-  boolean mayBeTwinOf(Copy other, Sync sync) {
+  /** Both have a tail, and the newest opening does not tell which of them a leader wrote. */
+  boolean hasTailLike(Copy other, Sync sync) {
     long newest = sync.opening().map(Opening::epoch).orElse(0L);
     return hasTail()
         && other.hasTail()
         && (rank.epoch() == other.rank.epoch()
             || Math.max(rank.epoch(), other.rank.epoch()) < newest)
-        && position.epoch() == other.position.epoch()
         && !(isOnStrangersTimeline(sync) && other.isOnStrangersTimeline(sync));
   }
 

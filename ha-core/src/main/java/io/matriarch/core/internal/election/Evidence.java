@@ -14,6 +14,7 @@ import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Signal;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.Divergence;
+import io.matriarch.core.wire.SyncCodec.Epoch;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import java.util.List;
 import java.util.Optional;
@@ -175,10 +176,50 @@ final class Evidence {
         && (!SyncMembers.wasLastPrimary(s) || hasFetchedItsTimeline(s))
         && !SyncMembers.ledUnopenedTimeline(s)
         && ranked(s, peer)
-            .filter(copy -> s.copy().orElseThrow().mayBeTwinOf(copy, s.epoch().orElseThrow()))
+            .filter(copy -> s.copy().orElseThrow().hasTailLike(copy, s.epoch().orElseThrow()))
+            .filter(copy -> sharesUnnotedTimeline(s, peer, copy.position()))
             .isPresent()
+        && notedForkToCompare(s, peer)
+            .flatMap(fork -> Fetching.result(s, peer).filter(last -> last.differsBefore(fork)))
+            .isEmpty()
         && ((SyncMembers.heedsEverybody(s) && !SyncMembers.passedOver(s, s.self()))
             || restsOnRestartedVoter(s));
+  }
+
+  /** A timeline can be a twin although this copy, or both, have gone on to a later one. */
+  private static boolean sharesUnnotedTimeline(Situation s, PeerStatus peer, Position end) {
+    if (end.epoch() >= own(s).epoch()) {
+      return end.epoch() == own(s).epoch();
+    }
+    Sync sync = s.epoch().orElseThrow();
+    long noted = s.epochs().joined().orElse(Opening.NONE).start().epoch();
+    long opened = sync.opening().orElse(Opening.NONE).start().epoch();
+    return Copy.unnotedForkOf(peer)
+        .filter(any -> sync.epoch().orElseThrow().open())
+        .map(left -> noted < opened || !hasPassed(s, left))
+        .orElseGet(() -> end.epoch() > noted && end.epoch() >= opened && hasPassed(s, end));
+  }
+
+  /**
+   * Where this copy has left the last leader's timeline, which it has noted, if the member has left
+   * that number later and without a note. If their WAL differs before that, the member came through
+   * a twin. No leader did: nobody has been elected since, or this copy has, by votes.
+   */
+  static Optional<Position> notedForkToCompare(Situation s, PeerStatus peer) {
+    Sync sync = s.epoch().orElseThrow();
+    Epoch epoch = sync.epoch().orElseThrow();
+    return s.copy()
+        .flatMap(Copy::fork)
+        .filter(any -> sync.opening().equals(s.epochs().joined()))
+        .filter(
+            any ->
+                epoch.open()
+                    || (RequiredPosition.wasElectedSince(s, sync) && epoch.forced().isEmpty()))
+        .filter(
+            fork ->
+                Copy.unnotedForkOf(peer)
+                    .filter(left -> left.epoch() == fork.epoch() && left.offset() >= fork.offset())
+                    .isPresent());
   }
 
   private static boolean hasFetchedItsTimeline(Situation s) {

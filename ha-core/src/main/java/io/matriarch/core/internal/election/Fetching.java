@@ -82,6 +82,9 @@ public final class Fetching {
     if (Evidence.mayHaveWhatILeft(s, peer)) {
       return s.epoch().flatMap(sync -> own.forkFromUnnoted(copy, sync));
     }
+    if (Evidence.hasDiverged(s, peer) && Evidence.mayHaveTheTwin(s, peer)) {
+      return Evidence.notedForkToCompare(s, peer);
+    }
     return s.epoch()
         .flatMap(sync -> own.uncomparedForkOf(peer, sync))
         .filter(any -> Evidence.hasDiverged(s, peer) && !mayBeRestoredVoter(s, peer, copy))
