@@ -188,16 +188,21 @@ final class Evidence {
 
   /** A timeline can be a twin although this copy, or both, have gone on to a later one. */
   private static boolean sharesUnnotedTimeline(Situation s, PeerStatus peer, Position end) {
-    if (end.epoch() >= own(s).epoch()) {
-      return end.epoch() == own(s).epoch();
+    if (end.epoch() > own(s).epoch()) {
+      return false;
     }
     Sync sync = s.epoch().orElseThrow();
-    long noted = s.epochs().joined().orElse(Opening.NONE).start().epoch();
-    long opened = sync.opening().orElse(Opening.NONE).start().epoch();
-    return Copy.unnotedForkOf(peer)
-        .filter(any -> sync.epoch().orElseThrow().open())
-        .map(left -> noted < opened || !hasPassed(s, left))
-        .orElseGet(() -> end.epoch() > noted && end.epoch() >= opened && hasPassed(s, end));
+    Opening noted = s.epochs().joined().orElse(Opening.NONE);
+    Opening newest = sync.opening().orElse(Opening.NONE);
+    boolean open = sync.epoch().orElseThrow().open();
+    Optional<Position> left = Copy.unnotedForkOf(peer);
+    if (open && left.isPresent()) {
+      // Nobody has been elected since, so no leader wrote what the member has after its fork.
+      return !noted.equals(newest) || !hasPassed(s, left.get());
+    }
+    boolean lacksOpening = open && s.copy().orElseThrow().rank().epoch() < newest.epoch();
+    return end.epoch() == own(s).epoch()
+        || (end.epoch() > noted.start().epoch() && (lacksOpening || hasPassed(s, end)));
   }
 
   /**
