@@ -14,7 +14,6 @@ import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Signal;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.Divergence;
-import io.matriarch.core.wire.SyncCodec.Epoch;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import java.util.List;
 import java.util.Optional;
@@ -166,8 +165,8 @@ final class Evidence {
 
   /**
    * This candidate has a timeline from a member or the archive that no opening explains, and a copy
-   * that its proof rests on may be an old one. The member's timeline has the same number. If the
-   * two differ, nothing tells which was the leader's.
+   * that its proof rests on may be an old one. The member has or had the same number. If the two
+   * differ, nothing tells which was the leader's.
    */
   static boolean mayHaveTheTwin(Situation s, PeerStatus peer) {
     return !Fetching.succeeded(s, peer)
@@ -179,8 +178,8 @@ final class Evidence {
             .filter(copy -> s.copy().orElseThrow().hasTailLike(copy, s.epoch().orElseThrow()))
             .filter(copy -> sharesUnnotedTimeline(s, peer, copy.position()))
             .isPresent()
-        && notedForkToCompare(s, peer)
-            .flatMap(fork -> Fetching.result(s, peer).filter(last -> last.differsBefore(fork)))
+        && passedForkOf(s, peer)
+            .flatMap(fork -> Fetching.result(s, peer).filter(last -> last.agreesUpTo(fork)))
             .isEmpty()
         && ((SyncMembers.heedsEverybody(s) && !SyncMembers.passedOver(s, s.self()))
             || restsOnRestartedVoter(s));
@@ -188,43 +187,31 @@ final class Evidence {
 
   /** A timeline can be a twin although this copy, or both, have gone on to a later one. */
   private static boolean sharesUnnotedTimeline(Situation s, PeerStatus peer, Position end) {
-    if (end.epoch() > own(s).epoch()) {
-      return false;
+    if (end.epoch() == own(s).epoch()) {
+      return true;
     }
     Sync sync = s.epoch().orElseThrow();
     Opening noted = s.epochs().joined().orElse(Opening.NONE);
     Opening newest = sync.opening().orElse(Opening.NONE);
     boolean open = sync.epoch().orElseThrow().open();
-    Optional<Position> left = Copy.unnotedForkOf(peer);
-    if (open && left.isPresent()) {
-      // Nobody has been elected since, so no leader wrote what the member has after its fork.
-      return !noted.equals(newest) || !hasPassed(s, left.get());
+    if (open && Copy.unnotedForkOf(peer).isPresent()) {
+      return own(s).epoch() > newest.start().epoch()
+          && (!noted.equals(newest) || passedForkOf(s, peer).isEmpty());
     }
     boolean lacksOpening = open && s.copy().orElseThrow().rank().epoch() < newest.epoch();
-    return end.epoch() == own(s).epoch()
-        || (end.epoch() > noted.start().epoch() && (lacksOpening || hasPassed(s, end)));
+    return end.epoch() < own(s).epoch()
+        && end.epoch() > noted.start().epoch()
+        && (lacksOpening || hasPassed(s, end));
   }
 
   /**
-   * Where this copy has left the last leader's timeline, which it has noted, if the member has left
-   * that number later and without a note. If their WAL differs before that, the member came through
-   * a twin. No leader did: nobody has been elected since, or this copy has, by votes.
+   * Where the member has left the last leader's timeline unnoted, if this copy has left it no
+   * earlier and nobody has been elected since. WAL that agrees up to there clears this copy. WAL
+   * that differs does not, note or not: a restored primary can write a second version.
    */
-  static Optional<Position> notedForkToCompare(Situation s, PeerStatus peer) {
-    Sync sync = s.epoch().orElseThrow();
-    Epoch epoch = sync.epoch().orElseThrow();
-    return s.copy()
-        .flatMap(Copy::fork)
-        .filter(any -> sync.opening().equals(s.epochs().joined()))
-        .filter(
-            any ->
-                epoch.open()
-                    || (RequiredPosition.wasElectedSince(s, sync) && epoch.forced().isEmpty()))
-        .filter(
-            fork ->
-                Copy.unnotedForkOf(peer)
-                    .filter(left -> left.epoch() == fork.epoch() && left.offset() >= fork.offset())
-                    .isPresent());
+  static Optional<Position> passedForkOf(Situation s, PeerStatus peer) {
+    return Copy.unnotedForkOf(peer)
+        .filter(left -> s.epoch().orElseThrow().epoch().orElseThrow().open() && hasPassed(s, left));
   }
 
   private static boolean hasFetchedItsTimeline(Situation s) {

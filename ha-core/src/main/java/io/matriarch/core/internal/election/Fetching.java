@@ -83,7 +83,7 @@ public final class Fetching {
       return s.epoch().flatMap(sync -> own.forkFromUnnoted(copy, sync));
     }
     if (Evidence.hasDiverged(s, peer) && Evidence.mayHaveTheTwin(s, peer)) {
-      return Evidence.notedForkToCompare(s, peer);
+      return Evidence.passedForkOf(s, peer);
     }
     return s.epoch()
         .flatMap(sync -> own.uncomparedForkOf(peer, sync))
