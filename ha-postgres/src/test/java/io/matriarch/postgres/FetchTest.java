@@ -147,7 +147,8 @@ class FetchTest {
     a.stop(StopMode.FAST);
     fetch(c, b);
     fetch(b, c);
-    assertThat(leaveTimeline(b)).isEqualTo(leaveTimeline(c));
+    Position begin = leaveTimeline(b);
+    assertThat(leaveTimeline(c)).isEqualTo(begin);
     Position fork = leaveTimeline(c);
     b.stop(StopMode.FAST);
     Files.delete(b.dataDir.resolve("standby.signal"));
@@ -159,6 +160,29 @@ class FetchTest {
 
     assertThat(b.resource.fetch(from(c), fork, new TestTask())).isEqualTo(Divergence.DIVERGED);
     assertThat(c.resource.fetch(from(b), fork, new TestTask())).isEqualTo(Divergence.DIVERGED);
+    Position opening = new Position(2, begin.offset() + 1);
+    assertThat(c.resource.fetch(from(b), opening, new TestTask())).isEqualTo(Divergence.DIVERGED);
+  }
+
+  @Test
+  void twoVersionsOfATimelineAgreeAtItsOpening() throws Exception {
+    a.stop(StopMode.FAST);
+    fetch(c, b);
+    Position opening = new Position(2, leaveTimeline(c).offset() + 1);
+    assertThat(fetch(b, c)).isEqualTo(Divergence.IN_LINE);
+    String replayed = "SELECT pg_last_wal_replay_lsn()";
+    await().until(() -> b.ask(replayed).equals(c.ask(replayed)));
+    for (TestNode node : List.of(b, c)) {
+      node.stop(StopMode.FAST);
+      Files.delete(node.dataDir.resolve("standby.signal"));
+      node.startByHand();
+      writeAndReturnAsReplica(node);
+    }
+    leaveTimeline(c);
+
+    assertThat(fetch(c, b)).isEqualTo(Divergence.DIVERGED);
+    assertThat(c.resource.fetch(from(b), opening, new TestTask())).isEqualTo(Divergence.IN_LINE);
+    assertThat(b.resource.fetch(from(c), opening, new TestTask())).isEqualTo(Divergence.IN_LINE);
   }
 
   @Test

@@ -37,8 +37,9 @@ public interface EpochResource extends SynchronousResource {
    * without any.
    *
    * @param request from whom
-   * @param upTo the position that the source has told, or where one of the two copies has left a
-   *     timeline; it may be behind either copy
+   * @param upTo the position that the source has told, where one of the two copies has left a
+   *     timeline, or the start of an opening; it may be behind either copy, and within a record.
+   *     Records that begin after it must not count as a difference
    * @param task where to report, and whether to go on
    * @return {@link Divergence#IN_LINE} if this copy now contains the source's history up to there;
    *     {@link Divergence#DIVERGED} if each has something that the other lacks, and this copy is as

@@ -258,7 +258,8 @@ public final class Comparison {
     Lineage followed = files.newest(timeline).orElse(own);
     // A replica that is past the fork gets the new history file, but never enters that timeline.
     Lineage compared = followed.contains(own) && followed.continues(copy.end()) ? followed : own;
-    WalComparison wal = new WalComparison(instance.data().path(), copy, compared, connection);
+    WalComparison wal =
+        new WalComparison(instance.data().path(), copy, compared, connection, false);
     return new Finding(copy, own, followed, source, wal.with(source));
   }
 

@@ -62,7 +62,8 @@ public final class StandbyComparison {
     if (!present.equals(theirs) && !(present.contains(theirs) && present.continues(upTo))) {
       throw new SQLException("it has gone on to timeline " + now.timeline());
     }
-    WalComparison.Result wal = new WalComparison(dataDir, copy, own, source).with(present);
+    WalComparison.Result wal =
+        new WalComparison(dataDir, copy, own, source, common < shared(end)).with(present);
     // The source has WAL up to there, so a local record beyond its end is another record.
     if (wal == WalComparison.Result.DIFFERENT || wal == WalComparison.Result.AHEAD) {
       return Outcome.DIVERGED;

@@ -38,12 +38,15 @@ final class WalComparison {
   private final LocalCopy copy;
   private final Lineage own;
   private final Connection source;
+  private final boolean cut;
 
   /**
    * @param own the lineage that the local copy's recovery follows
    * @param source a replication connection
+   * @param cut the copy's end is only where the comparison stops, which may be within a record
    */
-  WalComparison(Path dataDir, LocalCopy copy, Lineage own, Connection source) {
+  WalComparison(Path dataDir, LocalCopy copy, Lineage own, Connection source, boolean cut) {
+    this.cut = cut;
     this.walDir = dataDir.resolve("pg_wal");
     this.copy = copy;
     this.own = own;
@@ -114,9 +117,10 @@ final class WalComparison {
   private boolean contradicts(Entry theirs) {
     long end = copy.end().offset();
     long checkpoint = copy.control().checkpoint().bytes();
-    boolean atCheckpoint = theirs.start() <= checkpoint && checkpoint < theirs.end();
+    boolean atCheckpoint =
+        (!cut || checkpoint < end) && theirs.start() <= checkpoint && checkpoint < theirs.end();
     boolean endsRecord =
-        copy.hasReachedEnd() && copy.kind() != DivergenceCheck.Local.CRASHED_PRIMARY;
+        !cut && copy.hasReachedEnd() && copy.kind() != DivergenceCheck.Local.CRASHED_PRIMARY;
     return endsRecord && theirs.start() < end && end < theirs.end()
         || atCheckpoint && !(theirs.checkpoint() && theirs.start() == checkpoint);
   }

@@ -266,7 +266,7 @@ public record Copy(NodeName name, Position position, Optional<Epochs> epochs, Po
    * Where this copy has left the last leader's timeline, if the other copy goes on under that
    * number and has never noted the leader's opening.
    */
-  Optional<Position> forkFromUnnoted(Copy other, Sync sync) {
+  private Optional<Position> forkFromUnnoted(Copy other, Sync sync) {
     return fork()
         .filter(any -> forksBefore(other.position) && other.noted() < noted())
         .filter(any -> isOnStrangersTimeline(sync));

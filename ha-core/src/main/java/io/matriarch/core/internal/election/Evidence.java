@@ -33,7 +33,7 @@ final class Evidence {
     String what;
     if (isEvidence(s, peer)) {
       what = " is ahead of me" + whyNotFetched(s, peer);
-    } else if (mayHaveWhatILeft(s, peer) && !isOnTwinOfWhatILeft(s, peer)) {
+    } else if (mayHaveWhatILeft(s, peer) && !cameThroughTwin(s, peer)) {
       what = " has more of an earlier timeline";
     } else if (mayHaveTheTwin(s, peer)) {
       what = " has a timeline with the number of the one that I fetched" + whyNotFetched(s, peer);
@@ -114,12 +114,37 @@ final class Evidence {
         && s.copy().orElseThrow().agreesUpToForkOf(peer, s.epoch().orElseThrow(), result);
   }
 
-  /** The member's WAL differs from the last leader's before this copy has left that. */
-  private static boolean isOnTwinOfWhatILeft(Situation s, PeerStatus peer) {
-    return ranked(s, peer)
-        .flatMap(copy -> s.copy().orElseThrow().forkFromUnnoted(copy, s.epoch().orElseThrow()))
-        .flatMap(fork -> Fetching.result(s, peer).filter(last -> last.differsBefore(fork)))
+  /**
+   * The member's WAL differs at the last leader's opening, so it has none of that leader's commits.
+   * A later difference shows nothing: a restored primary can write a second version.
+   */
+  private static boolean cameThroughTwin(Situation s, PeerStatus peer) {
+    return openingToCompare(s, peer)
+        .flatMap(start -> Fetching.result(s, peer).filter(last -> last.differsBefore(start)))
         .isPresent();
+  }
+
+  /**
+   * Where the last leader has opened, if this copy has noted that and the member has only the
+   * numbers. No later leader came through a twin: nobody has been elected, or this copy, by votes.
+   */
+  static Optional<Position> openingToCompare(Situation s, PeerStatus peer) {
+    Optional<Position> end =
+        ranked(s, peer)
+            .filter(copy -> copy.noted() < s.copy().orElseThrow().noted())
+            .map(copy -> Copy.unnotedForkOf(peer).orElse(copy.position()));
+    return s.epoch()
+        .filter(sync -> end.isPresent() && s.copy().orElseThrow().fork().isPresent())
+        .filter(sync -> sync.opening().equals(s.epochs().joined()))
+        .filter(sync -> sync.epoch().orElseThrow().open() || hasWonByVotes(s, sync))
+        .flatMap(Sync::opening)
+        .map(Opening::start)
+        .filter(start -> start.epoch() == end.get().epoch() && start.compareTo(end.get()) <= 0);
+  }
+
+  private static boolean hasWonByVotes(Situation s, Sync sync) {
+    return RequiredPosition.wasElectedSince(s, sync)
+        && sync.epoch().orElseThrow().forced().isEmpty();
   }
 
   /** No election explains this copy's fork, and the member has no rank that would show it ahead. */
@@ -170,6 +195,7 @@ final class Evidence {
    */
   static boolean mayHaveTheTwin(Situation s, PeerStatus peer) {
     return !Fetching.succeeded(s, peer)
+        && !cameThroughTwin(s, peer)
         && peer.position().filter(end -> RequiredPosition.rulesOut(s, end)).isEmpty()
         && !RequiredPosition.rulesOutFork(s, peer)
         && (!SyncMembers.wasLastPrimary(s) || hasFetchedItsTimeline(s))

@@ -74,16 +74,21 @@ public final class Fetching {
   }
 
   /**
-   * Where one copy has left the last leader's timeline, if the other goes on under that number
-   * without a note of that leader. Only the WAL up to there tells whether the other is on a twin.
+   * Where the last leader's timeline was opened or left, if one of the two copies has its number
+   * without a note of that leader. Only the WAL up to there tells whether that one is on a twin.
    */
   private static Optional<Position> forkToCompare(Situation s, PeerStatus peer, Copy copy) {
     Copy own = s.copy().orElseThrow();
+    Optional<Position> opening = Evidence.openingToCompare(s, peer);
     if (Evidence.mayHaveWhatILeft(s, peer)) {
-      return s.epoch().flatMap(sync -> own.forkFromUnnoted(copy, sync));
+      return opening;
     }
     if (Evidence.hasDiverged(s, peer) && Evidence.mayHaveTheTwin(s, peer)) {
-      return Evidence.passedForkOf(s, peer);
+      // Only the last result is kept, so the order is fixed: the whole, the fork, the opening.
+      Position compared = result(s, peer).orElseThrow().upTo();
+      return Evidence.passedForkOf(s, peer)
+          .filter(fork -> !fork.equals(compared) && !opening.equals(Optional.of(compared)))
+          .or(() -> opening);
     }
     return s.epoch()
         .flatMap(sync -> own.uncomparedForkOf(peer, sync))
