@@ -183,6 +183,12 @@ class FetchTest {
     assertThat(fetch(c, b)).isEqualTo(Divergence.DIVERGED);
     assertThat(c.resource.fetch(from(b), opening, new TestTask())).isEqualTo(Divergence.IN_LINE);
     assertThat(b.resource.fetch(from(c), opening, new TestTask())).isEqualTo(Divergence.IN_LINE);
+
+    Files.delete(b.dataDir.resolve("pg_wal/00000002.history"));
+    leaveTimeline(b);
+    assertThat(b.look().history()).as("a history without its beginning").hasSize(1);
+    assertThat(b.resource.fetch(from(c), opening, new TestTask())).isEqualTo(Divergence.IN_LINE);
+    assertThatThrownBy(() -> fetch(c, b)).hasMessageEndingWith("lacks its first lines");
   }
 
   @Test

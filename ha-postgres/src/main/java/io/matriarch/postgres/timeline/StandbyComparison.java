@@ -52,6 +52,9 @@ public final class StandbyComparison {
       throw new SQLException("it belongs to another cluster");
     }
     Lineage own = own(end);
+    if (own.shared(theirs).isEmpty()) {
+      throw new SQLException("a timeline history file here or there lacks its first lines");
+    }
     long common = Math.min(shared(end), upTo.offset());
     LocalCopy copy =
         new LocalCopy(
@@ -102,7 +105,7 @@ public final class StandbyComparison {
 
   /** A history file that this side lacks is taken to agree with the other side's. */
   private Lineage own(Position end) {
-    return files.lineage(end.epoch()).orElse(theirs.upTo(end.epoch()));
+    return files.lineage(end.epoch()).orElse(theirs.upTo(end.epoch())).completedBy(theirs);
   }
 
   private boolean sourceHas(Lsn lsn) throws SQLException {

@@ -51,6 +51,16 @@ public record Lineage(long timeline, TimelineHistory history) {
             history.branches().stream().filter(branch -> branch.timeline() < number).toList()));
   }
 
+  /**
+   * This lineage with the other's beginning, if it lacks its own. A server that is promoted without
+   * its history file writes one that names only its last timeline.
+   */
+  public Lineage completedBy(Lineage other) {
+    List<Branch> all = new ArrayList<>(other.upTo(spans().get(0).timeline()).history().branches());
+    all.addAll(history.branches());
+    return new Lineage(timeline, new TimelineHistory(all));
+  }
+
   /** Oldest first. */
   public List<Span> spans() {
     List<Span> spans = new ArrayList<>();

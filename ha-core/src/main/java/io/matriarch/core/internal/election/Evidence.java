@@ -37,6 +37,8 @@ final class Evidence {
       what = " has more of an earlier timeline";
     } else if (mayHaveTheTwin(s, peer)) {
       what = " has a timeline with the number of the one that I fetched" + whyNotFetched(s, peer);
+    } else if (mayHaveFirstVersion(s, peer)) {
+      what = " may have another version of my timeline";
     } else {
       return Optional.empty();
     }
@@ -89,6 +91,19 @@ final class Evidence {
             timeline ->
                 timeline < own(s).epoch() || (timeline == own(s).epoch() && hasDiverged(s, peer)))
         .isPresent();
+  }
+
+  /**
+   * The last leader needs no vote. But if it was restored and started by hand, its longer WAL lacks
+   * what this synchronous standby has confirmed.
+   */
+  static boolean mayHaveFirstVersion(Situation s, PeerStatus peer) {
+    return s.epoch()
+            .filter(sync -> sync.epoch().orElseThrow().open())
+            .filter(sync -> sync.leader().equalsIgnoreCase(s.self().value()))
+            .flatMap(sync -> ranked(s, peer).filter(copy -> copy.isListedIn(sync)))
+            .isPresent()
+        && Fetching.doubtsLeadOver(s, peer);
   }
 
   static boolean hasDiverged(Situation s, PeerStatus peer) {

@@ -55,6 +55,7 @@ public final class Fetching {
     boolean awaited = awaitsVote(s, copy) || Evidence.mayHaveTheTwin(s, peer);
     if (last.isEmpty()) {
       return awaited
+          || Evidence.mayHaveFirstVersion(s, peer)
           || (Evidence.isAhead(s, peer) && isWanted(s, peer, copy))
           || forkToCompare(s, peer, copy).isPresent();
     }
