@@ -149,6 +149,8 @@ class FetchTest {
     fetch(b, c);
     Position begin = leaveTimeline(b);
     assertThat(leaveTimeline(c)).isEqualTo(begin);
+    assertThat(fetch(c, b)).isEqualTo(Divergence.DIVERGED);
+    assertThat(c.resource.fetch(from(b), begin, new TestTask())).isEqualTo(Divergence.IN_LINE);
     Position fork = leaveTimeline(c);
     b.stop(StopMode.FAST);
     Files.delete(b.dataDir.resolve("standby.signal"));

@@ -66,7 +66,8 @@ public final class StandbyComparison {
       throw new SQLException("it has gone on to timeline " + now.timeline());
     }
     WalComparison.Result wal =
-        new WalComparison(dataDir, copy, own, source, common < shared(end)).with(present);
+        new WalComparison(dataDir, copy, own, source, common < shared(end))
+            .with(present, upTo.epoch());
     // The source has WAL up to there, so a local record beyond its end is another record.
     if (wal == WalComparison.Result.DIFFERENT || wal == WalComparison.Result.AHEAD) {
       return Outcome.DIVERGED;

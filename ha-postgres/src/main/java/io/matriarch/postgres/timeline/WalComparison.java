@@ -54,7 +54,13 @@ final class WalComparison {
   }
 
   Result with(Lineage theirs) throws SQLException {
-    List<Span> shared = own.shared(theirs);
+    return with(theirs, theirs.timeline());
+  }
+
+  /** Leaves out the timelines after this one: they can be twins although the WAL before agrees. */
+  Result with(Lineage theirs, long timeline) throws SQLException {
+    List<Span> shared =
+        own.shared(theirs).stream().filter(span -> span.timeline() <= timeline).toList();
     if (shared.isEmpty()) {
       return Result.UNKNOWN;
     }
