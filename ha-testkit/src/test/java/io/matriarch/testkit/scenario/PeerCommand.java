@@ -12,9 +12,9 @@ import java.util.Optional;
 
 /**
  * What another member answers when it is asked: {@code peer c 1:0/5000000 [primary] [nofailover]
- * [cut-off] [slow 2s]}: {@code cut-off} for a replica without a stream, {@code slow} for one whose
- * answers take that long, {@code peer c refuses} (its host answers, it does not), {@code peer c
- * silent}.
+ * [restarted] [cut-off] [slow 2s]}: {@code cut-off} for a replica without a stream, {@code slow}
+ * for one whose answers take that long, {@code peer c refuses} (its host answers, it does not),
+ * {@code peer c silent}.
  */
 final class PeerCommand implements Command {
   @Override
@@ -70,6 +70,9 @@ final class PeerCommand implements Command {
     }
     if (words.has("abandoned_timeline")) {
       return new Tags(Map.of("abandoned_timeline", true));
+    }
+    if (words.has("restarted")) {
+      return new Tags(Map.of(Signal.RESTARTED.tag(), true));
     }
     if (words.has("voting")) {
       return new Tags(Map.of("voting", true));

@@ -85,7 +85,7 @@ public final class SyncMembers {
   public static long forcedTimeline(Situation s) {
     boolean forced =
         FailoverRequests.decidedFor(s, s.self())
-            && (!needsNoVotes(s) || RequiredPosition.lacksOwn(s));
+            && (!needsNoVotes(s) || RequiredPosition.lacksOwn(s) || heedsEverybody(s));
     return forced ? s.position().map(Position::epoch).orElse(0L) : 0;
   }
 

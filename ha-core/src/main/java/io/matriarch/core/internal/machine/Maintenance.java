@@ -92,7 +92,9 @@ final class Maintenance {
     boolean seen = SyncPlanner.seesOwnSteps(s.state());
     Optional<SyncStep> step = seen || s.running(Role.REPLICA) ? planner.apply(s) : Optional.empty();
     if (step.isPresent() && step.get() instanceof SyncStep.Put put) {
-      if (SyncMembers.replaced(s) || s.sync().isEmpty() && s.running(Role.REPLICA)) {
+      if (SyncMembers.replaced(s)
+          || (s.running(Role.REPLICA)
+              && (s.sync().isEmpty() || SyncMembers.forcedTimeline(s) > 0))) {
         // After this write the document no longer shows what the node may lack.
         draft.sync = draft.sync.withForcedTimeline(SyncMembers.forcedTimeline(s));
       }

@@ -22,6 +22,7 @@ import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.store.Expected;
 import io.matriarch.core.store.StoreDocument;
@@ -159,7 +160,7 @@ final class SwitchoverCommandHandler {
     Situation s = draft.situation();
     boolean lacks =
         !moving.switchover()
-            && round.answers().values().stream().anyMatch(peer -> knownToLack(s, peer));
+            && round.answers().values().stream().anyMatch(peer -> mayLack(s, peer));
     Moving judged = moving.judged(moving.oldLeader(), moving.mayLose() || lacks);
     draft.requests = draft.requests.with(replyId, judged.asking(round).writing(id));
     draft.emit(
@@ -170,11 +171,15 @@ final class SwitchoverCommandHandler {
             call));
   }
 
-  /** A leader that still runs hands over what asynchronous replicas lack. */
-  private static boolean knownToLack(Situation s, PeerStatus candidate) {
+  /**
+   * A leader that still runs hands over what asynchronous replicas lack. A restarted candidate may
+   * have been restored, and a failover by hand compares no WAL.
+   */
+  private static boolean mayLack(Situation s, PeerStatus candidate) {
     long published = s.view().map(view -> view.status().position()).orElse(0L);
     return SyncMembers.inForce(s)
         ? RequiredPosition.lacks(s, candidate.position())
+            || candidate.signals().has(Signal.RESTARTED)
         : s.leader().isEmpty()
             && candidate.position().filter(at -> at.offset() < published).isPresent();
   }
