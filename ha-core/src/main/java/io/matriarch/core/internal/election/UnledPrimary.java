@@ -3,7 +3,9 @@ package io.matriarch.core.internal.election;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.LeaderRecord;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.Signal;
 import io.matriarch.core.peer.PeerStatus;
@@ -21,10 +23,23 @@ public final class UnledPrimary {
   /** Whether a leader has been seen at work outside of a pause, and no pause can have followed. */
   public static boolean leaderGuarded(Situation s) {
     return !s.state().config().paused()
+        && (s.state().leadership().leaderGuarded() || !mayStreamFromAnother(s))
         && (s.lease().isPresent()
             || s.leaderMember()
                 .map(leader -> !leader.paused())
                 .orElse(s.state().leadership().leaderGuarded()));
+  }
+
+  /**
+   * A new holder of the lock says nothing about the server that this replica still streams from.
+   */
+  private static boolean mayStreamFromAnother(Situation s) {
+    Optional<String> leader =
+        s.leaderMember().flatMap(MemberRecord::asSource).map(ReplicationSource::address);
+    return !s.state().inStandbyCluster()
+        && s.report()
+            .map(own -> streamsDirectly(s) && !own.sourceAddress().equals(leader))
+            .orElse(true);
   }
 
   /** Nobody holds the lock, and this replica streams from a server that nothing may stop. */
