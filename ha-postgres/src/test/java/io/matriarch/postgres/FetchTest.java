@@ -174,12 +174,8 @@ class FetchTest {
     assertThat(fetch(b, c)).isEqualTo(Divergence.IN_LINE);
     String replayed = "SELECT pg_last_wal_replay_lsn()";
     await().until(() -> b.ask(replayed).equals(c.ask(replayed)));
-    for (TestNode node : List.of(b, c)) {
-      node.stop(StopMode.FAST);
-      Files.delete(node.dataDir.resolve("standby.signal"));
-      node.startByHand();
-      writeAndReturnAsReplica(node);
-    }
+    writeOnSameTimeline(b);
+    writeOnSameTimeline(c);
     leaveTimeline(c);
 
     assertThat(fetch(c, b)).isEqualTo(Divergence.DIVERGED);
@@ -191,6 +187,10 @@ class FetchTest {
     assertThat(b.look().history()).as("a history without its beginning").hasSize(1);
     assertThat(b.resource.fetch(from(c), opening, new TestTask())).isEqualTo(Divergence.IN_LINE);
     assertThatThrownBy(() -> fetch(c, b)).hasMessageEndingWith("lacks its first lines");
+
+    leaveTimeline(c);
+    writeOnSameTimeline(b);
+    assertThat(fetch(c, b)).as("the remaining lines show a fork").isEqualTo(Divergence.DIVERGED);
   }
 
   @Test
@@ -251,6 +251,13 @@ class FetchTest {
     List<HistoryEntry> history = node.look().history();
     HistoryEntry fork = history.get(history.size() - 1);
     return new Position(fork.epoch(), fork.offset());
+  }
+
+  private static void writeOnSameTimeline(TestNode node) throws Exception {
+    node.stop(StopMode.FAST);
+    Files.delete(node.dataDir.resolve("standby.signal"));
+    node.startByHand();
+    writeAndReturnAsReplica(node);
   }
 
   private static void writeAndReturnAsReplica(TestNode node) throws Exception {

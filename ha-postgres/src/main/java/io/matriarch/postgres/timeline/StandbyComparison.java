@@ -53,6 +53,9 @@ public final class StandbyComparison {
     }
     Lineage own = own(end);
     if (own.shared(theirs).isEmpty()) {
+      if (remainingLinesShowFork(own, end)) {
+        return Outcome.DIVERGED;
+      }
       throw new SQLException("a timeline history file here or there lacks its first lines");
     }
     long common = Math.min(shared(end), upTo.offset());
@@ -98,6 +101,13 @@ public final class StandbyComparison {
   /** Whether local WAL with this end has all that was asked for. Needs no connection. */
   public boolean isReachedBy(Position end) {
     return shared(end) >= upTo.offset();
+  }
+
+  /** Whether the two part even if the lines that the standby's history lacks are the local ones. */
+  private boolean remainingLinesShowFork(Lineage own, Position end) {
+    long first = theirs.spans().get(0).timeline();
+    return own.spans().stream().anyMatch(span -> span.timeline() == first)
+        && own.sharedUpTo(theirs.completedBy(own)) < Math.min(end.offset(), upTo.offset());
   }
 
   private long shared(Position end) {
