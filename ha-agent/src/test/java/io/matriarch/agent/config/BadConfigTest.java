@@ -37,6 +37,7 @@ class BadConfigTest {
       textBlock =
           """
           scope: batman                  | x: y                   | scope: is missing; name the cluster
+          scope: batman                  | scpoe: batman          | scope: is missing; correct the spelling of scpoe
           scope: batman                  | scope: ''              | scope: '' is empty; name the cluster
           name: node-1                   | name: a/b              | name: 'a/b' contains '/'; use another name
           name: node-1                   | name: [a]              | name: has an entry that is not simple text; use text, a number or a boolean

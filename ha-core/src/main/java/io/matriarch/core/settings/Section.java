@@ -3,6 +3,7 @@ package io.matriarch.core.settings;
 import io.matriarch.core.config.ConfigProblem;
 import io.matriarch.core.config.DynamicKeys;
 import io.matriarch.core.config.Json;
+import io.matriarch.core.config.UnknownSettings;
 import io.matriarch.core.config.Values;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -121,8 +122,11 @@ public final class Section {
   /** As {@link #given}, but an absent text is a problem with this remedy. */
   public Optional<String> required(String key, String remedy) {
     Optional<String> text = text(key);
-    if (!has(key) || text.filter(String::isBlank).isPresent()) {
-      refuse(key, has(key) ? "is empty" : "is missing", remedy);
+    if (!has(key)) {
+      Optional<String> typo = UnknownSettings.nearest(key, values.keySet());
+      refuse(key, "is missing", typo.map("correct the spelling of "::concat).orElse(remedy));
+    } else if (text.filter(String::isBlank).isPresent()) {
+      refuse(key, "is empty", remedy);
     }
     return given(key);
   }
