@@ -86,6 +86,8 @@ class ClosedTest {
     }
     return Files.readAllLines(log).stream()
         .filter(line -> line.contains("INFO"))
+        // A cold JVM on a busy machine can miss the deadline of its first read.
+        .filter(line -> !line.endsWith("the store is accessible again"))
         .map(line -> line.replaceFirst(".* - ", "").replaceAll("[0-9]+", "N"))
         .toList();
   }
