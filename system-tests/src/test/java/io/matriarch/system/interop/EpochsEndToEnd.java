@@ -4,16 +4,19 @@ import static io.matriarch.system.interop.MixedCluster.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.system.cluster.AgentProgram;
+import io.matriarch.system.cluster.DataOwner;
 import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.NodeFile;
 import io.matriarch.system.cluster.StoreKind;
 import io.matriarch.system.cluster.Timing;
 import io.matriarch.system.cluster.Wait;
 import io.matriarch.system.faults.Signals;
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -153,6 +156,51 @@ class EpochsEndToEnd {
     standby.start();
 
     takesOverWithEveryCommit(standby);
+  }
+
+  @Test
+  @Order(6)
+  void aRestoredLeaderWithLongerWalDoesNotOverruleItsStandby() throws Exception {
+    configure("true", true, "nofailover: true", "");
+    stopAgent(third);
+    mixed.awaitOnlyStandby(primary, standby);
+    execute("CHECKPOINT");
+    // The copy fails if a temporary file goes meanwhile.
+    Wait.until("a snapshot", SOON, () -> besidePrimary("rm -rf old; cp -a data old") == 0);
+    commit();
+    primary.kill();
+    String restoreAndWrite =
+        """
+        rm -rf data old/postmaster.pid
+        mv old data
+        echo 'CREATE TABLE by_hand AS SELECT generate_series(1, 50000)' |
+          "$0" --single -D data -c synchronous_commit=off -c exit_on_error=on postgres
+        """;
+    assertThat(besidePrimary(restoreAndWrite)).isZero();
+    awaitFreeLock();
+
+    Instant started = Instant.now();
+    primary.start();
+
+    awaitLog(primary, started, "may have another version of my timeline");
+    assertThat(mixed.cluster().store().leader()).isEmpty();
+    tag(standby, "");
+    standby.rest().send("POST", "/failover", "{\"candidate\": \"%s\"}".formatted(standby.name()));
+    takesOverWithEveryCommit(standby);
+    Wait.until("the commits on the former leader", SOON, () -> rows(primary) == COMMITS);
+  }
+
+  /** Returns the exit code of a script that runs in the primary's home, with postgres as $0. */
+  private int besidePrimary(String script) throws IOException, InterruptedException {
+    List<String> command = new ArrayList<>(DataOwner.ofThisProcess().prefix());
+    command.addAll(
+        List.of("sh", "-ec", script, mixed.cluster().file().programs().path("postgres")));
+    return new ProcessBuilder(command)
+        .directory(primary.spec().home().toFile())
+        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+        .redirectError(ProcessBuilder.Redirect.INHERIT)
+        .start()
+        .waitFor();
   }
 
   /** Sets the mode and the replicas' tags, and makes an empty table. */
