@@ -53,7 +53,7 @@ public enum Signal {
   KEPT_SETTINGS(Map.class),
   /** Text: the name of the replica that this one streams from. */
   CASCADES_FROM(String.class),
-  /** Text: the name of the leader that this replica streams from, if no leash may guard it. */
+  /** Text: name or address of the primary that feeds this replica, if no leash may guard it. */
   UNGUARDED_SOURCE(String.class);
 
   private static final Map<String, Signal> BY_TAG =

@@ -31,14 +31,22 @@ public final class UnledPrimary {
   }
 
   /**
-   * A new holder of the lock says nothing about the server that this replica still streams from.
+   * A new holder of the lock says nothing about the former primary, until it leads and this replica
+   * has left that server. A stream that has broken can return.
    */
   private static boolean mayStreamFromAnother(Situation s) {
     Optional<String> leader =
-        s.leaderMember().flatMap(MemberRecord::asSource).map(ReplicationSource::address);
+        s.leaderMember()
+            .filter(member -> member.role() == Role.PRIMARY)
+            .flatMap(UnledPrimary::address);
     return !s.state().inStandbyCluster()
+        && (leader.isEmpty() || Upstream.feedingReplica(s).isEmpty())
         && s.report()
-            .map(own -> streamsDirectly(s) && !own.sourceAddress().equals(leader))
+            .map(
+                own ->
+                    own.role() != Role.PRIMARY
+                        && own.sourceAddress().isPresent()
+                        && !own.sourceAddress().equals(leader))
             .orElse(true);
   }
 
@@ -74,15 +82,26 @@ public final class UnledPrimary {
     return mayExist(s) && streamsDirectly(s);
   }
 
-  /** The leader that feeds this replica, and would go on if its lock were gone by now. */
-  public static Optional<NodeName> unguardedSource(Situation s) {
-    return s.state()
-        .leadership()
-        .lastViewWithLeader()
-        .filter(
-            any -> !s.state().leadership().leaderGuarded() && !mayExist(s) && streamsDirectly(s))
-        .flatMap(ClusterView::leader)
-        .map(LeaderRecord::holder);
+  /**
+   * The leader that feeds this replica, and would go on if its lock were gone by now. Once another
+   * member has taken the lock, only the source's address is known.
+   */
+  public static Optional<String> unguardedSource(Situation s) {
+    if (s.state().leadership().leaderGuarded() || mayExist(s) || !streamsDirectly(s)) {
+      return Optional.empty();
+    }
+    String source = s.report().orElseThrow().sourceAddress().orElseThrow();
+    Optional<ClusterView> last = s.state().leadership().lastViewWithLeader();
+    return last.flatMap(ClusterView::leader)
+        .map(LeaderRecord::holder)
+        .map(
+            holder ->
+                address(last, holder).orElse(source).equals(source) ? holder.value() : source);
+  }
+
+  /** The member's answer may be the only sign of such a primary. */
+  public static boolean mayFeed(Situation s, MemberRecord member) {
+    return mayExist(s) && member.role() == Role.REPLICA;
   }
 
   /**
@@ -93,12 +112,24 @@ public final class UnledPrimary {
     return peer.signals().has(Signal.STREAMS_FROM_PRIMARY)
         || peer.signals()
             .text(Signal.UNGUARDED_SOURCE)
-            .filter(source -> mayExist(s) && !source.equals(s.self().value()))
+            .filter(source -> mayExist(s) && !isCalled(s, s.self(), source))
             .filter(
                 source ->
                     s.survey().answers().values().stream()
-                        .noneMatch(it -> it.reachable() && it.name().value().equals(source)))
+                        .noneMatch(it -> it.reachable() && isCalled(s, it.name(), source)))
             .isPresent();
+  }
+
+  private static boolean isCalled(Situation s, NodeName member, String source) {
+    return member.value().equals(source) || address(s.view(), member).equals(Optional.of(source));
+  }
+
+  private static Optional<String> address(Optional<ClusterView> view, NodeName member) {
+    return view.flatMap(it -> it.member(member)).flatMap(UnledPrimary::address);
+  }
+
+  private static Optional<String> address(MemberRecord member) {
+    return member.asSource().map(ReplicationSource::address);
   }
 
   private static boolean mayExist(Situation s) {

@@ -5,6 +5,7 @@ import io.matriarch.core.internal.election.Fetching;
 import io.matriarch.core.internal.election.Hangs;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
+import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.event.PeerEvent;
 import io.matriarch.core.internal.policy.FailsafeFacts;
 import io.matriarch.core.internal.state.SurveyState;
@@ -58,11 +59,13 @@ final class Surveyor {
     for (MemberRecord member : worthAsking(draft).values()) {
       // Its lease is over, so it cannot be a legitimate primary: its silence is not waited for.
       boolean former = formerLeader.filter(member.name()::equals).isPresent();
+      boolean dispensable =
+          (former || isOnlyASource(draft.situation(), member))
+              && !UnledPrimary.mayFeed(draft.situation(), member);
       Duration timeout =
-          former
+          dispensable
                   || draft.situation().awaitsVotesOfSwitchover()
                   || delaysHandOver(draft, member.name())
-                  || isOnlyASource(draft.situation(), member)
               ? FORMER_LEADER_TIMEOUT
               : afterTakeOver(draft.situation(), member).orElse(usual);
       questions.add(new PeerEffect.Question(member, timeout));
@@ -209,7 +212,8 @@ final class Surveyor {
             m ->
                 m.apiUrl().isEmpty()
                     || (isOnlyASource(draft.situation(), m)
-                        && !Fetching.isPossible(draft.situation())));
+                        && !Fetching.isPossible(draft.situation())
+                        && !UnledPrimary.mayFeed(draft.situation(), m)));
     return members;
   }
 

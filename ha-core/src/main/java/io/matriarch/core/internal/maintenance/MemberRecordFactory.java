@@ -131,9 +131,7 @@ public final class MemberRecordFactory {
         .with(Signal.DETACHED, voting && TakeOverVotes.detached(s))
         .with(Signal.EPOCHS, copy.map(it -> Rehearsal.told(s, it)).orElse(null))
         .with(Signal.STREAMS_FROM_PRIMARY, UnledPrimary.feedsThisNode(s))
-        .with(
-            Signal.UNGUARDED_SOURCE,
-            UnledPrimary.unguardedSource(s).map(NodeName::value).orElse(null))
+        .with(Signal.UNGUARDED_SOURCE, UnledPrimary.unguardedSource(s).orElse(null))
         .with(Signal.CASCADES_FROM, Upstream.feedingReplica(s).map(NodeName::value).orElse(null))
         .with(Signal.RESTARTED, restarted)
         .with(Signal.ABANDONED_TIMELINE, abandoned)
