@@ -32,7 +32,8 @@ public final class UnledPrimary {
 
   /**
    * A new holder of the lock says nothing about the former primary, until it leads and this replica
-   * has left that server. A stream that has broken can return.
+   * has left that server. A stream that has broken can return, and a server that does not answer
+   * names no source.
    */
   private static boolean mayStreamFromAnother(Situation s) {
     Optional<String> leader =
@@ -42,6 +43,7 @@ public final class UnledPrimary {
     return !s.state().inStandbyCluster()
         && (leader.isEmpty() || Upstream.feedingReplica(s).isEmpty())
         && s.report()
+            .filter(own -> leader.isPresent() || own.running() == ResourceReport.RunPhase.RUNNING)
             .map(
                 own ->
                     own.role() != Role.PRIMARY

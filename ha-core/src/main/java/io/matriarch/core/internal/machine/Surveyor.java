@@ -217,7 +217,7 @@ final class Surveyor {
     return members;
   }
 
-  /** No election waits long for a member that can neither lead nor vote. */
+  /** The member can neither lead nor vote. */
   private static boolean isOnlyASource(Situation s, MemberRecord member) {
     return member.tags().nofailover()
         && member.role() != Role.PRIMARY
