@@ -35,19 +35,22 @@ public final class SimMain {
   private SimMain() {}
 
   public static void main(String[] args) {
-    int failures;
+    int status = exitStatus(args);
+    if (status != 0) {
+      System.exit(status);
+    }
+  }
+
+  /** Runs the command. The status is 1 after a finding, and 2 after bad input. */
+  static int exitStatus(String... args) {
     try {
-      failures = run(SimOptions.parse(args));
+      return run(SimOptions.parse(args)) > 0 ? 1 : 0;
     } catch (NoSuchFileException e) {
       System.err.println("there is no file " + e.getFile());
-      failures = 1;
     } catch (IllegalArgumentException | IOException e) {
       System.err.println(e.getMessage());
-      failures = 1;
     }
-    if (failures > 0) {
-      System.exit(1);
-    }
+    return 2;
   }
 
   /** How much failed. */
@@ -93,6 +96,8 @@ public final class SimMain {
       System.out.print(Report.trace(run, options.lines(SOME_LINES)));
       System.out.println("the cluster of seed " + run.seed() + ": " + Report.passed(run));
       System.out.println("  make-up: " + run.swarm().summary());
+      System.out.println(
+          "  the counts before the trace also include this seed's elections without data");
     }
     for (ElectionRun.Result failed : report.failedElections()) {
       if (!shown.add("election " + failed.violation().orElseThrow().invariant())) {

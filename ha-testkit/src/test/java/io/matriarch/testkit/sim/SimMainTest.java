@@ -25,6 +25,18 @@ class SimMainTest {
   }
 
   @Test
+  void badInputIsNoFinding(@TempDir Path folder) throws IOException {
+    String good = "src/test/resources/exemptions/no-leash.case";
+    String late = Files.readString(Path.of(good)) + "at 50s for 1s PAUSE a";
+    Path failing = Files.writeString(folder.resolve("late.case"), late);
+
+    assertThat(SimMain.exitStatus("--case", good, "--lines", "0")).isZero();
+    assertThat(SimMain.exitStatus("--case", failing.toString(), "--lines", "0")).isOne();
+    assertThat(SimMain.exitStatus("--case", folder.toString())).isEqualTo(2);
+    assertThat(SimMain.exitStatus("--case", "pom.xml")).isEqualTo(2);
+  }
+
+  @Test
   void aVerdictNamesTheExemptionsUsed() throws IOException {
     String text = Files.readString(Path.of("src/test/resources/exemptions/pause.case"));
 

@@ -7,8 +7,10 @@ import io.matriarch.testkit.sim.run.Report;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -18,8 +20,28 @@ import org.junit.jupiter.params.provider.ValueSource;
 class CorpusTest {
   private static final Path CORPUS = Path.of("src", "test", "resources", "corpus");
 
-  static List<Path> cases() throws IOException {
-    return casesIn(CORPUS);
+  /** A longer case is slow, and a shift in timing is likely to send it on another course. */
+  private static final int MOST_FAULTS_OF_A_SHORT_CASE = 20;
+
+  static List<Path> shortCases() throws IOException {
+    List<Path> cases = new ArrayList<>();
+    for (Path file : casesIn(CORPUS)) {
+      if (!(read(file) instanceof SimCase cluster)
+          || cluster.swarm().faults().size() <= MOST_FAULTS_OF_A_SHORT_CASE) {
+        cases.add(file);
+      }
+    }
+    return cases;
+  }
+
+  static List<Path> longCases() throws IOException {
+    List<Path> cases = new ArrayList<>(casesIn(CORPUS));
+    cases.removeAll(shortCases());
+    return cases;
+  }
+
+  private static KeptCase read(Path file) throws IOException {
+    return CaseFile.read(file.toString(), Files.readString(file));
   }
 
   private static List<Path> casesIn(Path folder) throws IOException {
@@ -30,14 +52,14 @@ class CorpusTest {
 
   @Test
   void thereAreSome() throws IOException {
-    assertThat(cases()).isNotEmpty();
+    assertThat(shortCases()).isNotEmpty();
   }
 
   /** A shift in timing must not make a known fault look mended. */
   @Test
   void theOpenCasesStillFail() throws IOException {
     for (Path file : casesIn(CORPUS.resolveSibling("open"))) {
-      KeptCase kept = CaseFile.read(file.toString(), Files.readString(file));
+      KeptCase kept = read(file);
 
       assertThat(kept.quietly(HaMachine.standard()).violation())
           .as("%s: renew it with ./verify --vary, or move it to the corpus if it is mended", file)
@@ -50,15 +72,22 @@ class CorpusTest {
   @ValueSource(strings = {"unled-primary-behind-a-cascade", "a-cascade-hears-late-of-a-free-lock"})
   void noReplicaTakesOverWhileACascadeFeedsItFromAPrimary(String name) throws IOException {
     Path file = CORPUS.resolve(name + ".case");
-    SimCase kept = (SimCase) CaseFile.read(file.toString(), Files.readString(file));
+    SimCase kept = (SimCase) read(file);
 
     assertThat(kept.quietly(HaMachine.standard()).longestOverlap()).isZero();
   }
 
+  @Tag("slow")
   @ParameterizedTest
-  @MethodSource("cases")
+  @MethodSource("longCases")
+  void aLongCaseBreaksNothingAnyMore(Path file) throws IOException {
+    breaksNothingAnyMore(file);
+  }
+
+  @ParameterizedTest
+  @MethodSource("shortCases")
   void breaksNothingAnyMore(Path file) throws IOException {
-    KeptCase kept = CaseFile.read(file.toString(), Files.readString(file));
+    KeptCase kept = read(file);
 
     assertThat(kept.quietly(HaMachine.standard()).violation())
         .as(() -> Report.trace(kept.run(HaMachine.standard()), 200))
