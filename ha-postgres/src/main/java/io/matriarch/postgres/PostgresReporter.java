@@ -159,6 +159,10 @@ final class PostgresReporter {
     }
   }
 
+  KindOfSource kindOfSource() {
+    return kindOfSource;
+  }
+
   /** What cannot be looked at may run and write all the same: it is not taken for stopped. */
   private ResourceReport failed(String problem) {
     return serves()

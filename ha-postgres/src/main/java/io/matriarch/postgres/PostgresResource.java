@@ -168,7 +168,7 @@ public final class PostgresResource
 
   @Override
   public ResourceReport observeWithSource(Call call) {
-    return observe(call, true);
+    return reporter.kindOfSource().withStreamOfSilentServer(observe(call, true), call.deadline());
   }
 
   private ResourceReport observe(Call call, boolean withSource) {

@@ -8,6 +8,7 @@ import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.StopMode;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -72,6 +73,74 @@ class KindOfSourceTest {
     replica.resource.follow(new FollowRequest(source.asSource(), replica.cluster), new TestTask());
     await().until(replica::streams);
     assertThat(followsNoLeader(replica)).isFalse();
+  }
+
+  @Test
+  void theSourceTellsOfTheStreamOfAServerThatDoesNotAnswer() throws Exception {
+    TestNode primary = harness.node("primary").primary();
+    TestNode replica = harness.node("replica").cloneFrom(primary);
+    await().until(replica::streams);
+    assertThat(followsNoLeader(replica)).isFalse();
+    String backends =
+        replica.ask(
+            "SELECT string_agg(pid::text, ' ') FROM pg_stat_activity WHERE backend_type = 'client backend'");
+    List<String> frozen = List.of((replica.pid() + " " + backends).split(" "));
+    try {
+      signal("STOP", frozen);
+      ResourceReport silent = replica.resource.observeWithSource(TestNode.call());
+      assertThat(silent.running()).isEqualTo(ResourceReport.RunPhase.UNRESPONSIVE);
+      assertThat(silent.streaming()).isTrue();
+      await("longer than the last sight of a stream counts")
+          .during(Duration.ofSeconds(8))
+          .atMost(Duration.ofMinutes(1))
+          .pollInterval(Duration.ofSeconds(1))
+          .until(
+              () -> {
+                ResourceReport report = replica.resource.observeWithSource(TestNode.call());
+                return report.isHung() && report.streaming();
+              });
+
+      primary.stop(StopMode.IMMEDIATE);
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> !replica.resource.observeWithSource(TestNode.call()).streaming());
+    } finally {
+      signal("CONT", frozen);
+    }
+  }
+
+  @Test
+  void aStuckWalReceiverIsNoSignOfAPrimaryThatIsGone() throws Exception {
+    TestNode primary = harness.node("primary").primary();
+    TestNode replica = harness.node("replica").cloneFrom(primary);
+    await().until(replica::streams);
+    List<String> receiver = List.of(replica.ask("SELECT pid FROM pg_stat_wal_receiver"));
+    try {
+      signal("STOP", receiver);
+      setReceiverTimeout(replica, "1ms");
+      assertThat(followsNoLeader(replica)).as("a primary that answers").isFalse();
+
+      setReceiverTimeout(replica, "1h");
+      primary.stop(StopMode.IMMEDIATE);
+      assertThat(followsNoLeader(replica)).as("before the timeout").isFalse();
+
+      setReceiverTimeout(replica, "1ms");
+      await().until(() -> followsNoLeader(replica));
+    } finally {
+      signal("CONT", receiver);
+    }
+  }
+
+  private static void setReceiverTimeout(TestNode node, String timeout) throws Exception {
+    node.sql("ALTER SYSTEM SET wal_receiver_timeout = '" + timeout + "'");
+    node.sql("SELECT pg_reload_conf()");
+    await().until(() -> node.ask("SHOW wal_receiver_timeout").equals(timeout));
+  }
+
+  private static void signal(String name, List<String> pids) throws Exception {
+    for (String pid : pids) {
+      TestNode.signal(name, pid);
+    }
   }
 
   private static boolean followsNoLeader(TestNode node) {

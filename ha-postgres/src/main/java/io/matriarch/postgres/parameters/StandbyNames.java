@@ -103,7 +103,7 @@ public final class StandbyNames {
    * {@return what a member calls itself when it streams} Servers keep nothing but ASCII of such a
    * name, so that the rest is written as newer ones show it.
    */
-  static String streamed(String member) {
+  public static String streamed(String member) {
     StringBuilder name = new StringBuilder();
     for (byte b : member.getBytes(StandardCharsets.UTF_8)) {
       name.append(b >= ' ' && b < 127 ? (char) b : "\\x" + HexFormat.of().toHexDigits(b));
