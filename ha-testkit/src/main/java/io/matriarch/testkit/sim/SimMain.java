@@ -3,6 +3,8 @@ package io.matriarch.testkit.sim;
 import io.matriarch.core.internal.machine.HaMachine;
 import io.matriarch.testkit.sim.check.RowCoverage;
 import io.matriarch.testkit.sim.election.ElectionRun;
+import io.matriarch.testkit.sim.fault.FaultInjector;
+import io.matriarch.testkit.sim.fault.Moment;
 import io.matriarch.testkit.sim.planted.StrengthReport;
 import io.matriarch.testkit.sim.replay.Replay;
 import io.matriarch.testkit.sim.run.Campaign;
@@ -178,6 +180,7 @@ public final class SimMain {
     System.out.println("running " + file + "; a long case can take minutes");
     TracedRun run = kept.run(HaMachine.standard());
     System.out.print(Report.trace(run, options.lines(SOME_LINES)));
+    doubtfulFaults(kept).forEach(System.out::println);
     List<String> failures = new ArrayList<>(lateFaults(kept));
     run.violation().ifPresent(found -> failures.add(found.toString()));
     failures.forEach(failure -> System.out.println("FAILED " + file + ": " + failure));
@@ -198,6 +201,21 @@ public final class SimMain {
                         .formatted(planned.fault(), planned.at().toSeconds()))
             .toList()
         : List.of();
+  }
+
+  /** A line for each fault that can still be waiting for its moment when all faults end. */
+  static List<String> doubtfulFaults(KeptCase kept) {
+    if (!(kept instanceof SimCase cluster)) {
+      return List.of();
+    }
+    Duration latest = cluster.swarm().disturbance().minus(FaultInjector.LONGEST_WAIT);
+    return cluster.swarm().faults().stream()
+        .filter(planned -> planned.during() != Moment.ANY && planned.at().compareTo(latest) >= 0)
+        .map(
+            planned ->
+                "warning: %s at %ds may never have begun; find its FAULT line, or raise disturbed_for"
+                    .formatted(planned.fault(), planned.at().toSeconds()))
+        .toList();
   }
 
   static String text(Path file, String wanted) throws IOException {

@@ -68,6 +68,12 @@ class SimMainTest {
 
     assertThat(SimMain.lateFaults(CaseFile.read("any", text + "at 50s for 1s PAUSE a")))
         .containsExactly("PAUSE at 50s never began; raise disturbed_for");
+    String waiting =
+        "at 5s for 1s PAUSE a during SWITCHOVER\nat 15s for 1s PAUSE a during SWITCHOVER";
+    assertThat(SimMain.doubtfulFaults(CaseFile.read("any", text + waiting)))
+        .singleElement()
+        .asString()
+        .contains("PAUSE at 15s may never have begun");
   }
 
   @Test

@@ -48,7 +48,7 @@ final class ChaosCounts {
 
   String totals() {
     int all = faults.values().stream().mapToInt(Integer::intValue).sum();
-    return "%d rounds, %d faults, %d failovers, %d switchovers, %d acknowledged commits, %d cancelled waits"
+    return "%d rounds, %d faults and commands, %d failovers, %d switchovers, %d acknowledged commits, %d cancelled waits"
         .formatted(rounds, all, failovers, switchovers, acknowledged, cancelled);
   }
 }

@@ -15,7 +15,8 @@ import java.util.List;
 
 /** Carries a plan of faults out, and ends what is left of it. */
 public final class FaultInjector implements Checker {
-  private static final Duration LONGEST_WAIT = Duration.ofSeconds(30);
+  /** How long a fault waits for its {@link Moment}. */
+  public static final Duration LONGEST_WAIT = Duration.ofSeconds(30);
 
   /** A moment has several steps, and the first is not the only one to be hit. */
   private static final double STEP_IS_HIT = 0.6;

@@ -12,7 +12,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
@@ -64,51 +66,64 @@ public final class Campaign {
     AtomicInteger failures = new AtomicInteger();
     ClusterTotals clusters = new ClusterTotals();
     ElectionTotals held = new ElectionTotals();
-    Runnable work =
+    LongConsumer runSeed =
+        seed -> {
+          long before = ownProcessorTime();
+          RunResult result = SeedRun.quietly(seed, machine.get());
+          long between = ownProcessorTime();
+          Optional<ElectionRun.Result> election =
+              Optional.of(seed)
+                  .filter(any -> (seed - firstSeed) % seedsPerElection == 0)
+                  .map(any -> ElectionRun.quietly(any, machine.get()));
+          long after = ownProcessorTime();
+          failures.addAndGet(result.violation().isPresent() ? 1 : 0);
+          failures.addAndGet(election.flatMap(ElectionRun.Result::violation).isPresent() ? 1 : 0);
+          synchronized (clusters) {
+            clusters.add(result, Duration.ofNanos(between - before));
+            election.ifPresent(e -> held.add(e, Duration.ofNanos(after - between)));
+            result.violation().ifPresent(found -> progress.accept("seed " + seed + ": " + found));
+            for (Exemption exemption : Exemption.values()) {
+              long runs =
+                  result.counts().runsWith(exemption)
+                      + election.map(e -> e.counts().runsWith(exemption)).orElse(0L);
+              if (runs > 0 && used.add(exemption)) {
+                progress.accept(
+                    "the exemption \"%s\" is first used by seed %d"
+                        .formatted(exemption.title(), seed));
+              }
+            }
+            election
+                .flatMap(ElectionRun.Result::violation)
+                .ifPresent(found -> progress.accept("election of seed " + seed + ": " + found));
+            Duration took = Duration.ofNanos(System.nanoTime() - begun);
+            if (told.getAndSet(took.dividedBy(PROGRESS)) < took.dividedBy(PROGRESS)) {
+              progress.accept(
+                  "after %d min: %d seeds, %d faults, %d findings"
+                      .formatted(
+                          took.toMinutes(), clusters.runs(), clusters.faults(), failures.get()));
+            }
+          }
+        };
+    AtomicReference<IllegalStateException> broken = new AtomicReference<>();
+    work(
         () -> {
-          while (failures.get() < mostFailures && System.nanoTime() - begun < budget.toNanos()) {
+          while (broken.get() == null
+              && failures.get() < mostFailures
+              && System.nanoTime() - begun < budget.toNanos()) {
             long seed = next.getAndIncrement();
             if (seed >= endSeed) {
               break;
             }
-            long before = ownProcessorTime();
-            RunResult result = SeedRun.quietly(seed, machine.get());
-            long between = ownProcessorTime();
-            Optional<ElectionRun.Result> election =
-                Optional.of(seed)
-                    .filter(any -> (seed - firstSeed) % seedsPerElection == 0)
-                    .map(any -> ElectionRun.quietly(any, machine.get()));
-            long after = ownProcessorTime();
-            failures.addAndGet(result.violation().isPresent() ? 1 : 0);
-            failures.addAndGet(election.flatMap(ElectionRun.Result::violation).isPresent() ? 1 : 0);
-            synchronized (clusters) {
-              clusters.add(result, Duration.ofNanos(between - before));
-              election.ifPresent(e -> held.add(e, Duration.ofNanos(after - between)));
-              result.violation().ifPresent(found -> progress.accept("seed " + seed + ": " + found));
-              for (Exemption exemption : Exemption.values()) {
-                long runs =
-                    result.counts().runsWith(exemption)
-                        + election.map(e -> e.counts().runsWith(exemption)).orElse(0L);
-                if (runs > 0 && used.add(exemption)) {
-                  progress.accept(
-                      "the exemption \"%s\" is first used by seed %d"
-                          .formatted(exemption.title(), seed));
-                }
-              }
-              election
-                  .flatMap(ElectionRun.Result::violation)
-                  .ifPresent(found -> progress.accept("election of seed " + seed + ": " + found));
-              Duration took = Duration.ofNanos(System.nanoTime() - begun);
-              if (told.getAndSet(took.dividedBy(PROGRESS)) < took.dividedBy(PROGRESS)) {
-                progress.accept(
-                    "after %d min: %d seeds, %d faults, %d findings"
-                        .formatted(
-                            took.toMinutes(), clusters.runs(), clusters.faults(), failures.get()));
-              }
+            try {
+              runSeed.accept(seed);
+            } catch (RuntimeException | Error e) {
+              broken.set(new IllegalStateException("the simulator broke down in seed " + seed, e));
             }
           }
-        };
-    work(work);
+        });
+    if (broken.get() != null) {
+      throw broken.get();
+    }
     return new Report(clusters, held, Duration.ofNanos(System.nanoTime() - begun), threads);
   }
 
