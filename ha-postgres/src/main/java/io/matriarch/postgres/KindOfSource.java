@@ -9,6 +9,7 @@ import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.parameters.ConnInfo;
 import io.matriarch.postgres.parameters.StandbyNames;
 import io.matriarch.postgres.sql.ServerStatus;
+import java.net.ConnectException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -31,7 +32,7 @@ final class KindOfSource {
   private static final String RECEIVES_NOTHING =
       "SELECT pg_is_in_recovery() AND NOT EXISTS (SELECT FROM pg_stat_wal_receiver)";
 
-  /** Any role sees this column too. */
+  /** Any role sees {@code application_name}. */
   private static final String FEEDS =
       "SELECT NOT ("
           + RECEIVES_NOTHING
@@ -43,8 +44,6 @@ final class KindOfSource {
       SELECT true FROM pg_stat_wal_receiver, pg_settings s
        WHERE s.name = 'wal_receiver_timeout' AND s.setting <> '0'
          AND now() - last_msg_receipt_time > current_setting('wal_receiver_timeout')::interval""";
-
-  private static final String CANNOT_CONNECT = "08001";
 
   private final Instance instance;
   private Optional<Idle> idle = Optional.empty();
@@ -62,7 +61,7 @@ final class KindOfSource {
 
   /**
    * True for a remote primary and a replica without a stream. A source that gives no answer may be
-   * a leader, unless it is out of reach and its stream should have timed out.
+   * a leader, unless its port is closed and its stream should have timed out.
    *
    * @param ask whether to connect to the source, if the files do not tell
    */
@@ -93,9 +92,7 @@ final class KindOfSource {
       return idle.filter(it -> now.hasReached(it.since().plus(RECONNECT))).isPresent();
     } catch (SQLException | ResourceException e) {
       LOG.debug("cannot ask the source whether it is a replica: {}", e.getMessage());
-      return e instanceof SQLException failed
-          && CANNOT_CONNECT.equals(failed.getSQLState())
-          && receiverIsOverdue(deadline);
+      return e.getCause() instanceof ConnectException && receiverIsOverdue(deadline);
     }
   }
 

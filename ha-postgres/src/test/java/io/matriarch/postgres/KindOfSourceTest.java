@@ -119,6 +119,13 @@ class KindOfSourceTest {
       signal("STOP", receiver);
       setReceiverTimeout(replica, "1ms");
       assertThat(followsNoLeader(replica)).as("a primary that answers").isFalse();
+      List<String> postmaster = List.of(Long.toString(primary.pid()));
+      try {
+        signal("STOP", postmaster);
+        assertThat(followsNoLeader(replica)).as("a primary that is slow to let us in").isFalse();
+      } finally {
+        signal("CONT", postmaster);
+      }
 
       setReceiverTimeout(replica, "1h");
       primary.stop(StopMode.IMMEDIATE);
