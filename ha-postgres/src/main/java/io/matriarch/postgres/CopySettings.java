@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * @param basebackup options of {@code pg_basebackup}, e.g. {@code max-rate=100M}
  * @param rewind options of {@code pg_rewind}, e.g. {@code debug}
  * @param removeOnRewindFailure whether data that could not be rewound are removed once there is a
- *     fresh copy; else they are put aside
+ *     fresh copy, or before it if two do not fit; else they are put aside
  * @param removeOnDivergedTimelines likewise for data that cannot be rewound at all
  * @param patience how long a rewind or a copy may show no progress before it is ended; twelve times
  *     as long in steps that show none

@@ -86,19 +86,27 @@ class DiskFullTest {
   @Test
   void aCopyThatDoesNotFitIsNotBegunAndOneThatRunsOutIsNotRepeatedUntilThereIsMore()
       throws Exception {
-    resize(usedMegabytes() + 20);
+    resize(usedMegabytes() + 60);
     assertThatThrownBy(() -> b.rebuildFrom(a))
         .isInstanceOf(ResourceException.class)
         .hasMessageContaining("cannot copy from a: no room: ")
+        .hasMessageEndingWith("matriarchctl reinit test-cluster b")
         .hasMessageContaining(" MB needed, ");
     assertThat(b.look().running()).as("not even stopped").isEqualTo(RunPhase.RUNNING);
 
-    // Whoever may not see how large it is learns it the hard way, once.
+    // Without the source's size the present data are the estimate. A wrong one is tried once.
     b.with(config -> config.rewind(Credentials.of("rewinder", "wrong")));
+    assertThatThrownBy(() -> b.rebuildFrom(a)).hasMessageContaining(" MB needed, ");
+    a.sql(
+        "COPY (SELECT repeat('x', 1000000) FROM generate_series(1, 110)) TO '"
+            + a.dataDir
+            + "/large'");
+    resize(usedMegabytes() + 100);
     assertThatThrownBy(() -> b.rebuildFrom(a)).hasMessageContaining("No space left on device");
     assertThat(beside()).isEmpty();
     assertThat(b.look().spoiled()).isFalse();
     assertThatThrownBy(() -> b.rebuildFrom(a)).hasMessageContaining("did not suffice");
+    Files.delete(a.dataDir.resolve("large"));
     b.startFollowing(a);
     await().atMost(LONG).until(() -> b.look().streaming());
 
@@ -139,5 +147,64 @@ class DiskFullTest {
     b.resource.rebuild(fromA, new TestTask());
     assertThat(beside()).singleElement().asString().startsWith("data.old-");
     assertThat(b.look().spoiled()).isFalse();
+  }
+
+  @Test
+  void anOrderDeletesFirstOnlyIfTheCopyThenFitsAndTheSourceAnswers() throws Exception {
+    resize(usedMegabytes() + 2);
+    assertThatThrownBy(() -> reinit(a))
+        .hasMessageContaining("no room even without the present data");
+
+    resize(usedMegabytes() + 60);
+    a.stop(StopMode.FAST);
+    assertThatThrownBy(() -> reinit(a)).hasMessageContaining("until the source answers");
+    assertThat(b.look().running()).isEqualTo(RunPhase.RUNNING);
+
+    a.startAsPrimary();
+    long closed = b.join(5).closed();
+    for (String leftover : List.of("data.old-1", "data.failed-1", "data.new")) {
+      Files.createDirectory(b.dataDir.resolveSibling(leftover));
+    }
+    reinit(a);
+    assertThat(beside()).containsExactly("data.closed");
+    assertThat(b.look().epochs().closed()).isEqualTo(closed);
+    b.startFollowing(a);
+    await().atMost(LONG).until(() -> b.look().streaming());
+  }
+
+  @Test
+  void anOrderDeletesNothingForAReplicaThatIsBehind() throws Exception {
+    TestNode c = harness.node("c").cloneFrom(a);
+    c.resource.stopFollowing(c.cluster, new TestTask());
+    a.sql("CREATE TABLE later AS SELECT 1");
+    b.awaitWalOf(a);
+    resize(usedMegabytes() + 60);
+
+    assertThatThrownBy(() -> reinit(c)).hasMessageEndingWith("--from-leader");
+    assertThat(b.look().running()).isEqualTo(RunPhase.RUNNING);
+  }
+
+  @Test
+  void aTablespaceCountsAndIsDeletedWithTheData() throws Exception {
+    b.stop(StopMode.FAST);
+    Path space = Files.createDirectories(b.dataDir.resolveSibling("space/PG_18_1"));
+    Files.write(space.resolve("table"), new byte[30 << 20]);
+    Files.createSymbolicLink(b.dataDir.resolve("pg_tblspc/99999"), space.getParent());
+    resize(usedMegabytes() + 100);
+
+    assertThatThrownBy(() -> b.rebuildFrom(a)).hasMessageContaining("no room: ");
+    reinit(a);
+    assertThat(space).doesNotExist();
+  }
+
+  private void reinit(TestNode source) throws Exception {
+    b.resource.rebuild(
+        new FollowRequest(source.asSource(), b.cluster),
+        new TestTask() {
+          @Override
+          public boolean mayDeleteFirst() {
+            return true;
+          }
+        });
   }
 }

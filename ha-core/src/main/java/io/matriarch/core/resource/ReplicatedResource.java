@@ -82,7 +82,8 @@ public interface ReplicatedResource extends ManagedResource {
 
   /**
    * Replaces the local copy by a fresh one. Task lane; leaves the resource stopped. Whatever was
-   * there is kept under another name until the new copy is complete.
+   * there is kept under another name until the new copy is complete, unless there is no room and
+   * the operator allows its deletion: see {@link TaskContext#mayDeleteFirst}.
    *
    * @param request from whom
    * @param task where to report, and whether to go on

@@ -69,4 +69,12 @@ public interface TaskContext {
   default boolean urgent() {
     return false;
   }
+
+  /**
+   * {@return whether a rebuild may delete the present copy first, if two do not fit} An operator
+   * has ordered it, or a major upgrade has made the copy obsolete. Never blocks.
+   */
+  default boolean mayDeleteFirst() {
+    return false;
+  }
 }

@@ -148,8 +148,14 @@ public sealed interface TaskSpec {
 
   /**
    * @param ordered an operator asked for it
+   * @param mayDeleteFirst the present copy may go first, if two do not fit
    */
-  record Reinitialize(FollowRequest request, boolean ordered) implements TaskSpec {
+  record Reinitialize(FollowRequest request, boolean ordered, boolean mayDeleteFirst)
+      implements TaskSpec {
+    public Reinitialize(FollowRequest request, boolean ordered) {
+      this(request, ordered, ordered);
+    }
+
     public Reinitialize(FollowRequest request) {
       this(request, false);
     }

@@ -136,7 +136,7 @@ public final class UpgradeTasks {
     return mark.isPresent()
         ? removeMark()
         : task(
-            new TaskSpec.Reinitialize(s.leaderRequest(), isRebuildOrdered()),
+            new TaskSpec.Reinitialize(s.leaderRequest(), isRebuildOrdered(), true),
             "my data has another version; cloning " + s.leaderName());
   }
 

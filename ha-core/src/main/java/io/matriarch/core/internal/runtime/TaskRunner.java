@@ -67,6 +67,8 @@ final class TaskRunner implements AutoCloseable {
     if (effect.spec() instanceof TaskSpec.Stop stop) {
       running.candidate = stop.candidate();
       running.successors = stop.successors();
+    } else if (effect.spec() instanceof TaskSpec.Reinitialize rebuild) {
+      running.mayDeleteFirst = rebuild.mayDeleteFirst();
     }
     current = running;
     try {
@@ -222,6 +224,7 @@ final class TaskRunner implements AutoCloseable {
     private volatile Optional<NodeName> candidate = Optional.empty();
     private volatile List<NodeName> successors = List.of();
     private volatile boolean handedOver;
+    private volatile boolean mayDeleteFirst;
 
     private Running(long id, MonoTime deadline) {
       this.id = id;
@@ -258,6 +261,11 @@ final class TaskRunner implements AutoCloseable {
     @Override
     public boolean handedOver() {
       return handedOver;
+    }
+
+    @Override
+    public boolean mayDeleteFirst() {
+      return mayDeleteFirst;
     }
 
     @Override

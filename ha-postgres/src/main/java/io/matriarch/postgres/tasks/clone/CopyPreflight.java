@@ -33,10 +33,16 @@ public final class CopyPreflight {
   /**
    * What is known.
    *
+   * @param databases their size at the source, in bytes
    * @param options those for a base backup
    * @param objection why not; empty: there is nothing against it
    */
-  public record Finding(FreeSpace room, List<String> options, Optional<String> objection) {}
+  public record Finding(
+      FreeSpace room, OptionalLong databases, List<String> options, Optional<String> objection) {
+    boolean lacksRoom() {
+      return objection.filter(why -> why.startsWith(FreeSpace.NONE)).isPresent();
+    }
+  }
 
   public Finding look(ReplicaMethod method, ReplicationSource source, Replacement place)
       throws ResourceException {
@@ -58,17 +64,19 @@ public final class CopyPreflight {
       noPlace = Optional.of("no place for WAL or a tablespace: " + Disk.reason(e));
     }
     list.add("WAL and tablespaces", noPlace);
-    FreeSpace room = room(place, there.databases());
+    FreeSpace room = place.room(there.databases(), false);
     list.add("room", room.objection(instance.state().ranOutWith()));
-    return new Finding(room, options, list.objection());
+    return new Finding(room, there.databases(), options, list.objection());
   }
 
   private Finding look(ReplicaMethod method, Replacement place) throws ResourceException {
     Checklist list = new Checklist(instance.state(), "copy by " + method.name());
     list.add("the place", method.keepData() ? Optional.empty() : notReplaceable(place));
-    FreeSpace room = room(place, OptionalLong.empty());
+    // A method that works on the present data makes no second copy.
+    OptionalLong databases = method.keepData() ? OptionalLong.of(0) : OptionalLong.empty();
+    FreeSpace room = place.room(databases, false);
     list.add("room", room.objection(instance.state().ranOutWith()));
-    return new Finding(room, List.of(), list.objection());
+    return new Finding(room, databases, List.of(), list.objection());
   }
 
   /** What the source has, as far as it tells. */
@@ -87,19 +95,6 @@ public final class CopyPreflight {
       return Optional.empty();
     } catch (ResourceException e) {
       return Optional.of(e.getMessage());
-    }
-  }
-
-  private static FreeSpace room(Replacement place, OptionalLong databases)
-      throws ResourceException {
-    try {
-      OptionalLong needed =
-          databases.isPresent()
-              ? OptionalLong.of(databases.getAsLong() + FreeSpace.BESIDE)
-              : OptionalLong.empty();
-      return FreeSpace.at(place.copy(), needed);
-    } catch (IOException e) {
-      throw place.failed(e);
     }
   }
 }

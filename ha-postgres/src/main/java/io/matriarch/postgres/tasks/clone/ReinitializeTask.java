@@ -29,6 +29,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Replaces the data directory by a fresh copy, by the first of the configured methods that
  * succeeds. What was there is removed, or put aside for good, only when there is another copy.
+ * {@link RoomMaker} has the exception.
  */
 public final class ReinitializeTask {
   private static final Logger LOG = LoggerFactory.getLogger(ReinitializeTask.class);
@@ -50,12 +51,15 @@ public final class ReinitializeTask {
     Replacement place = Replacement.of(instance);
     List<ReplicaMethod> methods = methodsFor(request);
     instance.passFile().write(request.source());
-    CopyPreflight.Finding first = prepare(methods, request.source(), place, task);
-    stop.run(StopMode.IMMEDIATE, task);
+    if (methods.get(0).isBaseBackup()) {
+      new BaseBackup(instance, interrupted).refuseIfNotLetIn(request.source());
+    }
+    // An interrupted copy or deletion may still hold room.
+    interrupted.remove(place, place.copy());
     Optional<String> worthKeeping = worthKeeping();
     List<Path> formerOnes = place.former();
     OptionalInt version = ProgramFolders.versionOf(place.directory());
-    Optional<Path> old = make(methods, request, place, first, task);
+    Optional<Path> old = make(methods, request, place, task);
     if (version.isPresent() && !version.equals(ProgramFolders.versionOf(place.directory()))) {
       instance.epochs().forgetCluster();
     }
@@ -118,92 +122,56 @@ public final class ReinitializeTask {
     instance.state().ranOutWith(OptionalLong.empty());
   }
 
-  /** Nothing is touched, and a server that runs goes on, unless the first method can begin. */
-  private CopyPreflight.Finding prepare(
-      List<ReplicaMethod> methods, ReplicationSource source, Replacement place, TaskContext task)
-      throws ResourceException {
-    ReplicaMethod first = methods.get(0);
-    if (first.isBaseBackup()) {
-      new BaseBackup(instance, interrupted).refuseIfNotLetIn(source);
-    }
-    CopyPreflight.Finding finding = look(first, source, place);
-    if (finding.objection().isPresent() && makeRoom(finding, place)) {
-      finding = look(first, source, place);
-    }
-    task.stage(
-        TaskStage.plan(
-            RejoinPlan.copy(first, source, finding)
-                + RejoinPlan.bound(instance.settings().copying().patience())
-                + (methods.size() > 1 ? "; if that fails by " + methods.get(1).name() : "")
-                + "; the former data stay until it is complete"));
-    if (methods.size() == 1) {
-      refuse(finding.objection(), source);
-    }
-    return finding;
-  }
-
-  private static void refuse(Optional<String> objection, ReplicationSource source)
-      throws ResourceException {
-    if (objection.isPresent()) {
-      throw new ResourceException("cannot copy from " + source.name() + ": " + objection.get());
-    }
-  }
-
-  private CopyPreflight.Finding look(
-      ReplicaMethod method, ReplicationSource source, Replacement place) throws ResourceException {
-    return new CopyPreflight(instance).look(method, source, place);
-  }
-
-  /**
-   * Removes what nobody needs, so that a copy fits: what was put aside, as long as the data that
-   * are there are whole; data that no server can use, if that is allowed.
-   */
-  private boolean makeRoom(CopyPreflight.Finding finding, Replacement place)
-      throws ResourceException {
-    if (finding.objection().filter(why -> why.startsWith(FreeSpace.NONE)).isEmpty()) {
-      return false;
-    }
-    boolean spoiled = instance.workMark().forbidsUse();
-    if (!spoiled && !place.former().isEmpty()) {
-      LOG.warn("{}: what was put aside earlier is removed", finding.objection().get());
-      place.former().forEach(place::remove);
-      return true;
-    }
-    if (spoiled
-        && instance.settings().copying().removeOnRewindFailure()
-        && !instance.postmaster().alive()) {
-      LOG.warn("{}: the data that could not be rewound are removed", finding.objection().get());
-      place.clear();
-      return true;
-    }
-    return false;
-  }
-
+  /** Nothing is touched, and a server that runs goes on, until a method can begin. */
   private Optional<Path> make(
-      List<ReplicaMethod> methods,
-      FollowRequest request,
-      Replacement place,
-      CopyPreflight.Finding first,
-      TaskContext task)
+      List<ReplicaMethod> methods, FollowRequest request, Replacement place, TaskContext task)
       throws ResourceException, TaskCancelled, InterruptedException {
+    RoomMaker room = new RoomMaker(instance, stop, place, request.source(), task);
     for (int i = 0; ; i++) {
       ReplicaMethod method = methods.get(i);
+      boolean last = i + 1 == methods.size();
       task.checkCancelled();
       try {
-        CopyPreflight.Finding found = i > 0 ? look(method, request.source(), place) : first;
-        refuse(found.objection(), request.source());
-        return method.isBaseBackup()
-            ? new BaseBackup(instance, interrupted).make(request, place, found.options(), task)
-            : new CustomCopy(instance).make(method, Optional.of(request.source()), place, task);
+        CopyPreflight.Finding found = room.prepare(method);
+        task.stage(
+            TaskStage.plan(
+                RejoinPlan.copy(method, request.source(), found)
+                    + RejoinPlan.bound(instance.settings().copying().patience())
+                    + (last ? "" : "; if that fails by " + methods.get(i + 1).name())
+                    + (instance.data().holdsData()
+                        ? "; the former data stay until it is complete"
+                        : "")));
+        return copy(method, request, place, found, task);
       } catch (ResourceException e) {
-        if (FreeSpace.ranOut(String.valueOf(e.getMessage()))) {
-          instance.state().ranOutWith(OptionalLong.of(first.room().free()));
-        }
-        if (i + 1 >= methods.size()) {
+        if (last) {
           throw e;
         }
         LOG.warn("{}; the next replica method is tried", e.getMessage());
       }
+    }
+  }
+
+  private Optional<Path> copy(
+      ReplicaMethod method,
+      FollowRequest request,
+      Replacement place,
+      CopyPreflight.Finding found,
+      TaskContext task)
+      throws ResourceException, TaskCancelled, InterruptedException {
+    if (found.objection().isPresent()) {
+      throw new ResourceException(
+          "cannot copy from " + request.source().name() + ": " + found.objection().get());
+    }
+    stop.run(StopMode.IMMEDIATE, task);
+    try {
+      return method.isBaseBackup()
+          ? new BaseBackup(instance, interrupted).make(request, place, found.options(), task)
+          : new CustomCopy(instance).make(method, Optional.of(request.source()), place, task);
+    } catch (ResourceException e) {
+      if (FreeSpace.ranOut(String.valueOf(e.getMessage()))) {
+        instance.state().ranOutWith(OptionalLong.of(found.room().free()));
+      }
+      throw e;
     }
   }
 

@@ -2,6 +2,7 @@ package io.matriarch.postgres.tasks.data;
 
 import io.matriarch.core.model.Ticker;
 import io.matriarch.postgres.control.DataPlace;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -11,6 +12,7 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
+import java.util.stream.Stream;
 
 /** Whole directories. */
 public final class Directories {
@@ -54,5 +56,18 @@ public final class Directories {
             return FileVisitResult.CONTINUE;
           }
         });
+  }
+
+  /**
+   * The size of the files below a path. Links are not followed, and unreadable files count as 0.
+   */
+  static long bytes(Path path) {
+    if (Files.isSymbolicLink(path)) {
+      return 0;
+    }
+    File[] entries = path.toFile().listFiles();
+    return entries == null
+        ? path.toFile().length()
+        : Stream.of(entries).mapToLong(entry -> bytes(entry.toPath())).sum();
   }
 }

@@ -29,6 +29,11 @@ public record FreeSpace(Path place, long free, OptionalLong needed) {
     return new FreeSpace(place, Disk.freeBytes(place), needed);
   }
 
+  /** Whether less is free than is known to be needed. */
+  public boolean isShort() {
+    return needed.orElse(0) > free;
+  }
+
   /**
    * Why it does not suffice.
    *
@@ -36,7 +41,7 @@ public record FreeSpace(Path place, long free, OptionalLong needed) {
    *     tried again before there is clearly more, whatever was said to be needed
    */
   public Optional<String> objection(OptionalLong ranOutWith) {
-    if (needed.isPresent() && needed.getAsLong() > free) {
+    if (isShort()) {
       return Optional.of(NONE + this + " at " + place + "; make room");
     }
     if (ranOutWith.isPresent() && free < ranOutWith.getAsLong() + MORE) {

@@ -37,7 +37,7 @@ public final class LinkedDirectories {
   }
 
   /** Where its links lead; nothing of those that lead nowhere. */
-  private static Set<Path> of(Path data) throws IOException {
+  static Set<Path> of(Path data) throws IOException {
     List<Path> links = new ArrayList<>(entries(data.resolve("pg_tblspc")));
     links.add(data.resolve(WAL));
     Set<Path> targets = new HashSet<>();
@@ -73,15 +73,25 @@ public final class LinkedDirectories {
     }
     targets.removeAll(used);
     for (Path target : targets) {
-      for (Path entry : entries(target)) {
-        String name = entry.getFileName().toString();
-        if (IN_WAL.matcher(name).matches() || IN_TABLESPACE.matcher(name).matches()) {
-          Directories.delete(entry);
-        }
+      for (Path entry : content(target)) {
+        Directories.delete(entry);
       }
     }
     Directories.delete(data);
     forget(data);
+  }
+
+  /** PostgreSQL's own entries in a linked directory. */
+  static List<Path> content(Path target) throws IOException {
+    return entries(target).stream()
+        .filter(
+            entry ->
+                isTablespace(entry) || IN_WAL.matcher(entry.getFileName().toString()).matches())
+        .toList();
+  }
+
+  static boolean isTablespace(Path entry) {
+    return IN_TABLESPACE.matcher(entry.getFileName().toString()).matches();
   }
 
   /** A copy that is cut off may not have its links yet. */

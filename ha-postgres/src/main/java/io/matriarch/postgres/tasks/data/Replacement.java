@@ -9,8 +9,12 @@ import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -218,12 +222,69 @@ public final class Replacement {
     }
   }
 
-  /** Removes what is in the place. */
-  public void clear() {
+  /** Former data and failed creations. */
+  public List<Path> leftovers() {
+    return Stream.concat(named(FAILED).stream(), former().stream()).toList();
+  }
+
+  /**
+   * Deletes the data. A rename comes first, so an interruption leaves either all of them or an
+   * unfinished copy, which {@link InterruptedWork} removes.
+   */
+  public void clear() throws ResourceException {
     try {
       putBack(Optional.empty());
     } catch (IOException e) {
-      LOG.warn("cannot remove {}: {}; remove it by hand", directory, Disk.reason(e));
+      throw failed(e);
     }
+  }
+
+  /**
+   * The room for a new copy: on a volume that has too little, or else on that of the data. The
+   * present tablespaces stand in for the source's, whose sizes few roles may see.
+   *
+   * @param databases bytes outside of tablespaces at the source; if unknown, as many as here
+   * @param cleared counts the room of the present data as free
+   */
+  public FreeSpace room(OptionalLong databases, boolean cleared) throws ResourceException {
+    try {
+      long bytes = databases.orElseGet(() -> Directories.bytes(directory.resolve("base")));
+      if (bytes == 0 || !Files.exists(directory)) {
+        return FreeSpace.at(
+            directory,
+            bytes == 0 ? OptionalLong.empty() : OptionalLong.of(bytes + FreeSpace.BESIDE));
+      }
+      Map<Object, FreeSpace> volumes = new LinkedHashMap<>();
+      count(volumes, directory, bytes, cleared ? Directories.bytes(directory) : 0);
+      for (Path target : LinkedDirectories.of(directory)) {
+        for (Path entry : LinkedDirectories.content(target)) {
+          long size = Directories.bytes(entry);
+          count(
+              volumes,
+              target,
+              LinkedDirectories.isTablespace(entry) ? size : 0,
+              cleared ? size : 0);
+        }
+      }
+      return volumes.values().stream()
+          .filter(FreeSpace::isShort)
+          .findFirst()
+          .orElse(volumes.values().iterator().next());
+    } catch (IOException e) {
+      throw failed(e);
+    }
+  }
+
+  private static void count(Map<Object, FreeSpace> volumes, Path folder, long needed, long freed)
+      throws IOException {
+    Object device = Files.getAttribute(folder, "unix:dev");
+    FreeSpace sum =
+        volumes.containsKey(device)
+            ? volumes.get(device)
+            : FreeSpace.at(folder, OptionalLong.of(FreeSpace.BESIDE));
+    volumes.put(
+        device,
+        new FreeSpace(
+            sum.place(), sum.free() + freed, OptionalLong.of(sum.needed().orElseThrow() + needed)));
   }
 }
