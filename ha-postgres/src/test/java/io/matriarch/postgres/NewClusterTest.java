@@ -1,6 +1,7 @@
 package io.matriarch.postgres;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.matriarch.core.model.Role;
@@ -14,8 +15,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -97,7 +101,7 @@ class NewClusterTest {
     assertThat(isKeptAsFailed(a)).isTrue();
   }
 
-  /** A stopped cluster with other roles and rules, and more connections than ours. */
+  /** A stopped cluster with other roles and rules, whose limits were raised after the backup. */
   private Path backup() throws Exception {
     Path archive = Files.createDirectory(harness.folder().resolve("archive"));
     Files.setPosixFilePermissions(archive, PosixFilePermissions.fromString("rwxrwxrwx"));
@@ -136,6 +140,11 @@ class NewClusterTest {
     assertThat(made.waitFor()).isZero();
     assertThat(new ProcessBuilder("chmod", "-R", "a+rX", copy.toString()).start().waitFor())
         .isZero();
+    for (String raised : List.of("max_connections", "max_prepared_transactions")) {
+      old.stop(StopMode.FAST);
+      old.cluster = "{\"postgresql\": {\"parameters\": {\"%s\": 120}}}".formatted(raised);
+      old.startAsPrimary();
+    }
     try (var connection = old.connect("postgres", "another");
         var statement = connection.createStatement()) {
       statement.execute("INSERT INTO t VALUES (2)");
@@ -146,9 +155,7 @@ class NewClusterTest {
     return copy;
   }
 
-  @Test
-  void aClusterIsRestoredUntilAPointAndBecomesOurs() throws Exception {
-    Path backup = backup();
+  private TestNode restoring(String name, Path backup, String action) throws Exception {
     Script restore =
         scripts.script(
             "restore",
@@ -159,12 +166,15 @@ class NewClusterTest {
                 + "/. $D && chmod -R go-rwx $D");
     Map<String, String> recovery =
         Map.of(
-            "restore_command", "cp " + harness.folder() + "/archive/%f %p",
-            "recovery_target_name", "here",
-            "recovery_target_action", "promote");
+            "restore_command",
+            "cp " + harness.folder() + "/archive/%f %p",
+            "recovery_target_name",
+            "here",
+            "recovery_target_action",
+            action);
     TestNode a =
         harness
-            .node("a")
+            .node(name)
             .with(
                 c ->
                     c.bootstrapMethod(
@@ -173,7 +183,43 @@ class NewClusterTest {
     Files.createDirectories(a.dataDir.getParent());
     Files.setPosixFilePermissions(
         a.dataDir.getParent(), PosixFilePermissions.fromString("rwxr-xr-x"));
-    TestTask task = new TestTask();
+    return a;
+  }
+
+  /** A context that does this as soon as the restore names the command that ends its pause. */
+  private static TestTask atThePause(ThrowingCallable operator) {
+    return new TestTask(Duration.ofMinutes(2)) {
+      @Override
+      public void stage(TaskStage stage) {
+        if (stage.detail().contains("SELECT pg_wal_replay_resume()")) {
+          assertThatCode(operator).doesNotThrowAnyException();
+        }
+      }
+    };
+  }
+
+  @Test
+  void aRestoreThatDoesNotPromoteSaysWhy() throws Exception {
+    Path backup = backup();
+    TestNode a = restoring("a", backup, "pause");
+
+    TestTask leash = atThePause(() -> TestNode.signal("QUIT", Long.toString(a.pid())));
+    assertThatThrownBy(() -> a.resource.bootstrap(TestNode.permit(), a.cluster, leash))
+        .isInstanceOf(TaskCancelled.class)
+        .hasMessageStartingWith("the leash, the agent or an operator has stopped");
+
+    a.resource.bootstrap(
+        TestNode.permit(), a.cluster, atThePause(() -> a.sql("SELECT pg_wal_replay_resume()")));
+    assertThat(a.ask("SELECT count(*) FROM t")).isEqualTo("2");
+
+    assertThatThrownBy(restoring("b", backup, "shutdown")::bootstrap)
+        .hasMessageContaining("recovery_target_action is shutdown; set it to promote");
+  }
+
+  @Test
+  void aClusterIsRestoredUntilAPointAndBecomesOurs() throws Exception {
+    TestNode a = restoring("a", backup(), "promote");
+    TestTask task = new TestTask(Duration.ofMinutes(2));
 
     a.resource.bootstrap(TestNode.permit(), TestNode.CLUSTER, task);
 
@@ -186,6 +232,7 @@ class NewClusterTest {
     assertThat(a.ask("SELECT count(*) FROM t")).isEqualTo("2");
     assertThat(Files.readString(a.dataDir.resolve("postgresql.auto.conf")))
         .doesNotContain("restore_command");
+    assertThat(a.ask("SHOW max_connections")).isEqualTo("30");
     assertThat(a.dataDir.resolve("recovery.signal")).doesNotExist();
     assertThatThrownBy(() -> a.connect("postgres", "another").close())
         .hasMessageContaining("password authentication failed");

@@ -22,7 +22,7 @@ public final class ProgressMonitor {
   }
 
   /** Steps of the server's programs of which nothing can be seen from outside. */
-  private static final List<String> SILENT = List.of("checkpoint", "syncing");
+  private static final List<String> SILENT = List.of("checkpoint", "finish streaming", "syncing");
 
   private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(1);
   private static final int SILENT_FACTOR = 12;

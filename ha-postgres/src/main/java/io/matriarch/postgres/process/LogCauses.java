@@ -69,6 +69,12 @@ final class LogCauses {
         .filter(text -> !text.isEmpty());
   }
 
+  /** Whether the last server got SIGQUIT, with which the leash and a fence begin. */
+  static boolean showsImmediateStop(List<LogEntry> log) {
+    return since(FRESH_START, log).stream()
+        .anyMatch(entry -> entry.toString().equals("received immediate shutdown request"));
+  }
+
   private static boolean isCause(LogEntry entry) {
     if (entry.isFatal()) {
       return entry.severity().equals("PANIC")

@@ -32,6 +32,10 @@ import java.util.function.Supplier;
  * of its own, so that it survives the agent.
  */
 public final class Postmaster {
+  /** The message for {@link #wasStoppedAtOnce}. */
+  public static final String STOPPED_AT_ONCE =
+      "the leash, the agent or an operator has stopped the server";
+
   private static final Duration LONGEST_FENCE = Duration.ofSeconds(2);
   private static final int SIGNAL_ATTEMPTS = 3;
 
@@ -271,7 +275,14 @@ public final class Postmaster {
 
   /** The same, or else where to look. */
   public String complaint() {
-    return cause().orElseGet(() -> "see " + log.current());
+    return wasStoppedAtOnce() ? STOPPED_AT_ONCE : cause().orElseGet(() -> "see " + log.current());
+  }
+
+  /**
+   * True if the server's log shows that it was ended from outside, and not by a fault of its own.
+   */
+  public boolean wasStoppedAtOnce() {
+    return !acceptsConnections() && LogCauses.showsImmediateStop(log.entries());
   }
 
   /** Why the server that was just launched accepts no connections, or else where to look. */

@@ -35,15 +35,14 @@ final class GuardPlan {
     if (right.isPresent()) {
       return new GuardOrders(right.get().fenceAt(), right.get().validUntil());
     }
-    boolean lost = draft.lease instanceof LeaseState.None none && none.lost().isPresent();
-    MonoTime end =
-        draft
-            .bootstrap
-            .creation()
-            .filter(creation -> !lost)
-            .map(Creation::validUntil)
-            .orElse(draft.leadership.adoptedUntil());
+    MonoTime end = claimedUntil(draft).orElse(draft.leadership.adoptedUntil());
     return new GuardOrders(end, end.plus(LAST_RESORT));
+  }
+
+  /** The claim to create the cluster is a right to be writable, until a first lease is lost. */
+  static Optional<MonoTime> claimedUntil(Draft draft) {
+    boolean lost = draft.lease instanceof LeaseState.None none && none.lost().isPresent();
+    return draft.bootstrap.creation().filter(creation -> !lost).map(Creation::validUntil);
   }
 
   /** By the lease, or by the agreement of all others, whichever holds longer. */

@@ -70,7 +70,9 @@ final class WatchdogManager {
       return new GuardOrders(right.get().fenceAt(), right.get().validUntil());
     }
     GuardOrders present = GuardPlan.of(draft);
-    return present.fenceAt().isFinite() ? present.noLaterThan(draft.watchdog.told()) : present;
+    return present.fenceAt().isFinite() && GuardPlan.claimedUntil(draft).isEmpty()
+        ? present.noLaterThan(draft.watchdog.told())
+        : present;
   }
 
   static void fold(Draft draft, WatchdogEvent event) {

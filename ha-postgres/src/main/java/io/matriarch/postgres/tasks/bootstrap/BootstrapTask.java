@@ -16,6 +16,7 @@ import io.matriarch.postgres.os.CommandResult;
 import io.matriarch.postgres.os.Signals.Signal;
 import io.matriarch.postgres.parameters.EffectiveSettings;
 import io.matriarch.postgres.parameters.ServerRole;
+import io.matriarch.postgres.process.Postmaster;
 import io.matriarch.postgres.tasks.data.FailedCreation;
 import io.matriarch.postgres.tasks.data.FirstPassword;
 import io.matriarch.postgres.tasks.data.InterruptedWork;
@@ -77,6 +78,7 @@ public final class BootstrapTask {
     Replacement place = Replacement.of(instance);
     mark();
     instance.state().filling(true);
+    boolean launched = false;
     try {
       place.removeFailed(instance.config().newCluster().method().isPresent());
       Optional<CustomCluster> custom =
@@ -94,11 +96,13 @@ public final class BootstrapTask {
         custom.get().prepareRecovery();
       }
       task.passPointOfNoReturn(permit);
-      Map<String, String> values = firstValues(settings, custom.isPresent(), task);
-      start.launch(values, fences, task);
+      launched = true;
+      Map<String, String> values = settings.controlled();
       if (custom.isPresent()) {
-        custom.get().awaitPrimary(task);
+        values = new FirstRecovery(instance, start, stop, task).run(permit, fences);
         initially(InitialRoles::setSuperuser, task);
+      } else {
+        start.launch(values, fences, task);
       }
       Optional<Script> script = instance.config().newCluster().postBootstrap();
       if (script.isPresent()) {
@@ -114,6 +118,10 @@ public final class BootstrapTask {
     } catch (IOException e) {
       throw new ResourceException("cannot create a cluster: " + Disk.reason(e) + keep(), e);
     } catch (ResourceException e) {
+      if (launched && instance.postmaster().wasStoppedAtOnce()) {
+        // The leash may act before the node cancels this task. Either way the creation starts over.
+        throw new TaskCancelled(Postmaster.STOPPED_AT_ONCE + keep());
+      }
       throw new ResourceException(e.getMessage() + keep(), e, e.fatal());
     } catch (TaskCancelled | InterruptedException e) {
       keep();
@@ -179,15 +187,6 @@ public final class BootstrapTask {
       Files.writeString(file, "\n" + String.join("\n", lines) + "\n", StandardOpenOption.APPEND);
       Disk.sync(file);
     }
-  }
-
-  /** Recovery refuses less than what the data were made with. */
-  private Map<String, String> firstValues(
-      EffectiveSettings settings, boolean made, TaskContext task)
-      throws ResourceException, InterruptedException {
-    return made
-        ? settings.controlledForReplica(instance.control().read(task.deadline()).limits())
-        : settings.controlled();
   }
 
   /** After recovery the server gets its real rules and values. */

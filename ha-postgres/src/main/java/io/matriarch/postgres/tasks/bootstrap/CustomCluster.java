@@ -9,8 +9,6 @@ import io.matriarch.postgres.CustomBootstrap;
 import io.matriarch.postgres.control.DataDirectory;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.os.CommandResult;
-import io.matriarch.postgres.os.Poll;
-import io.matriarch.postgres.tasks.lifecycle.ControlWatch;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -98,28 +96,6 @@ final class CustomCluster {
 
   private static String quoted(String value) {
     return value.replace("\\", "\\\\").replace("'", "''");
-  }
-
-  /** Recovery takes as long as it takes. */
-  void awaitPrimary(TaskContext task)
-      throws ResourceException, TaskCancelled, InterruptedException {
-    task.stage(TaskStage.progress("waiting for end of recovery after bootstrap"));
-    ControlWatch control = new ControlWatch(instance);
-    boolean writable =
-        Poll.until(
-            () -> {
-              task.checkCancelled();
-              if (!instance.postmaster().alive()) {
-                throw new ResourceException(
-                    "PostgreSQL ended in recovery: " + instance.postmaster().complaint());
-              }
-              return control.look(false).isInProduction();
-            },
-            task.deadline(),
-            instance.ticker());
-    if (!writable) {
-      throw new ResourceException("recovery after bootstrap did not end in time");
-    }
   }
 
   /** Puts back who may connect; our own rules, where configured, are written by who called. */

@@ -13,7 +13,7 @@ import java.util.Optional;
  * The time limit of a start or a promotion. Both replay all WAL first, so {@code pg_ctl_timeout}
  * counts from the last progress. One thread.
  */
-final class RecoveryLimit {
+public final class RecoveryLimit {
   private static final Duration BETWEEN_LOOKS = Duration.ofMillis(500);
   private static final Duration BETWEEN_REPORTS = Duration.ofSeconds(2);
 
@@ -26,7 +26,7 @@ final class RecoveryLimit {
   private MonoTime nextReport = MonoTime.MIN;
 
   /** Begins to count now; {@code standby} is true if the server may wait for more WAL. */
-  RecoveryLimit(Instance instance, TaskContext task, boolean standby) {
+  public RecoveryLimit(Instance instance, TaskContext task, boolean standby) {
     this.instance = instance;
     this.task = task;
     this.standby = standby;
@@ -35,7 +35,7 @@ final class RecoveryLimit {
   }
 
   /** True if the recovery has stood still for too long; cheap enough to be asked all the time. */
-  boolean isOver() {
+  public boolean isOver() {
     MonoTime now = instance.ticker().now();
     if (now.hasReached(nextLook)) {
       nextLook = now.plus(BETWEEN_LOOKS);

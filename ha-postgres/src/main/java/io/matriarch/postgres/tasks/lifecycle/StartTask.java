@@ -24,6 +24,7 @@ import io.matriarch.postgres.parameters.LastGoodSettings.Failure;
 import io.matriarch.postgres.parameters.LastGoodSettings.FallBack;
 import io.matriarch.postgres.parameters.PreloadLibraries;
 import io.matriarch.postgres.parameters.ServerRole;
+import io.matriarch.postgres.process.Postmaster;
 import io.matriarch.postgres.tasks.data.InterruptedWork;
 import java.io.IOException;
 import java.time.Duration;
@@ -249,6 +250,10 @@ public final class StartTask {
       throw e;
     }
     if (!ready && !instance.postmaster().alive()) {
+      if (instance.postmaster().wasStoppedAtOnce()) {
+        // No setting is to blame, so none is taken back.
+        throw new ResourceException(Postmaster.STOPPED_AT_ONCE);
+      }
       return Optional.of(complaint());
     }
     if (!ready) {
