@@ -83,12 +83,18 @@ class ConfigurationTest {
     TestNode b = harness.node("b").cloneFrom(a);
     b.sql("ALTER SYSTEM SET primary_conninfo = 'host=nowhere'");
     b.sql("ALTER SYSTEM SET work_mem = '3MB'");
+    b.sql("ALTER SYSTEM SET recovery_init_sync_method = fsync");
+    b.sql("ALTER SYSTEM SET recovery_target_inclusive = off");
 
     b.resource.follow(new FollowRequest(a.asSource(), TestNode.CLUSTER), new TestTask());
 
     assertThat(b.ask("SHOW primary_conninfo"))
         .contains("host=127.0.0.1 port=" + a.port, "application_name=b", "passfile=");
     assertThat(b.ask("SHOW work_mem")).isEqualTo("3MB");
+    assertThat(b.dataDir.resolve("postgresql.auto.conf"))
+        .content()
+        .contains("recovery_init_sync_method")
+        .doesNotContain("recovery_target");
     assertThat(b.dataDir.resolve("standby.signal")).exists();
   }
 

@@ -38,7 +38,7 @@ public final class PendingRestarts {
            , CASE WHEN f.name IS NULL THEN s.boot_val ELSE f.setting END
         FROM pg_settings s LEFT JOIN f ON f.name = s.name
        WHERE s.context = 'postmaster'
-         AND s.name !~ '^(hot_standby|primary_|recovery_|restore_command|promote_trigger_file)'
+         AND s.name !~ '^(hot_standby|recovery_target(_[a-z]+)?|restore_command)$'
          AND (s.pending_restart AND (s.source <> 'command line' OR f.setting <> s.setting)
               OR s.source = 'command line' AND s.name = ANY (?) AND f.setting <> s.setting)
          AND NOT (s.name = 'wal_buffers' AND COALESCE(f.setting, '-1') = '-1' AND s.setting::bigint =

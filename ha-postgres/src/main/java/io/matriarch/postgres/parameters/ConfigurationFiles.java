@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -68,10 +69,6 @@ public final class ConfigurationFiles {
   private static final Pattern MAY_SET_TLS = Pattern.compile("(?i)^\\s*(ssl\\b|include)");
   private static final Pattern MAY_SET_VALIDATOR =
       Pattern.compile("(?i)^\\s*(oauth_validator|include)");
-  private static final Pattern NOT_IN_AUTO_CONF =
-      Pattern.compile(
-          "(?i)\\s*(hba_file|ident_file|primary_conninfo|primary_slot_name|recovery_|restore_command"
-              + "|archive_cleanup_command).*");
 
   private final Supplier<PostgresConfig> local;
   private final DataDirectory data;
@@ -491,7 +488,7 @@ public final class ConfigurationFiles {
     List<String> lines = data.lines(AUTO_CONF);
     List<String> kept =
         lines.stream()
-            .filter(l -> !NOT_IN_AUTO_CONF.matcher(l).matches())
+            .filter(l -> !overridesOurs(l))
             .filter(l -> !standbyNames || value(List.of(l), STANDBY_NAMES).isEmpty())
             .toList();
     if (kept.size() == lines.size()) {
@@ -499,6 +496,13 @@ public final class ConfigurationFiles {
     }
     data.writeForServer(data.path().resolve(AUTO_CONF), DataDirectory.raw(kept));
     return true;
+  }
+
+  private static boolean overridesOurs(String line) {
+    String name = line.strip().split("[\\s=']", 2)[0].toLowerCase(Locale.ROOT);
+    return name.equals("hba_file")
+        || name.equals("ident_file")
+        || EffectiveSettings.isOfRecovery(name);
   }
 
   /**

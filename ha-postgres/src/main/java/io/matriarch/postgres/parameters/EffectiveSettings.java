@@ -149,7 +149,7 @@ public record EffectiveSettings(
 
   static boolean isOfRecovery(String name) {
     return RECOVERY.contains(name)
-        || name.startsWith("recovery_target")
+        || name.matches("recovery_target(_(action|inclusive|lsn|name|time|timeline|xid))?")
         || name.equals("primary_conninfo")
         || name.equals("primary_slot_name");
   }

@@ -188,7 +188,7 @@ public final class LastGoodSettings {
   public Optional<Map<String, String>> withTlsOf(Map<String, String> reloaded) {
     Optional<Map<String, String>> known = own();
     return known
-        .map(old -> replaced(old, reloaded, name -> name.startsWith("ssl")))
+        .map(old -> replaced(old, reloaded, name -> name.matches("ssl(_\\w+)?")))
         .filter(fresh -> !fresh.equals(known.get()));
   }
 
