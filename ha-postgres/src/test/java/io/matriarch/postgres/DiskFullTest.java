@@ -9,6 +9,7 @@ import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
 import io.matriarch.core.resource.StopMode;
+import io.matriarch.postgres.control.DataDirectory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -195,6 +196,24 @@ class DiskFullTest {
     assertThatThrownBy(() -> b.rebuildFrom(a)).hasMessageContaining("no room: ");
     reinit(a);
     assertThat(space).doesNotExist();
+  }
+
+  @Test
+  void aReplicaVotesAndFollowsWithoutAFreeBlock() throws Exception {
+    TestNode c = harness.node("c").cloneFrom(a);
+    b.join(5);
+    run("sh", "-c", "cat /dev/zero >$0", b.dataDir.resolveSibling("ballast").toString());
+
+    b.resource.stopFollowing(b.cluster, new TestTask());
+    assertThat(b.join(1001).closed()).isEqualTo(1000);
+    b.resource.follow(new FollowRequest(c.asSource(), b.cluster), new TestTask());
+    await().atMost(LONG).until(() -> b.look().streaming());
+
+    assertThat(DataDirectory.lacksRoom(b.sourceFile())).isFalse();
+    assertThat(DataDirectory.lacksRoom(b.dataDir.resolve("postgresql.base.conf")))
+        .as("large")
+        .isTrue();
+    assertThat(DataDirectory.lacksRoom(b.dataDir.resolve("missing"))).isTrue();
   }
 
   private void reinit(TestNode source) throws Exception {

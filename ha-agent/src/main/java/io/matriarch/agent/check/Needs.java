@@ -174,7 +174,7 @@ final class Needs {
         member.trial(Need.FILES),
         Effect.PREVENTS,
         "cannot write its files",
-        "Correct the directory's owner and mode, or mount its file system for writing.");
+        "Correct the directory's owner and mode, make room, or mount its file system for writing.");
     if (member.disks().stream()
         .anyMatch(disk -> disk.freeBytes() < SEGMENTS_TO_PROMOTE * member.segmentBytes())) {
       add(
@@ -210,7 +210,7 @@ final class Needs {
         member.trial(Need.PASSWORD_FILE),
         Effect.HARMS,
         "cannot follow another primary",
-        "Let postgresql.pgpass name a file in a directory of the agent's user.");
+        "Let postgresql.pgpass name a file in a directory of the agent's user, on a disk with room.");
     if (!stands(member)) {
       return;
     }

@@ -7,8 +7,10 @@ import io.matriarch.core.wire.Trial;
 import io.matriarch.core.wire.Trial.Need;
 import io.matriarch.postgres.Hooks;
 import io.matriarch.postgres.PostgresConfig;
+import io.matriarch.postgres.control.DataDirectory;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.parameters.SlotNames;
+import io.matriarch.postgres.parameters.SourceFiles;
 import io.matriarch.postgres.sql.AdminConnection;
 import java.io.File;
 import java.io.IOException;
@@ -87,10 +89,14 @@ final class LocalTrials {
                 Map.of(
                     "the data directory", config.dataDir(),
                     "pg_wal", config.dataDir().resolve("pg_wal"),
-                    "the directory of postgresql.conf", config.configDir()))),
+                    "the directory of postgresql.conf", config.configDir()),
+                instance.files().main(),
+                SourceFiles.outside(config.dataDir()))),
         Trial.of(
             Need.PASSWORD_FILE,
-            unwritable(Map.of("the directory of pgpass", config.passFile().getParent()))),
+            unwritable(
+                Map.of("the directory of pgpass", config.passFile().getParent()),
+                config.passFile())),
         Trial.of(Need.PRE_PROMOTE, unusable(prePromote)),
         Trial.of(Need.PROGRAMS, unusable(programs)),
         Trial.of(Need.CAPACITY, shortage(followers)));
@@ -127,7 +133,8 @@ final class LocalTrials {
   }
 
   /** Root may write anywhere, but PostgreSQL may not, so the mode counts too. */
-  private static Optional<String> unwritable(Map<String, Path> directories) throws IOException {
+  private static Optional<String> unwritable(Map<String, Path> directories, Path... files)
+      throws IOException {
     for (Map.Entry<String, Path> directory : new TreeMap<>(directories).entrySet()) {
       Path there = directory.getValue().toAbsolutePath();
       while (!Files.exists(there)) {
@@ -137,6 +144,11 @@ final class LocalTrials {
           || !Files.isWritable(there)
           || !Files.getPosixFilePermissions(there).contains(PosixFilePermission.OWNER_WRITE)) {
         return Optional.of(directory.getKey() + " is not writable");
+      }
+    }
+    for (Path file : files) {
+      if (Files.isWritable(file.getParent()) && DataDirectory.lacksRoom(file)) {
+        return Optional.of("the disk of " + file.getFileName() + " is full");
       }
     }
     return Optional.empty();

@@ -4,6 +4,8 @@ import io.matriarch.core.resource.ResourceReport.DataState;
 import io.matriarch.postgres.os.OsUser;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.channels.FileChannel;
 import java.nio.channels.WritableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
@@ -26,6 +28,12 @@ public final class DataDirectory {
   private static final String BACKUP_LABEL = "backup_label";
   private static final String STANDBY_SIGNAL = "standby.signal";
   private static final String FORMER_SLOTS = "matriarch.former_slots";
+  private static final int PAGE_BYTES = 4096;
+
+  /** What a failover may add to a file: an address, or the names of standbys. */
+  private static final int GROWTH_BYTES = 512;
+
+  private static final Set<String> COPY_ON_WRITE = Set.of("btrfs", "zfs", "bcachefs");
   private static final String PRIVATE = "rw-------";
 
   private final Path path;
@@ -201,7 +209,7 @@ public final class DataDirectory {
 
   /**
    * Replaces a file as a whole, and returns when it is on the disk. It belongs to the user and only
-   * the user can read it.
+   * the user can read it. On a full disk, a small text file is overwritten in place.
    */
   public void write(Path file, String content) throws IOException {
     write(file, bytes(content));
@@ -240,6 +248,57 @@ public final class DataDirectory {
     Path fresh = file.resolveSibling(file.getFileName() + ".new");
     Files.createDirectories(file.toAbsolutePath().getParent());
     Files.deleteIfExists(fresh);
+    try {
+      writeFresh(fresh, content, mode);
+    } catch (AccessDeniedException | ClosedByInterruptException notTheDisk) {
+      throw notTheDisk;
+    } catch (IOException noRoom) {
+      // Java tells a lack of blocks, inodes or quota only by a translated text.
+      Files.deleteIfExists(fresh);
+      if (!isOurs(file, mode) || Math.max(Files.size(file), content.length) > PAGE_BYTES) {
+        throw noRoom;
+      }
+      overwrite(file, content);
+      return;
+    }
+    Disk.move(fresh, file);
+  }
+
+  /**
+   * Uses the block that the file has. One write within one page changes the text, and the size
+   * changes only over empty lines, so a crash between the steps leaves the old text or the new one.
+   */
+  private static void overwrite(Path file, byte[] content) throws IOException {
+    try (FileChannel channel =
+        FileChannel.open(file, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
+      int size = (int) channel.size();
+      byte[] padded = bytes("\n".repeat(Math.max(size, content.length)));
+      writeFrom(size, padded, channel);
+      System.arraycopy(content, 0, padded, 0, content.length);
+      writeFrom(0, padded, channel);
+      channel.truncate(content.length).force(true);
+    }
+  }
+
+  private static void writeFrom(int offset, byte[] content, FileChannel channel)
+      throws IOException {
+    ByteBuffer bytes = ByteBuffer.wrap(content).position(offset);
+    while (bytes.hasRemaining()) {
+      channel.write(bytes, bytes.position());
+    }
+    channel.force(true);
+  }
+
+  /** Whether a full disk would keep a failover from changing this file. Writes nothing. */
+  public static boolean lacksRoom(Path file) throws IOException {
+    long size = file.toFile().length();
+    return Disk.freeBytes(file) < size + PAGE_BYTES
+        && (size == 0
+            || size > PAGE_BYTES - GROWTH_BYTES
+            || COPY_ON_WRITE.contains(Files.getFileStore(file).type()));
+  }
+
+  private void writeFresh(Path fresh, byte[] content, String mode) throws IOException {
     // Written through the channel that created it: nobody can put a link in between.
     try (WritableByteChannel channel =
         Files.newByteChannel(
@@ -256,15 +315,18 @@ public final class DataDirectory {
       // Not at creation, where the umask may take it away.
       Files.setPosixFilePermissions(fresh, PosixFilePermissions.fromString(mode));
     }
-    Disk.replace(fresh, file);
+    Disk.sync(fresh);
   }
 
   /** A file that would stay the same costs no wait for the disk, and no room on it. */
   private boolean stands(Path file, byte[] content, String mode) throws IOException {
+    return isOurs(file, mode) && Arrays.equals(Files.readAllBytes(file), content);
+  }
+
+  private boolean isOurs(Path file, String mode) throws IOException {
     return Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
         && user.owns(file)
-        && PosixFilePermissions.toString(Files.getPosixFilePermissions(file)).equals(mode)
-        && Arrays.equals(Files.readAllBytes(file), content);
+        && PosixFilePermissions.toString(Files.getPosixFilePermissions(file)).equals(mode);
   }
 
   /** Lines of a file of the directory; empty if it is not there. */

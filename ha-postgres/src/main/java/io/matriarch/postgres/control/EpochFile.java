@@ -125,6 +125,7 @@ public final class EpochFile {
         data.writeSynced(file, Json.compact(fields) + "\n");
       }
       // Also for unchanged content, whose writer may have died before this.
+      Disk.sync(file);
       Disk.sync(data.path());
       if (known.copy().isEmpty() && !wanted.copy().isEmpty()) {
         Files.deleteIfExists(closedFile);

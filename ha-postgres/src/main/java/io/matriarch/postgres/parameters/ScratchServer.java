@@ -19,7 +19,8 @@ import java.util.stream.Stream;
 /**
  * Runs {@code postgres} on a temporary directory, to hear its complaints about files in there.
  *
- * @param temporary where the directory is made; if that fails, it is made beside the data
+ * @param temporary where the directory is made; if that fails, it is made beside the data, or
+ *     inside
  */
 record ScratchServer(
     DataDirectory data, ServerPrograms programs, CommandRunner runner, Path temporary) {
@@ -65,7 +66,15 @@ record ScratchServer(
     try {
       return fill(Files.createTempDirectory(temporary, PREFIX), files);
     } catch (IOException fullOrReadOnly) {
-      return fill(Files.createTempDirectory(data.path().resolveSibling(""), PREFIX), files);
+      try {
+        return fill(Files.createTempDirectory(data.path().resolveSibling(""), PREFIX), files);
+      } catch (IOException sameDisk) {
+        if (!data.holdsData()) {
+          throw sameDisk;
+        }
+        // Backups leave out a name with this prefix.
+        return fill(Files.createTempDirectory(data.path(), "pgsql_tmp." + PREFIX), files);
+      }
     }
   }
 

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
  * directory does not stream under the member's name. {@code postgresql.conf} includes a file that
  * backups leave out, and that one includes a file outside of the data directory.
  */
-final class SourceFiles {
+public final class SourceFiles {
   static final String INSIDE = "pgsql_tmp.matriarch.source.conf";
 
   private static final String INCLUDE = "include_if_exists";
@@ -36,6 +36,11 @@ final class SourceFiles {
     this.data = data;
   }
 
+  /** The file that has the two settings. */
+  public static Path outside(Path dataDir) {
+    return NodeFiles.of(dataDir, dataDir.getFileName() + ".source.conf");
+  }
+
   static String include(String file) {
     return INCLUDE + " '" + ServerConf.quoted(file) + "'\n";
   }
@@ -43,7 +48,7 @@ final class SourceFiles {
   /** The files with their content, in the order in which they must be written. */
   Map<Path, String> files(String settings) {
     Path inside = data.path().resolve(INSIDE);
-    Path outside = NodeFiles.of(data.path(), data.path().getFileName() + ".source.conf");
+    Path outside = outside(data.path());
     if (!Files.isWritable(outside.getParent())) {
       return Map.of(inside, ServerConf.HEADER + settings);
     }
