@@ -9,13 +9,16 @@ import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
 import java.time.Duration;
+import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A primary that refuses its clients because of its disk is reported as hung. */
 class RefusingPrimaryTest {
-  private static final Duration SOON = Duration.ofSeconds(30);
+  private static final Duration SOON = Duration.ofSeconds(45);
 
   @RegisterExtension final PostgresHarness harness = new PostgresHarness();
 
@@ -46,8 +49,7 @@ class RefusingPrimaryTest {
           full.dataDir.toString());
       full.look();
 
-      assertThat(hung(lost).problem())
-          .contains("the server refuses connections: its files are gone");
+      assertThat(hung(lost).problem().orElseThrow()).startsWith("the server refuses connections: ");
       assertThat(hung(full).problem()).contains("the server refuses connections: the disk is full");
       assertThat(full.look().role()).isEqualTo(Role.PRIMARY);
       assertThat(closed.look().running()).isEqualTo(RunPhase.UNRESPONSIVE);
@@ -59,6 +61,34 @@ class RefusingPrimaryTest {
       full.end();
       run("umount", "-l", volume.toString());
     }
+  }
+
+  /** Each agent's open connection goes on working. The harmless faults come first. */
+  @Test
+  void anyFailedAccessCountsUnlessOtherClientsGetIn() throws Exception {
+    TestNode oneDatabase = harness.node("one").primary();
+    oneDatabase.sql("CREATE DATABASE shop");
+    String folder =
+        oneDatabase.ask("SELECT 'base/' || oid FROM pg_database WHERE datname = 'postgres'");
+    TestNode library = harness.node("library").primary();
+    TestNode password = harness.node("password").primary();
+    TestNode denied = harness.node("denied").primary();
+    TestNode corrupt = harness.node("corrupt").primary();
+    List.of(oneDatabase, library, password, denied, corrupt).forEach(TestNode::look);
+
+    Files.delete(oneDatabase.dataDir.resolve(folder).resolve("PG_VERSION"));
+    library.sql("ALTER ROLE postgres SET session_preload_libraries = missing");
+    password.sql("ALTER ROLE postgres PASSWORD 'another'");
+    Path map = denied.dataDir.resolve("global/pg_filenode.map");
+    Set<PosixFilePermission> mode = Files.getPosixFilePermissions(map);
+    Files.setPosixFilePermissions(map, Set.of());
+    Files.write(corrupt.dataDir.resolve("global/pg_filenode.map"), new byte[1024]);
+
+    assertThat(hung(denied).problem().orElseThrow()).contains("Permission denied");
+    assertThat(hung(corrupt).problem().orElseThrow()).contains("invalid data");
+    Files.setPosixFilePermissions(map, mode);
+    await().atMost(SOON).until(() -> !denied.look().isHung());
+    assertThat(List.of(oneDatabase, library, password)).noneMatch(node -> node.look().isHung());
   }
 
   private static ResourceReport hung(TestNode node) {

@@ -29,7 +29,6 @@ public final class HangWatch implements AutoCloseable {
       "the agent cannot read the data directory: the disk does not answer";
 
   private final Instance instance;
-  private final Refusals refusals;
   private final Examination examination;
 
   /** When the looks began that have not returned. All their waits but those for files are timed. */
@@ -49,8 +48,7 @@ public final class HangWatch implements AutoCloseable {
 
   public HangWatch(Instance instance) {
     this.instance = instance;
-    this.refusals = new Refusals(instance);
-    this.examination = new Examination(instance, refusals);
+    this.examination = new Examination(instance, new Refusals(instance));
   }
 
   /** The report of a look, or the last one if a new look would only hang too. */
@@ -130,7 +128,6 @@ public final class HangWatch implements AutoCloseable {
     looks.add(begin);
     try {
       ResourceReport report = look.get();
-      refusals.look();
       remember(report, serverOf(report));
       return report;
     } finally {

@@ -1,69 +1,123 @@
 package io.matriarch.postgres.hang;
 
+import io.matriarch.core.model.MonoTime;
 import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.instance.Instance;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import io.matriarch.postgres.sql.SqlFailure;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.postgresql.util.PSQLException;
+import org.postgresql.util.ServerErrorMessage;
 
 /**
- * Finds a server that refuses connections because of its disk or its files. Full connections,
- * {@code pg_hba.conf} and a dropped database may keep only the agent out, and never count.
+ * Finds a server that refuses connections because of its disk or its files. It tries a new
+ * connection now and then, since an open one goes on working. Full connections, passwords, {@code
+ * pg_hba.conf}, settings and the state of one database may keep only the agent out, and never
+ * count. Used by one thread.
  */
 final class Refusals {
-  private static final Duration CONNECT = Duration.ofSeconds(1);
-  private static final String FULL = "the disk is full";
+  private static final Duration PERIOD = Duration.ofSeconds(10);
+  private static final Duration CONNECT = Duration.ofSeconds(3);
 
-  /** SQL states that a failed access to a file can have, and that have other causes too. */
-  private static final Pattern MAYBE_FILES = Pattern.compile("58...|XX...|3D000|55000|42501");
+  /**
+   * The SQL states that PostgreSQL gives to corruption, and to every errno but those of overload.
+   */
+  private static final Pattern OF_FILES = Pattern.compile("58...|XX...|53100|42501|42809");
+
+  /** PostgreSQL's source files that use these states for libraries, settings and privileges. */
+  private static final Pattern OF_SETTINGS =
+      Pattern.compile("(dfmgr|guc.*|variable|aclchk|auth.*)\\.c");
+
+  private static final String OTHER_DATABASES =
+      """
+      SELECT datname FROM pg_database
+       WHERE datallowconn AND NOT datistemplate AND datname <> current_database() ORDER BY oid LIMIT 5
+      """;
 
   private final Instance instance;
-  private volatile boolean suspect;
+  private volatile Optional<Standstill> found = Optional.empty();
+  private MonoTime due = MonoTime.MIN;
+  private Thread trial;
 
   Refusals(Instance instance) {
     this.instance = instance;
   }
 
-  /** Looks at the files, so it belongs on a thread that may hang on the disk. */
-  void look() {
-    suspect = damage().isPresent();
-  }
-
-  /** Tries a new connection if the last look gave a reason: an open one would go on working. */
+  /** The result of the last trial. Trials have a thread of their own, since they read the disk. */
   Optional<Standstill> probe() {
-    try {
-      if (suspect) {
-        instance.connections().local("matriarch", CONNECT).close();
-      }
-      return Optional.empty();
-    } catch (SQLException e) {
-      return of(e);
+    if ((found.isPresent() || instance.ticker().now().hasReached(due))
+        && (trial == null || !trial.isAlive())) {
+      due = instance.in(PERIOD);
+      trial = new Thread(this::tryOut, "postgres-connection-trial");
+      trial.setDaemon(true);
+      trial.start();
     }
+    return found;
   }
 
-  /** The standstill that this failure proves, if any. */
   Optional<Standstill> of(SQLException failure) {
-    String state = String.valueOf(failure.getSQLState());
-    Optional<String> cause =
-        switch (state) {
-          case "53100" -> Optional.of(FULL);
-          case "58030" -> Optional.of("the disk reports errors");
-          default -> MAYBE_FILES.matcher(state).matches() ? damage() : Optional.empty();
-        };
-    return cause.map(text -> new Standstill("the server refuses connections: " + text, ""));
+    return probe();
   }
 
-  private Optional<String> damage() {
-    Path data = instance.data().path();
-    String[] databases = data.resolve("base").toFile().list();
-    if (databases == null
-        || databases.length == 0
-        || !Files.exists(data.resolve("global/pg_filenode.map"))) {
-      return Optional.of("its files are gone");
+  private void tryOut() {
+    try {
+      instance.connections().local("matriarch", CONNECT).close();
+      found = Optional.empty();
+    } catch (SQLException e) {
+      // The first text stays: a later one may name another file, and would look like progress.
+      found =
+          answer(e)
+              .filter(
+                  error -> isOfFiles(error) && otherDatabases().stream().allMatch(this::refuses))
+              .map(error -> found.orElse(new Standstill(symptom(error), "")));
     }
-    return Disk.isFull(data) ? Optional.of(FULL) : Optional.empty();
+  }
+
+  private String symptom(ServerErrorMessage error) {
+    return "the server refuses connections: "
+        + (Disk.isFull(instance.data().path()) ? "the disk is full" : error.getMessage());
+  }
+
+  private List<String> otherDatabases() {
+    try {
+      return instance.admin().query(instance.in(CONNECT), OTHER_DATABASES, row -> row.getString(1));
+    } catch (SQLException noOpenConnection) {
+      return List.of("template1");
+    }
+  }
+
+  /** {@code pg_hba.conf} may admit the agent to its own database only, which must then decide. */
+  private boolean refuses(String database) {
+    try {
+      instance.connections().local(database, "matriarch", CONNECT).close();
+      return false;
+    } catch (SQLException e) {
+      return answer(e).isPresent() && SqlFailure.of(e) != SqlFailure.NO_CONNECTION_LEFT;
+    }
+  }
+
+  private static Optional<ServerErrorMessage> answer(SQLException failure) {
+    return failure instanceof PSQLException told
+        ? Optional.ofNullable(told.getServerErrorMessage())
+        : Optional.empty();
+  }
+
+  /**
+   * Reads no text, since that is translated. An error with a context comes from a login trigger.
+   */
+  private static boolean isOfFiles(ServerErrorMessage error) {
+    String state = String.valueOf(error.getSQLState());
+    // A database whose folder is gone "does not exist" too, but with a detail.
+    if ("ValidatePgVersion".equals(error.getRoutine())
+        || (state.equals("3D000") && error.getDetail() != null)) {
+      return true;
+    }
+    return OF_FILES.matcher(state).matches()
+        && error.getWhere() == null
+        && !"CheckMyDatabase".equals(error.getRoutine())
+        && !OF_SETTINGS.matcher(String.valueOf(error.getFile())).matches();
   }
 }
