@@ -26,7 +26,8 @@ public final class DynamicKeys {
       archive_gap_dismissed | lsn | | An LSN. [A gap in the archive](archive.md#a-gap) that ends there or earlier is no longer reported.
       fast_failover | flag | `false` | [Replaces a primary whose machine is gone within a few seconds](replication.md#fast-failover).
       fast_failover_scale | int 1..10 | 1 | Multiplies its times; a whole number up to 10.
-      primary_stop_timeout master_stop_timeout primary_race_backoff | seconds 0.. | | No effect.
+      primary_stop_timeout master_stop_timeout | seconds 0.. | 0 | Time for sessions to end in a stop, after which the server is [stopped at once](operation.md#switch-over). In a synchronous mode it also limits a primary's shutdown checkpoint. With 0, sessions have 10 s.
+      primary_race_backoff | seconds 0.. | | No effect.
       failsafe_mode | flag | `false` | [Keeps the primary up while the store is down](security.md#failsafe-mode).
       pause | flag | `false` | Set by `matriarchctl pause`.
       synchronous_mode | word on off true false quorum | `off` | [Synchronous replication](replication.md).

@@ -115,7 +115,7 @@ final class Examination {
             .filter(
                 child ->
                     lastWork.containsKey(child) && !lastWork.get(child).equals(work.get(child)))
-            .anyMatch(child -> !child.collectsLogs());
+            .anyMatch(child -> !child.collectsLogs() && !child.isSession());
     lastWork = work;
     shutdownSteps += moved ? 1 : 0;
     return List.of(new Standstill("the shutdown makes no progress", shutdownSteps));

@@ -15,6 +15,10 @@ import java.util.stream.Collectors;
 /** Signs of progress of one process. All come from {@code /proc}, so no disk can hold them up. */
 public record ProcessSigns(long pid) {
   private static final Pattern POLLING = Pattern.compile("select|poll");
+  private static final Pattern PART_OF_SHUTDOWN =
+      Pattern.compile(
+          "(walsender|walreceiver|io worker)( .*)?|(checkpointer|startup|archiver|logger|stats collector|walwriter|background writer)"
+              + "( +(performing|recovering|waiting for|archiving|last was|failed on) .*)?");
   private static final Duration NOTICEABLE_CPU = Duration.ofMillis(250);
 
   public boolean alive() {
@@ -69,6 +73,12 @@ public record ProcessSigns(long pid) {
   public boolean worksInBackground() {
     return ServerTitle.of(pid)
         .matches("(checkpointer|background writer|autovacuum|archiver)( .*)?");
+  }
+
+  /** Whether it is a session or a worker, which must end before the shutdown checkpoint begins. */
+  public boolean isSession() {
+    String title = ServerTitle.of(pid);
+    return !title.isEmpty() && !PART_OF_SHUTDOWN.matcher(title).matches();
   }
 
   /** Whether it is the logging collector, which also writes when nothing else works. */

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  * processes that rewrote it.
  */
 final class ServerTitle {
-  private static final Pattern TITLE = Pattern.compile("postgres: (?:.*?: )?([a-z].*)");
+  private static final Pattern TITLE = Pattern.compile("postgres: (?:.*?: )?(.+)");
 
   private ServerTitle() {}
 

@@ -104,7 +104,7 @@ public final class LocalPosition {
    * What a timeline must continue for a stopped server to start on it, however much WAL there is to
    * read. That includes a primary's shutdown checkpoint, which a successor can do without.
    */
-  Optional<Position> ofStopped(ControlFile control) {
+  public Optional<Position> ofStopped(ControlFile control) {
     return control.isShutDownAsPrimary()
         ? Optional.of(new Position(control.checkpointTimeline(), control.checkpoint().bytes() + 1))
         : ofFiles(control, Long.MAX_VALUE / 2);

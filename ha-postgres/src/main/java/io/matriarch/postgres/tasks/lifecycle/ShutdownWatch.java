@@ -1,15 +1,21 @@
 package io.matriarch.postgres.tasks.lifecycle;
 
+import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskContext;
 import io.matriarch.core.resource.TaskStage;
+import io.matriarch.core.settings.Section;
 import io.matriarch.postgres.control.ControlFile;
 import io.matriarch.postgres.instance.Instance;
+import io.matriarch.postgres.process.ProcessSigns;
 import io.matriarch.postgres.process.WalSenders;
 import io.matriarch.postgres.process.WalSenders.Phase;
+import io.matriarch.postgres.timeline.LocalPosition;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Notices that the shutdown checkpoint is written, although the postmaster may wait much longer for
@@ -21,11 +27,18 @@ import java.util.Optional;
 final class ShutdownWatch {
   private static final Duration CONFIRMED_WITHIN = Duration.ofMillis(300);
 
+  /** Long enough to roll back, and shorter than the time for which clients hold their work. */
+  private static final Duration SESSIONS_END_WITHIN = Duration.ofSeconds(10);
+
   private final Instance instance;
   private final TaskContext task;
   private final ControlWatch control;
   private final WalSenders senders;
   private final boolean successorNeeded;
+  private final List<ProcessSigns> children;
+  private final Optional<ProcessSigns> postmaster;
+  private final Optional<Duration> configured;
+  private MonoTime stoppingSince;
   private boolean checkpointing;
   private MonoTime finalSince = MonoTime.MAX;
   private Optional<ControlFile> unreported = Optional.empty();
@@ -43,6 +56,16 @@ final class ShutdownWatch {
     this.senders = senders;
     this.successorNeeded = !restarting && !instance.data().hasStandbySignal();
     senders.stopping(instance.postmaster().pid());
+    this.postmaster = instance.postmaster().pid().stream().mapToObj(ProcessSigns::new).findAny();
+    this.children = postmaster.map(ProcessSigns::children).orElse(List.of());
+    this.stoppingSince = instance.ticker().now();
+    Section cluster = Section.ofJson(instance.settings().clusterConfig());
+    this.configured =
+        Stream.of("primary_stop_timeout", "master_stop_timeout")
+            .flatMap(key -> cluster.checked(key, "s").stream().boxed())
+            .findFirst()
+            .filter(seconds -> seconds > 0)
+            .map(Duration::ofSeconds);
   }
 
   /**
@@ -66,6 +89,42 @@ final class ShutdownWatch {
     if (unreported.isPresent() && !(patient && !senders.delivered())) {
       task.stage(TaskStage.shutdownCheckpoint(unreported.get().shutdownPosition()));
       unreported = Optional.empty();
+    }
+  }
+
+  /** Why the shutdown is to become an immediate one; empty while it has time. */
+  Optional<String> obstacle() {
+    MonoTime now = instance.ticker().now();
+    if (postmaster.filter(ProcessSigns::stopped).isPresent()) {
+      // The sessions of a suspended server have had no chance to end.
+      stoppingSince = now;
+    }
+
+    Duration limit = configured.orElse(SESSIONS_END_WITHIN);
+    if (done || !now.hasReached(stoppingSince.plus(limit))) {
+      return Optional.empty();
+    }
+    String within = " within %d s (primary_stop_timeout)".formatted(limit.toSeconds());
+    List<Long> sessions =
+        children.stream().filter(ProcessSigns::isSession).map(ProcessSigns::pid).toList();
+    if (!sessions.isEmpty() && phase() == Phase.BEFORE_CHECKPOINT) {
+      return Optional.of("the sessions " + sessions + " did not end" + within);
+    }
+    return configured
+        .filter(any -> successorNeeded && instance.settings().synchronous().mode() != Mode.OFF)
+        .map(any -> "the shutdown checkpoint was not written" + within);
+  }
+
+  /**
+   * Reports where the WAL of a primary ends that was stopped at once. A replica with that WAL has
+   * all that crash recovery would find here, so a switchover can go on.
+   */
+  void reportEndOfWal() throws ResourceException, InterruptedException {
+    if (successorNeeded) {
+      new LocalPosition(instance)
+          .ofStopped(control.look(true))
+          .map(TaskStage::shutdownCheckpoint)
+          .ifPresent(task::stage);
     }
   }
 

@@ -12,6 +12,7 @@ import io.matriarch.postgres.os.Poll;
 import io.matriarch.postgres.os.Signals.Signal;
 import io.matriarch.postgres.process.WalSenders;
 import java.time.Duration;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -103,17 +104,20 @@ public final class StopTask {
   /** A suspended server goes on with its shutdown when it is resumed, or else it is fenced. */
   private void awaitShutdown(ShutdownWatch watch, MonoTime quitAt, TaskContext task)
       throws ResourceException, TaskCancelled, InterruptedException {
-    boolean ended =
-        Poll.until(
-            () -> {
-              task.checkCancelled();
-              boolean gone = !instance.postmaster().alive();
-              watch.look(gone);
-              return gone || watch.isOverdue();
-            },
-            MonoTime.earlier(quitAt, task.deadline()),
-            instance.ticker());
-    if (ended && !instance.postmaster().alive()) {
+    Poll.until(
+        () -> {
+          task.checkCancelled();
+          boolean gone = !instance.postmaster().alive();
+          watch.look(gone);
+          Optional<String> obstacle = gone ? Optional.empty() : watch.obstacle();
+          if (obstacle.isPresent()) {
+            stopAtOnce(obstacle.get(), watch);
+          }
+          return gone || obstacle.isPresent() || watch.isOverdue();
+        },
+        MonoTime.earlier(quitAt, task.deadline()),
+        instance.ticker());
+    if (!instance.postmaster().alive()) {
       return;
     }
     if (watch.isFinal()) {
@@ -126,6 +130,16 @@ public final class StopTask {
     }
     instance.postmaster().signal(Signal.QUIT);
     awaitEndAfterQuit();
+  }
+
+  /** PostgreSQL takes the death of one session for a crash, so the whole server has to end. */
+  private void stopAtOnce(String why, ShutdownWatch watch)
+      throws ResourceException, TaskCancelled, InterruptedException {
+    LOG.warn("{}: stopping at once; the next start runs crash recovery", why);
+    instance.postmaster().pid().ifPresent(instance.postmaster()::kill);
+    awaitEndAfterQuit();
+    instance.postmaster().endStrays(instance.in(AFTER_QUIT));
+    watch.reportEndOfWal();
   }
 
   private void awaitEndAfterQuit() throws ResourceException, TaskCancelled, InterruptedException {

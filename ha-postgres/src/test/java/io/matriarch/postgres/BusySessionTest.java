@@ -1,0 +1,69 @@
+package io.matriarch.postgres;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.matriarch.core.resource.StopMode;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** A session that computes and heeds no signal, as in many an extension. */
+class BusySessionTest {
+  private static final String COMPUTE =
+      "SELECT btrim(repeat('a', 2000000), repeat('b', 2000000) || 'a')";
+
+  @RegisterExtension final PostgresHarness harness = new PostgresHarness();
+
+  @Test
+  void aStopEndsTheServerAndTellsWhereItsWalEnds() throws Exception {
+    TestNode a = harness.node("a");
+    a.cluster = "{\"primary_stop_timeout\": 1}";
+    TestNode b = harness.node("b").cloneFrom(a.primary());
+    await().until(b::streams);
+    compute(a);
+    a.sql("CREATE TABLE t AS SELECT 1");
+    TestTask task = new TestTask(Duration.ofSeconds(9));
+
+    a.resource.stop(StopMode.FAST, task);
+
+    assertThat(a.look().running().alive()).isFalse();
+    assertThat(task.stages.stream().flatMap(stage -> stage.position().stream()))
+        .containsExactly(b.look().position().orElseThrow());
+  }
+
+  @Test
+  void itsWorkIsNoProgressOfAShutdownAndHasALimitByDefault() throws Exception {
+    TestNode a = harness.node("a").primary();
+    compute(a);
+    FutureTask<?> stop =
+        beside(
+            () -> {
+              a.stop(StopMode.FAST);
+              return null;
+            });
+
+    await().atMost(Duration.ofSeconds(20)).until(() -> a.look().isHung());
+    stop.get();
+
+    assertThat(a.look().running().alive()).isFalse();
+  }
+
+  private static void compute(TestNode node) {
+    beside(() -> node.ask(COMPUTE));
+    await()
+        .until(
+            () ->
+                node.ask(
+                        "SELECT count(*) FROM pg_stat_activity WHERE query LIKE 'SELECT btrim%' AND query_start < now() - interval '1 s'")
+                    .equals("1"));
+  }
+
+  private static FutureTask<?> beside(Callable<?> work) {
+    FutureTask<?> task = new FutureTask<>(work);
+    new Thread(task).start();
+    return task;
+  }
+}
