@@ -232,6 +232,43 @@ class FetchTest {
   }
 
   @Test
+  void aRestartedDelayedReplicaGivesItsWalAndKeepsItsDelay() throws Exception {
+    restartWithDelayedRows(b);
+
+    assertThat(fetch(c, b)).isEqualTo(Divergence.IN_LINE);
+    assertThat(fetch(c, b)).as("with nothing left to fetch").isEqualTo(Divergence.IN_LINE);
+
+    c.promote();
+    assertThat(c.ask(ROWS)).isEqualTo("1,2");
+    assertThat(b.ask(ROWS)).isNull();
+  }
+
+  @Test
+  void otherWalOfADelayedReplicaReplacesNothing() throws Exception {
+    restartWithDelayedRows(b);
+    writeOnSameTimeline(c);
+    Optional<Position> before = c.look().position();
+
+    assertThatThrownBy(() -> fetch(c, b)).hasMessageContaining("its WAL differs at");
+    assertThat(c.look().position()).isEqualTo(before);
+  }
+
+  private void restartWithDelayedRows(TestNode node) throws Exception {
+    node.stop(StopMode.FAST);
+    node.cluster =
+        node.cluster.replace(
+            "true,", "true, \"recovery_conf\": {\"recovery_min_apply_delay\": \"1h\"},");
+    node.startFollowing(a);
+    write(a, 1, node);
+    a.sql("SELECT pg_switch_wal()");
+    write(a, 2, node);
+    a.stop(StopMode.IMMEDIATE);
+    node.stop(StopMode.IMMEDIATE);
+    node.resource.start(
+        new StartRequest(Optional.empty(), Optional.empty(), node.cluster), new TestTask());
+  }
+
+  @Test
   void pausedReplayEndsAFetch() throws Exception {
     c.resource.follow(from(a), new TestTask());
     c.sql("SELECT pg_wal_replay_pause()");

@@ -18,8 +18,12 @@ import io.matriarch.postgres.sql.StatusQuery;
 import io.matriarch.postgres.timeline.LocalPosition;
 import io.matriarch.postgres.timeline.LocalTimeline;
 import io.matriarch.postgres.timeline.StandbyComparison;
+import io.matriarch.postgres.wal.Segments;
+import java.io.IOException;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -69,6 +73,10 @@ public final class FetchTask {
     StandbyComparison.Outcome outcome;
     try (Connection source = instance.connections().replication(request.source(), CONNECT)) {
       source.setNetworkTimeout(Runnable::run, (int) PATIENCE.toMillis());
+      if (!canSend(source) && isDelayed(source)) {
+        copyFiles();
+        return Divergence.IN_LINE;
+      }
       await(() -> canSend(source), "it does not send its WAL up to " + new Lsn(upTo.offset()));
       comparison = new StandbyComparison(instance.data().path(), control(), source, upTo);
       outcome = comparison.of(end.orElseThrow());
@@ -79,6 +87,36 @@ public final class FetchTask {
       stream(comparison);
     }
     return outcome == StandbyComparison.Outcome.DIVERGED ? Divergence.DIVERGED : Divergence.IN_LINE;
+  }
+
+  private static boolean isDelayed(Connection source) throws SQLException {
+    try (Statement statement = source.createStatement();
+        ResultSet row = statement.executeQuery("SHOW recovery_min_apply_delay")) {
+      return row.next() && !row.getString(1).equals("0");
+    }
+  }
+
+  private void copyFiles() throws ResourceException, TaskCancelled, InterruptedException {
+    Position own = end.orElseThrow();
+    if (own.epoch() != upTo.epoch()) {
+      throw failed("it delays its replay, and is on another timeline");
+    }
+    Segments segments = new Segments(control().systemId(), control().segmentBytes());
+    try (Connection source = instance.connections().remote(request.source(), PATIENCE)) {
+      source.setNetworkTimeout(Runnable::run, (int) PATIENCE.toMillis());
+      new WalFileCopy(instance, source, segments).run(own, new Lsn(upTo.offset()), task);
+    } catch (SQLException | IOException e) {
+      throw failed(
+          "it delays its replay, and its files cannot be copied as the rewind role: "
+              + e.getMessage());
+    }
+    wakeAt = instance.ticker().now();
+    await(
+        () ->
+            look()
+                .filter(now -> now.epoch() == upTo.epoch() && now.offset() >= upTo.offset())
+                .isPresent(),
+        "its files lack that WAL");
   }
 
   private ControlFile control() throws ResourceException, InterruptedException {
