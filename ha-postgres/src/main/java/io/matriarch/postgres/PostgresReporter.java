@@ -85,6 +85,7 @@ final class PostgresReporter {
   private final KindOfSource kindOfSource;
   private final ArchiveKeeper keeper;
   private final ArchiveGate gate;
+  private final Reconnector reconnector;
   private final MarkFile upgradeMark;
   private final PromotionMark promotion;
   private String lastProblem = "";
@@ -100,7 +101,9 @@ final class PostgresReporter {
       SenderWatch senderWatch,
       ArchiveKeeper keeper,
       ArchiveGate gate,
+      Reconnector reconnector,
       MarkFile upgradeMark) {
+    this.reconnector = reconnector;
     this.upgradeMark = upgradeMark;
     this.promotion = new PromotionMark(instance);
     this.keeper = keeper;
@@ -278,6 +281,11 @@ final class PostgresReporter {
         && ReplayConflicts.exist(instance.admin(), deadline)) {
       attributes.put(ResourceReport.REPLAY_BLOCKED, true);
     }
+    boolean needsClone =
+        !primary && !status.streaming() && reconnector.lacksWalAt(status.replayLsn());
+    if (needsClone) {
+      attributes.put(ResourceReport.NEEDS_CLONE, true);
+    }
     if (kindOfSource.isNoLeader(status, withSource, deadline)) {
       attributes.put(ResourceReport.SOURCE_IS_NO_LEADER, true);
     }
@@ -303,7 +311,7 @@ final class PostgresReporter {
         !primary && status.streaming(),
         primary ? Optional.empty() : replicationState(status),
         checkpointPending,
-        rewindPossible(status.hintsLogged()),
+        !needsClone && rewindPossible(status.hintsLogged()),
         instance.workMark().forbidsUse(),
         slots,
         forks,

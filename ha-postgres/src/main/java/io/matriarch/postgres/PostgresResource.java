@@ -125,6 +125,9 @@ public final class PostgresResource
     keeper = new ArchiveKeeper(instance);
     gate = new ArchiveGate(instance);
     upgradeMark = new MarkFile(instance);
+    comparison = new Comparison(instance, timeline);
+    archive = new ArchiveGuard(instance, comparison, keeper, gate);
+    reconnector = new Reconnector(instance, slots::names, archive);
     reporter =
         new PostgresReporter(
             instance,
@@ -136,10 +139,8 @@ public final class PostgresResource
             senderWatch,
             keeper,
             gate,
+            reconnector,
             upgradeMark);
-    comparison = new Comparison(instance, timeline);
-    archive = new ArchiveGuard(instance, comparison, keeper, gate);
-    reconnector = new Reconnector(instance, slots::names, archive);
     stop = new StopTask(instance, checkpoints);
     promote = new PromoteTask(instance, checkpoints, slots.consumers(), archive);
     start = new StartTask(instance, interrupted, promote);
@@ -295,6 +296,7 @@ public final class PostgresResource
     replacing(
         () -> {
           new ReinitializeTask(instance, interrupted, stop).run(request, task);
+          reconnector.cloned();
           new ForeignTimelines(instance, comparison).keepOut(request.source(), task);
         });
   }
@@ -324,7 +326,9 @@ public final class PostgresResource
     if (found != Divergence.UNKNOWN) {
       instance.state().diverged(found == Divergence.DIVERGED);
     }
-    return found;
+    return found == Divergence.IN_LINE && reconnector.isToClone(source)
+        ? Divergence.DIVERGED
+        : found;
   }
 
   @Override

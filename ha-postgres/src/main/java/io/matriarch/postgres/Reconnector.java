@@ -1,6 +1,8 @@
 package io.matriarch.postgres;
 
 import io.matriarch.core.config.SynchronousReplication;
+import io.matriarch.core.model.Lsn;
+import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceException;
@@ -15,6 +17,7 @@ import io.matriarch.postgres.slots.SlotHolder;
 import io.matriarch.postgres.sql.ReplayConflicts;
 import io.matriarch.postgres.sql.SqlFailure;
 import io.matriarch.postgres.timeline.ArchiveGuard;
+import io.matriarch.postgres.timeline.StandbyComparison;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -30,7 +33,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Brings a replica's stream back as soon as its source accepts connections. PostgreSQL alone tries
  * only every {@code wal_retrieve_retry_interval}, and fails while a dead walsender holds its slot.
- * A replica that streams costs one look at a process per period. Thread safe.
+ * If no attempt helps, it finds out whether the source has removed the WAL. A replica that streams
+ * costs one look at a process per period. Thread safe.
  */
 final class Reconnector implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Reconnector.class);
@@ -42,6 +46,8 @@ final class Reconnector implements AutoCloseable {
 
   /** A source that is away for longer than this many probes is probed less often. */
   private static final int QUICK_PROBES = 12;
+
+  private static final int PERIODS_BETWEEN_DIAGNOSES = 20;
 
   private static final String RECEIVER =
       """
@@ -59,6 +65,10 @@ final class Reconnector implements AutoCloseable {
   private Optional<String> followed = Optional.empty();
   private Optional<Watch> watch = Optional.empty();
   private boolean closed;
+  private boolean clonedWithoutStream;
+
+  /** The end of the local WAL, while all of it is replayed and there is no stream. */
+  private volatile Optional<Lsn> awaited = Optional.empty();
 
   Reconnector(Instance instance, Supplier<Set<String>> memberSlots, ArchiveGuard archive) {
     this.archive = archive;
@@ -68,6 +78,12 @@ final class Reconnector implements AutoCloseable {
 
   /** Takes in a look, and returns at once. */
   synchronized void seen(ResourceReport report) {
+    clonedWithoutStream &= !report.streaming();
+    awaited =
+        report
+            .position()
+            .filter(end -> !report.streaming() && report.replayed().orElse(0) >= end.offset())
+            .map(end -> new Lsn(end.offset()));
     Optional<String> source =
         report
             .sourceAddress()
@@ -82,6 +98,26 @@ final class Reconnector implements AutoCloseable {
     watch.ifPresent(started -> started.thread.start());
   }
 
+  /** Whether neither the source nor the archive has the WAL that follows this LSN. */
+  synchronized boolean lacksWalAt(Lsn replayed) {
+    return watch.flatMap(running -> running.removed).equals(Optional.of(replayed));
+  }
+
+  /**
+   * Whether to clone this leader without an order. An archive may only be away, and a clone that
+   * has not helped would be repeated without end.
+   */
+  synchronized boolean isToClone(ReplicationSource leader) {
+    return awaited.filter(this::lacksWalAt).isPresent()
+        && followed.equals(Optional.of(leader.address()))
+        && !instance.settings().restores()
+        && !clonedWithoutStream;
+  }
+
+  synchronized void cloned() {
+    clonedWithoutStream = true;
+  }
+
   @Override
   public synchronized void close() {
     closed = true;
@@ -93,7 +129,8 @@ final class Reconnector implements AutoCloseable {
     private final Thread thread = new Thread(this::run, "postgres-receiver");
     private final CountDownLatch ended = new CountDownLatch(1);
     private boolean hasStreamed;
-    private int attempts;
+    private volatile int attempts;
+    private volatile Optional<Lsn> removed = Optional.empty();
     private int probes;
 
     Watch(boolean streaming) {
@@ -107,7 +144,7 @@ final class Reconnector implements AutoCloseable {
 
     /** A watch that has used up its attempts begins anew only after a stream. */
     boolean isToBeRenewed(ResourceReport report) {
-      return !thread.isAlive() && (attempts < ATTEMPTS || report.streaming());
+      return !thread.isAlive() || (attempts >= ATTEMPTS && report.streaming());
     }
 
     private void run() {
@@ -123,10 +160,45 @@ final class Reconnector implements AutoCloseable {
             attempt(local.get());
           }
         }
+        diagnose();
       } catch (SQLException | ResourceException e) {
         LOG.debug("the stream is no longer watched: {}", e.getMessage());
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
+      }
+    }
+
+    /** Goes on until the watch ends. The archive has its patience to bring the WAL. */
+    private void diagnose() throws ResourceException, InterruptedException {
+      Optional<Lsn> before = Optional.empty();
+      MonoTime askAt = MonoTime.MAX;
+      for (int periods = 0; pause(periods); periods = PERIODS_BETWEEN_DIAGNOSES) {
+        Optional<Lsn> lsn = awaited;
+        if (!lsn.equals(before)) {
+          before = lsn;
+          boolean archived = instance.files().restoreCommand(instance.settings()).isPresent();
+          askAt = instance.in(archived ? instance.settings().archive().patience() : Duration.ZERO);
+        }
+        if (lsn.isPresent()
+            && !lsn.equals(removed)
+            && instance.ticker().now().hasReached(askAt)
+            && sourceHasRemoved(lsn.get())) {
+          removed = lsn;
+          instance.hint().run();
+        }
+      }
+    }
+
+    private boolean sourceHasRemoved(Lsn lsn) throws ResourceException {
+      Optional<ReplicationSource> source = instance.files().writtenSource(instance.settings());
+      if (source.isEmpty()) {
+        return false;
+      }
+      try (Connection there = instance.connections().replication(source.get(), ASK_WITHIN)) {
+        there.setNetworkTimeout(Runnable::run, (int) ASK_WITHIN.toMillis());
+        return StandbyComparison.hasRemoved(there, lsn);
+      } catch (SQLException unknown) {
+        return false;
       }
     }
 

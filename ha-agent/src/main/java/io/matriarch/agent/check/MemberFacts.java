@@ -6,6 +6,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Signal;
+import io.matriarch.core.model.Signals;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.wire.Trial;
@@ -69,6 +70,11 @@ public record MemberFacts(
 
   boolean answers() {
     return status.isPresent();
+  }
+
+  /** Also of a member whose server is down. */
+  Signals signals() {
+    return status.map(MemberStatus::signals).orElse(Signals.NONE);
   }
 
   boolean runsPatroni() {

@@ -13,6 +13,7 @@ import io.matriarch.core.api.FastFailover;
 import io.matriarch.core.config.SynchronousReplication.CrossSite;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.store.StoreServers;
 import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.wire.SyncCodec;
@@ -193,6 +194,12 @@ final class Risks {
         "No WAL streams to %s.",
         "Run matriarchctl why, which names the cause.");
     members(
+        "needs-clone",
+        WARNING,
+        m -> m.signals().has(Signal.NEEDS_CLONE),
+        "Only a new copy lets %s catch up, so no slot keeps WAL for it.",
+        "Run matriarchctl reinit for it, unless its archive is only away.");
+    members(
         "replay-behind",
         WARNING,
         m -> m.mayLead() && m.replayBehind(),
@@ -310,6 +317,17 @@ final class Risks {
   }
 
   private void agents() {
+    for (MemberFacts member : seen.members()) {
+      Map<String, Object> stuck = member.signals().object(Signal.STUCK);
+      if (!stuck.isEmpty()) {
+        add(
+            "member-stuck",
+            WARNING,
+            List.of(member),
+            "%s makes no progress: %s.".formatted(member.name(), stuck.get("reason")),
+            String.valueOf(stuck.get("remedy")));
+      }
+    }
     members(
         "no-leash",
         WARNING,

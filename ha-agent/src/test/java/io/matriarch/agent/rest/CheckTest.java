@@ -115,6 +115,10 @@ class CheckTest {
               c.b.facts.put("guarded", false);
               c.b.settings.put("server_version", "18.0");
             }),
+        row("WARNING needs-clone [c]", c -> c.c.tags.put("needs_clone", true)),
+        row(
+            "WARNING member-stuck [c]",
+            c -> c.c.tags.put("stuck", Map.of("reason", "no room", "remedy", "Make room."))),
         row("WARNING open-api [c]", c -> c.c.facts.put("api_open", true)),
         row("WARNING archiving-fails [a]", c -> c.a.server.put("archiving_fails", true)),
         row(

@@ -54,7 +54,14 @@ public enum Signal {
   /** Text: the name of the replica that this one streams from. */
   CASCADES_FROM(String.class),
   /** Text: name or address of the primary that feeds this replica, if no leash may guard it. */
-  UNGUARDED_SOURCE(String.class);
+  UNGUARDED_SOURCE(String.class),
+  /** Flag: only a new copy lets the replica catch up, and none is being made. */
+  NEEDS_CLONE(Boolean.class),
+  /**
+   * Object: the {@code reason} for which the agent has long waited or retried, and its {@code
+   * remedy}.
+   */
+  STUCK(Map.class);
 
   private static final Map<String, Signal> BY_TAG =
       Arrays.stream(values()).collect(Collectors.toMap(Signal::tag, signal -> signal));

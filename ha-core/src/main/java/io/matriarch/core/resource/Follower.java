@@ -9,7 +9,7 @@ import java.util.OptionalLong;
  * @param name the node
  * @param position how far it is known to have come: what lies before may be let go on a node that
  *     does not serve it; empty if unknown
- * @param cascading another replica serves it: the leader does not
+ * @param cascading the leader does not serve it: another replica does, or it needs a new copy
  * @param foreign it runs another implementation, such as Patroni
  */
 public record Follower(NodeName name, OptionalLong position, boolean cascading, boolean foreign)

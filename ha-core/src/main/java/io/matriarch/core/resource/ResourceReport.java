@@ -96,6 +96,12 @@ public record ResourceReport(
   public static final String REPLAY_BLOCKED = "replay_blocked";
 
   /**
+   * Name of the attribute of a replica whose source no longer has what it needs next. The node
+   * keeps readers away from it, and the other members stop keeping history for it.
+   */
+  public static final String NEEDS_CLONE = "needs_clone";
+
+  /**
    * Name of the attribute of a replica whose source is known to be a replica without a stream, or
    * the remote primary of a standby cluster. Any other source that the store does not list may be
    * this cluster's primary, and its stream can hold up an election.

@@ -92,7 +92,7 @@ public final class StandbyComparison {
     if (!theirs.contains(followed)) {
       throw new SQLException("pg_wal has a timeline " + followed.timeline() + " that it never had");
     }
-    if (wal == WalComparison.Result.UNKNOWN && !sourceHas(new Lsn(common))) {
+    if (wal == WalComparison.Result.UNKNOWN && !has(source, theirs, new Lsn(common))) {
       throw new SQLException("it no longer has the WAL at " + new Lsn(common));
     }
     return Outcome.BEHIND;
@@ -119,7 +119,14 @@ public final class StandbyComparison {
     return files.lineage(end.epoch()).orElse(theirs.upTo(end.epoch())).completedBy(theirs);
   }
 
-  private boolean sourceHas(Lsn lsn) throws SQLException {
+  /** Whether the server has gone beyond this LSN, and has removed the WAL there. */
+  public static boolean hasRemoved(Connection source, Lsn lsn) throws SQLException {
+    ReplicationProtocol.Identity now = ReplicationProtocol.identify(source);
+    return lsn.compareTo(now.flushed()) < 0
+        && !has(source, Comparison.lineage(source, now.timeline()), lsn);
+  }
+
+  private static boolean has(Connection source, Lineage theirs, Lsn lsn) throws SQLException {
     long timeline =
         theirs.spans().stream()
             .filter(span -> span.begin().compareTo(lsn) <= 0)

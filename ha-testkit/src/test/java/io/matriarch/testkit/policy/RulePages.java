@@ -5,6 +5,7 @@ import io.matriarch.core.internal.plan.FactSet;
 import io.matriarch.core.internal.plan.Plan;
 import io.matriarch.core.internal.policy.Rule;
 import io.matriarch.core.internal.policy.Section;
+import io.matriarch.core.internal.policy.rules.Remedies;
 import io.matriarch.core.internal.policy.rules.RuleTable;
 import java.util.List;
 import java.util.Locale;
@@ -49,8 +50,8 @@ final class RulePages {
         .append("\n\nEntered: ")
         .append(entered)
         .append(
-            ".\n\n| Row | What for | Needs | Unless | Lease | Intent | Scenarios |\n"
-                + "| --- | --- | --- | --- | --- | --- | --- |\n");
+            ".\n\n| Row | What for | Needs | Unless | Lease | Intent | If it lasts | Scenarios |\n"
+                + "| --- | --- | --- | --- | --- | --- | --- | --- |\n");
     for (Rule row : section.rows()) {
       Plan plan = SamplePlans.of(row);
       page.append("| ")
@@ -63,6 +64,7 @@ final class RulePages {
                   facts(row.forbidden()),
                   plan.lease().name().toLowerCase(Locale.ROOT).replace('_', ' '),
                   SamplePlans.intent(plan).toLowerCase(Locale.ROOT).replace(" other", ""),
+                  Remedies.of(row.id()).orElse("at rest"),
                   links(scenarios.getOrDefault(row.id(), List.of()))))
           .append(" |\n");
     }

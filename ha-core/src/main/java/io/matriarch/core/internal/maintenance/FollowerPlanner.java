@@ -9,6 +9,8 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
+import io.matriarch.core.model.Signal;
+import io.matriarch.core.model.Signals;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.peer.FailsafeVote;
 import io.matriarch.core.resource.Follower;
@@ -85,11 +87,13 @@ public final class FollowerPlanner {
     Set<NodeName> released = new TreeSet<>();
     for (MemberRecord member : view.members().values()) {
       if (isFollower(member)) {
+        // Old WAL is of no use to a member that needs a clone, so its slot moves with the leader.
+        boolean lost = member.native_() && Signals.of(member.tags()).has(Signal.NEEDS_CLONE);
         followers.add(
             new Follower(
                 member.name(),
-                position(member),
-                Upstream.cascades(member, view),
+                lost ? OptionalLong.of(view.status().position()) : position(member),
+                lost || Upstream.cascades(member, view),
                 !member.native_()));
       } else if (cascadesOnly() && leader().isPresent() && !member.name().equals(s.self())) {
         released.add(member.name());

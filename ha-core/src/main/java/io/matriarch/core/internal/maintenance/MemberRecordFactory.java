@@ -13,6 +13,7 @@ import io.matriarch.core.internal.election.TwinTimeline;
 import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.election.UpgradeStanding;
 import io.matriarch.core.internal.election.Upstream;
+import io.matriarch.core.internal.plan.Intent;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.NodeState;
@@ -43,6 +44,7 @@ import java.util.TreeMap;
 public final class MemberRecordFactory {
 
   private static final int MOST_SLOTS_LISTED = 10;
+  private static final int FAILED_CLONES = 3;
   private static final int MOST_SETTINGS_LISTED = 10;
 
   private MemberRecordFactory() {}
@@ -152,6 +154,9 @@ public final class MemberRecordFactory {
   /** No commit is to wait for a replica that is about to stop. */
   private static Tags ownTags(NodeState state) {
     Tags tags = state.settings().tags();
+    if (lacksWal(state)) {
+      tags = with(tags, "noloadbalance", true);
+    }
     if (UpgradeStanding.isSetAside(new Situation(state, state.now()))) {
       for (String tag : List.of("nofailover", "nosync", "nostream")) {
         tags = with(tags, tag, true);
@@ -203,6 +208,7 @@ public final class MemberRecordFactory {
         .with(Signal.DISK_FULL, reported.get(Signal.DISK_FULL.tag()))
         .with(Signal.REPLAY_BLOCKED, blocked != null && !blocked.equals(false))
         .with(Signal.HUNG, hangs(state))
+        .with(Signal.NEEDS_CLONE, needsClone(state))
         .with(Signal.RECOVERY, recovery(state).orElse(null))
         .with(Signal.DISCARDING, discarding);
   }
@@ -229,6 +235,35 @@ public final class MemberRecordFactory {
         ? signals.with(
             Signal.FAILED_START_PARAMETERS, reported.get(ResourceReport.FAILED_START_PARAMETERS))
         : signals;
+  }
+
+  /** The replica's source no longer has the WAL that it needs. */
+  private static boolean lacksWal(NodeState state) {
+    return state
+        .resource()
+        .report()
+        .filter(report -> report.attributes().containsKey(ResourceReport.NEEDS_CLONE))
+        .isPresent();
+  }
+
+  /** A clone that is under way needs its slot again. */
+  private static boolean needsClone(NodeState state) {
+    boolean cloneFails =
+        state
+                .tasks()
+                .failures()
+                .filter(
+                    last -> last.of(TaskSpec.Reinitialize.class) && last.count() >= FAILED_CLONES)
+                .isPresent()
+            && state.resource().report().filter(ResourceReport::streaming).isEmpty()
+            && state
+                .decision()
+                .filter(
+                    last ->
+                        last.plan().intent() instanceof Intent.Run run
+                            && run.spec() instanceof TaskSpec.Reinitialize)
+                .isPresent();
+    return (cloneFails || lacksWal(state)) && state.tasks().running().isEmpty();
   }
 
   private static boolean hangs(NodeState state) {

@@ -83,6 +83,8 @@ public final class NodeRuntime implements HaNode {
   private final Counters counters = new Counters();
   private final Dispatcher dispatcher;
   private final StepLog log;
+  private final StuckWatch stuck =
+      new StuckWatch(LoggerFactory.getLogger("io.matriarch.node")::warn);
 
   /** An election has no replicas that could take over. */
   private final Optional<PeerLeaseRunner> peerLeases;
@@ -197,7 +199,8 @@ public final class NodeRuntime implements HaNode {
             (text, expected) ->
                 requests.ask(id -> new CommandEvent.StoreConfig(id, text, expected)));
     this.status =
-        new StatusBuilder(new Step(state, List.of(), wakeAt, GuardOrders.NONE), Optional.empty());
+        new StatusBuilder(
+            new Step(state, List.of(), wakeAt, GuardOrders.NONE), Optional.empty(), Map.of());
   }
 
   @Override
@@ -479,7 +482,7 @@ public final class NodeRuntime implements HaNode {
     wakeAt = confirmed.wakeAt();
     permits.publish(state.lease(), state.bootstrap().creation());
     guard.obey(confirmed.guard());
-    status = new StatusBuilder(confirmed, refusals.standing());
+    status = new StatusBuilder(confirmed, refusals.standing(), stuck.signal());
   }
 
   private MonoTime alarmAt() {
@@ -495,6 +498,7 @@ public final class NodeRuntime implements HaNode {
     step.fence().ifPresent(guard::fence); // Before the orders, which may be to fence as well.
     guard.obey(step.guard());
     log.stepped(state, event, step);
+    stuck.stepped(state, event, step.next());
     Optional<String> refusal = refusals.news(state, event, step.next());
     refusal.ifPresent(log::refused);
     recorder.ifPresent(kept -> kept.stepped(state, occurrence, step));
@@ -505,7 +509,7 @@ public final class NodeRuntime implements HaNode {
     state = step.next();
     wakeAt = step.wakeAt();
     dispatcher.stepped(state);
-    publish(new StatusBuilder(step, refusals.standing()), news);
+    publish(new StatusBuilder(step, refusals.standing(), stuck.signal()), news);
     Optional<ExitReason> exit = Optional.empty();
     for (Effect effect : step.effects()) {
       if (effect instanceof NodeEffect.Exit end) {

@@ -16,9 +16,13 @@ import io.matriarch.core.internal.state.TaskSlot;
 import io.matriarch.core.internal.sync.SyncPlanner;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.model.Signal;
+import io.matriarch.core.model.Signals;
+import io.matriarch.core.model.Tags;
 import io.matriarch.core.resource.ResourceReport;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -26,9 +30,11 @@ import java.util.function.Supplier;
 final class StatusBuilder implements Supplier<NodeStatus> {
   private final Step taken;
   private final Optional<String> refused;
+  private final Map<String, String> stuck;
   private NodeStatus built;
 
-  StatusBuilder(Step step, Optional<String> refusal) {
+  StatusBuilder(Step step, Optional<String> refusal, Map<String, String> stuck) {
+    this.stuck = stuck;
     this.taken = step;
     this.refused = refusal;
   }
@@ -39,7 +45,7 @@ final class StatusBuilder implements Supplier<NodeStatus> {
   @Override
   public synchronized NodeStatus get() {
     if (built == null) {
-      built = build(taken, refused);
+      built = build(taken, refused, stuck);
     }
     return built;
   }
@@ -55,11 +61,11 @@ final class StatusBuilder implements Supplier<NodeStatus> {
   }
 
   static NodeStatus build(Step step) {
-    return build(step, Optional.empty());
+    return build(step, Optional.empty(), Map.of());
   }
 
   /** With the store's refusal, which the rules do not tell from other failures. */
-  static NodeStatus build(Step step, Optional<String> refusal) {
+  static NodeStatus build(Step step, Optional<String> refusal, Map<String, String> stuck) {
     NodeState state = step.next();
     Situation situation = new Situation(state, state.now());
     FailsafeState failsafe = state.failsafe();
@@ -72,10 +78,11 @@ final class StatusBuilder implements Supplier<NodeStatus> {
     boolean goesOn = failsafe.safeAt(state.now());
 
     boolean agreed = goesOn && (situation.view().isEmpty() || situation.lease().isPresent());
+    Tags tags = MemberRecordFactory.tags(state);
     return new NodeStatus(
         state.settings().cluster(),
         state.self(),
-        MemberRecordFactory.tags(state),
+        stuck.isEmpty() ? tags : Signals.of(tags).with(Signal.STUCK, stuck).addTo(tags),
         state.now(),
         MemberRecordFactory.runState(state),
         MemberRecordFactory.role(state),

@@ -17,6 +17,7 @@ import io.matriarch.core.internal.policy.Rule;
 import io.matriarch.core.internal.state.TaskSlot;
 import io.matriarch.core.model.Permit;
 import io.matriarch.core.model.ReplicationSource;
+import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.StartRequest;
 import java.util.List;
 import java.util.Optional;
@@ -208,7 +209,13 @@ final class RecoveryRules {
     return Plan.of(
         NONE,
         new Intent.Run(new TaskSpec.Reinitialize(s.leaderRequest())),
-        "my history diverged from that of " + s.leaderName() + ": reinitializing");
+        (s.report()
+                    .filter(it -> it.attributes().containsKey(ResourceReport.NEEDS_CLONE))
+                    .isPresent()
+                ? "the WAL that I need is gone from "
+                : "my history diverged from that of ")
+            + s.leaderName()
+            + ": reinitializing");
   }
 
   static Intent start(Situation s, Optional<Permit> permit, Optional<ReplicationSource> source) {
