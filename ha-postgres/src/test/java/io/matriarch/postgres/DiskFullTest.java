@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.matriarch.core.resource.FollowRequest;
+import io.matriarch.core.resource.PromotionRefused;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
 import io.matriarch.core.resource.StopMode;
@@ -206,6 +207,9 @@ class DiskFullTest {
 
     b.resource.stopFollowing(b.cluster, new TestTask());
     assertThat(b.join(1001).closed()).isEqualTo(1000);
+    assertThatThrownBy(b::promote)
+        .isInstanceOf(PromotionRefused.class)
+        .hasMessageContaining("no room");
     b.resource.follow(new FollowRequest(c.asSource(), b.cluster), new TestTask());
     await().atMost(LONG).until(() -> b.look().streaming());
 

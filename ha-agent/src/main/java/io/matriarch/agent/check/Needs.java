@@ -1,5 +1,6 @@
 package io.matriarch.agent.check;
 
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.store.StoreServers;
 import io.matriarch.core.wire.Trial;
@@ -175,8 +176,11 @@ final class Needs {
         Effect.PREVENTS,
         "cannot write its files",
         "Correct the directory's owner and mode, make room, or mount its file system for writing.");
-    if (member.disks().stream()
-        .anyMatch(disk -> disk.freeBytes() < SEGMENTS_TO_PROMOTE * member.segmentBytes())) {
+    // A server with a full disk may refuse the connection that asks for its disks.
+    if (member.disks().isEmpty()
+        ? member.peer().signals().has(Signal.DISK_FULL)
+        : member.disks().stream()
+            .anyMatch(disk -> disk.freeBytes() < SEGMENTS_TO_PROMOTE * member.segmentBytes())) {
       add(
           "disk-full",
           member,

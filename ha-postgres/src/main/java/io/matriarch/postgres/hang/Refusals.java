@@ -37,6 +37,9 @@ final class Refusals {
        WHERE datallowconn AND NOT datistemplate AND datname <> current_database() ORDER BY oid LIMIT 5
       """;
 
+  private static final String WITHOUT_STREAM =
+      "SELECT pg_is_in_recovery() AND NOT EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming')";
+
   private final Instance instance;
   private volatile Optional<Standstill> found = Optional.empty();
   private MonoTime due = MonoTime.MIN;
@@ -71,8 +74,24 @@ final class Refusals {
       found =
           answer(e)
               .filter(
-                  error -> isOfFiles(error) && otherDatabases().stream().allMatch(this::refuses))
+                  error ->
+                      isOfFiles(error)
+                          && !mayHaveToVote()
+                          && otherDatabases().stream().allMatch(this::refuses))
               .map(error -> found.orElse(new Standstill(symptom(error), "")));
+    }
+  }
+
+  /** A hung replica does not vote. One that only lacks room can, through the open connection. */
+  private boolean mayHaveToVote() {
+    try {
+      return Disk.isFull(instance.data().path())
+          && instance
+              .admin()
+              .query(instance.in(CONNECT), WITHOUT_STREAM, row -> row.getBoolean(1))
+              .contains(true);
+    } catch (SQLException noOpenConnection) {
+      return false;
     }
   }
 

@@ -3,11 +3,13 @@ package io.matriarch.postgres.tasks.lifecycle;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Permit;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.resource.PromotionRefused;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
 import io.matriarch.core.resource.TaskStage;
 import io.matriarch.postgres.archive.ArchiveGate;
+import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.os.Poll;
 import io.matriarch.postgres.os.Signals.Signal;
@@ -16,6 +18,7 @@ import io.matriarch.postgres.slots.LogicalConsumers;
 import io.matriarch.postgres.slots.WalSkip;
 import io.matriarch.postgres.timeline.ArchiveGuard;
 import java.io.IOException;
+import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -59,6 +62,7 @@ public final class PromoteTask {
 
       PromotionRequest request = new PromotionRequest(instance);
       if (instance.data().hasStandbySignal()) {
+        refuseWithoutRoom(task);
         instance.asking().beforePromotion(task);
         send(request, permit, task);
       }
@@ -74,6 +78,20 @@ public final class PromoteTask {
     }
     checkpoints.inBackground();
     takeRole(task);
+  }
+
+  /** PostgreSQL copies a segment for its new timeline, and would end over that at each attempt. */
+  private void refuseWithoutRoom(TaskContext task)
+      throws IOException, ResourceException, InterruptedException {
+    Path wal = instance.data().path().resolve("pg_wal");
+    if (Disk.isFull(wal)
+        && !mark.isSet()
+        && Disk.freeBytes(wal) < instance.control().read(task.deadline()).segmentBytes()) {
+      throw new PromotionRefused(
+          "not promoted: no room for a segment in "
+              + wal
+              + "; make room on that disk, but delete no WAL");
+    }
   }
 
   private void send(PromotionRequest request, Permit permit, TaskContext task)
