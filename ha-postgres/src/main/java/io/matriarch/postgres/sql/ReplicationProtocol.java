@@ -10,6 +10,8 @@ import java.sql.Statement;
 import java.util.Optional;
 import org.postgresql.PGConnection;
 import org.postgresql.copy.CopyDual;
+import org.postgresql.util.PSQLException;
+import org.postgresql.util.ServerErrorMessage;
 
 /** The few commands of the replication protocol that are needed. */
 public final class ReplicationProtocol {
@@ -49,7 +51,7 @@ public final class ReplicationProtocol {
    * A short range of WAL, which must not reach beyond the timeline's end or what is flushed. No
    * position is reported back, so no commit takes this connection for a synchronous standby.
    *
-   * @return empty if the server no longer has it
+   * @return empty if the server can no longer send it
    */
   public static Optional<byte[]> wal(Connection connection, long timeline, Lsn from, Lsn to)
       throws SQLException {
@@ -72,11 +74,24 @@ public final class ReplicationProtocol {
       }
       stream.endCopy();
     } catch (SQLException e) {
-      if (!isMissingFile(e)) {
+      if (!isWalGone(e)) {
         throw e;
       }
     }
     return wal.hasRemaining() ? Optional.empty() : Optional.of(wal.array());
+  }
+
+  /**
+   * A walsender refuses each segment that is older than a removed one, even if it is still there
+   * for the archiver. That error's SQLSTATE comes from a stale {@code errno}, and its text is
+   * translated, so only its routine identifies it. XX001 is a segment that was cut short.
+   */
+  private static boolean isWalGone(SQLException e) {
+    ServerErrorMessage said =
+        e instanceof PSQLException error ? error.getServerErrorMessage() : null;
+    return isMissingFile(e)
+        || "XX001".equals(e.getSQLState())
+        || (said != null && "CheckXLogRemoved".equals(said.getRoutine()));
   }
 
   /** True if a command failed because the server does not have a WAL or history file. */

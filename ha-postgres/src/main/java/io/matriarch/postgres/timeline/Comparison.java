@@ -18,6 +18,7 @@ import io.matriarch.postgres.timeline.DivergenceCheck.Local;
 import io.matriarch.postgres.wal.Fork;
 import io.matriarch.postgres.wal.Lineage;
 import io.matriarch.postgres.wal.LocalHistory;
+import io.matriarch.postgres.wal.Segments;
 import io.matriarch.postgres.wal.TimelineHistory;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -248,11 +249,14 @@ public final class Comparison {
     try {
       source = lineage(connection, theirs);
     } catch (SQLException e) {
-      source =
-          files
-              .lineage(theirs)
-              .filter(same -> ReplicationProtocol.isMissingFile(e))
-              .orElseThrow(() -> e);
+      if (!ReplicationProtocol.isMissingFile(e)) {
+        throw e;
+      }
+      // Without that file no stream, rewind or clone would work either.
+      String remedy =
+          "its pg_wal lacks %s; copy that file there from the archive or another member"
+              .formatted(Segments.history(theirs));
+      source = files.lineage(theirs).orElseThrow(() -> new SQLException(remedy, e));
     }
     Lineage own = files.lineage(timeline).orElse(source.upTo(timeline));
     Lineage followed = files.newest(timeline).orElse(own);
