@@ -161,6 +161,7 @@ public final class ArchiveKeeper implements AutoCloseable {
   /** Takes in what the leader has published, and returns from where on {@link #SLOT} keeps WAL. */
   public synchronized Optional<Lsn> retain(Retention retention) {
     Optional<Server> replica = server.filter(any -> instance.data().hasStandbySignal());
+    retention.upstream().forEach(repair::follows);
     Map<String, Long> published = retention.leaderSlots();
     if (replica.isEmpty()) {
       // Until a look has taken the WAL over, the slot is still needed.

@@ -1,6 +1,8 @@
 package io.matriarch.postgres.archive;
 
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.os.Signals.Signal;
@@ -10,6 +12,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,6 +28,8 @@ final class Repair {
   private final Instance instance;
   private final StateFile state;
   private final SpareWal ofGap;
+  private final Receipts receipts;
+  private final Map<NodeName, ReplicationSource> followed = new ConcurrentHashMap<>();
   private String blockedBy = "";
   private MonoTime blockedSince = MonoTime.MAX;
   private long toldGap;
@@ -32,6 +39,31 @@ final class Repair {
     this.instance = instance;
     this.state = state;
     this.ofGap = ofGap;
+    this.receipts = new Receipts(instance);
+  }
+
+  /** Remembers a member to ask for its receipts after a promotion. Any thread. */
+  void follows(ReplicationSource member) {
+    followed.put(member.name(), member);
+  }
+
+  /** Receipts count only if the archive cannot be read, since it may have lost a file. */
+  private Set<String> told(ArchiveCommand command) {
+    return command.reader().isPresent() ? Set.of() : receipts.with(followed.values());
+  }
+
+  /** Whether the archive has a file of the gap, or takes it now. */
+  private boolean fill(String name, Server server, ArchiveCommand command, Set<String> told)
+      throws IOException, ResourceException, InterruptedException {
+    String receipt = Receipts.of(server.segments(), name);
+    if (told.contains(receipt) || command.has(ofGap.file(name), server.segments())) {
+      return true;
+    }
+    boolean taken = Files.exists(ofGap.file(name)) && ofGap.push(name, command);
+    if (taken) {
+      receipts.add(List.of(receipt));
+    }
+    return taken;
   }
 
   void onPrimary(Server primary) throws IOException, ResourceException, InterruptedException {
@@ -58,11 +90,11 @@ final class Repair {
     for (Segments.File file : replica.files(Math.max(least, gap.gapFrom()), to)) {
       keep(file, replica, copied);
     }
+    Set<String> told = told(command);
     for (Segments.File file : replica.files(gap.gapFrom(), to)) {
       Path kept = ofGap.file(file.name());
       keep(file, replica, copied);
-      boolean refused =
-          Files.exists(kept) && !command.has(kept, replica.segments()) && !push(command, kept);
+      boolean refused = Files.exists(kept) && !fill(file.name(), replica, command, told);
       if (file.end() <= least) {
         Files.deleteIfExists(kept);
       }
@@ -94,6 +126,8 @@ final class Repair {
       throws IOException, ResourceException, InterruptedException {
     List<Path> ready = ArchiveCommand.ready(instance);
     boolean tookHistory = !ready.contains(primary.wal(Segments.history(primary.timeline())));
+    Set<String> told =
+        ready.stream().anyMatch(file -> isInherited(file, primary)) ? told(command) : Set.of();
     boolean works = false;
     int done = 0;
     for (Path file : ready) {
@@ -101,7 +135,8 @@ final class Repair {
       boolean there = Files.exists(file) && command.has(file, primary.segments());
       // Another command may also write to a second archive, which restore_command does not read.
       boolean archived = there && (command.onlyCopies() || inherited && tookHistory);
-      if (!archived) {
+      String receipt = Receipts.of(primary.segments(), file.getFileName().toString());
+      if (!archived && !(inherited && tookHistory && told.contains(receipt))) {
         boolean mayPassOver =
             there || inherited && Files.exists(file) && (works || hasBlockedForLong(file));
         if (!mayPassOver) {
@@ -161,17 +196,19 @@ final class Repair {
   private void lookAtGap(Server primary, ArchiveCommand command)
       throws IOException, ResourceException, InterruptedException {
     ArchiveState gap = state.read();
+    Set<String> told = told(command);
     for (Segments.File file : primary.files(gap.gapFrom(), gap.gapTo())) {
       Path kept = ofGap.file(file.name());
-      if (file.end() <= gap.gapTo()
-          && !command.has(kept, primary.segments())
-          && !(Files.exists(kept) && push(command, kept))) {
+      if (file.end() <= gap.gapTo() && !fill(file.name(), primary, command, told)) {
         if (toldGap != gap.gapTo()) {
           toldGap = gap.gapTo();
           LOG.error(
-              "the archive has a gap: {} is not found there, and {}; older backups do not restore"
+              "the archive has a gap: {} {}, and {}; older backups do not restore"
                   + " beyond it, so take a new one",
               file.name(),
+              command.reader().isPresent()
+                  ? "is not found there"
+                  : "is not known to be there (set restore_command to let the agent look)",
               Files.exists(kept)
                   ? "is refused (if the archive has half of this file, remove that); a copy is "
                       + kept

@@ -1,6 +1,8 @@
 package io.matriarch.postgres.archive;
 
+import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.ReplicationSource;
+import io.matriarch.core.resource.ResourceException;
 import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.wal.Segments;
@@ -49,12 +51,32 @@ public final class SpareWal {
   }
 
   /**
+   * Whether the archive has taken this file. Meanwhile it is marked as it would be in {@code
+   * pg_wal}: with {@code archive-async} or a queue limit, pgBackRest goes by the marks beside it.
+   */
+  boolean push(String name, ArchiveCommand command)
+      throws IOException, ResourceException, InterruptedException {
+    instance.user().own(Files.createDirectories(file("archive_status")));
+    ArchiveCommand.markReady(instance, file(name));
+    try {
+      return command.push(file(name), instance.settings().archive().patience(), MonoTime.MAX);
+    } finally {
+      Files.deleteIfExists(file("archive_status/" + name + ".ready"));
+    }
+  }
+
+  /**
    * Removes the segments that end at this LSN or before it; with the highest LSN, the whole folder.
    */
   void removeUpTo(long lsn, Segments segments) throws IOException {
+    removeUpTo(folder, lsn, segments);
+  }
+
+  private static void removeUpTo(Path folder, long lsn, Segments segments) throws IOException {
     if (!Files.isDirectory(folder)) {
       return;
     }
+    removeUpTo(folder.resolve("archive_status"), lsn, segments);
     List<Path> files;
     try (Stream<Path> all = Files.list(folder)) {
       files = all.toList();
@@ -95,7 +117,8 @@ public final class SpareWal {
         try (FileChannel out =
             FileChannel.open(fresh, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
           for (long at = 0; at < segments.bytes(); at += CHUNK_BYTES) {
-            ByteBuffer bytes = ByteBuffer.wrap(read(there, name, at).orElse(new byte[0]));
+            ByteBuffer bytes =
+                ByteBuffer.wrap(read(there, "pg_wal/" + name, at).orElse(new byte[0]));
             while (bytes.hasRemaining()) {
               out.write(bytes);
             }
@@ -111,13 +134,14 @@ public final class SpareWal {
   }
 
   private static boolean isReady(Connection there, String name) throws SQLException {
-    return read(there, "archive_status/" + name + ".ready", 0).isPresent();
+    return read(there, "pg_wal/archive_status/" + name + ".ready", 0).isPresent();
   }
 
-  private static Optional<byte[]> read(Connection there, String name, long at) throws SQLException {
+  /** Up to 1 MB of a file in another server's data directory; empty if it is not there. */
+  static Optional<byte[]> read(Connection there, String path, long at) throws SQLException {
     try (PreparedStatement read =
         there.prepareStatement("SELECT pg_catalog.pg_read_binary_file(?, ?, ?, true)")) {
-      read.setString(1, "pg_wal/" + name);
+      read.setString(1, path);
       read.setLong(2, at);
       read.setLong(3, CHUNK_BYTES);
       try (ResultSet row = read.executeQuery()) {

@@ -8,8 +8,9 @@
  * long as the last answer took.
  *
  * <p>A new clone copies the leader's unarchived files with the rewind role. A file that {@code
- * archive_command} refuses counts as archived if the archive's copy has the same WAL. A new primary
- * reports only the part of a gap before its own timeline.
+ * archive_command} refuses counts as archived if the archive's copy has the same WAL, or, where the
+ * archive cannot be read, if a former primary has a receipt for it. A new primary reports only the
+ * part of a gap before its own timeline.
  *
  * <p>A replica asks for a history file once a minute. A promotion skips the numbers seen there, and
  * leaves a placeholder history file for each. In a synchronous mode, a member that has streamed

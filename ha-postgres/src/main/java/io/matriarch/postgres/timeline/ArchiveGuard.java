@@ -14,6 +14,7 @@ import io.matriarch.core.resource.TaskContext;
 import io.matriarch.postgres.archive.ArchiveGate;
 import io.matriarch.postgres.archive.ArchiveKeeper;
 import io.matriarch.postgres.archive.ArchivedTimelines;
+import io.matriarch.postgres.archive.Receipts;
 import io.matriarch.postgres.control.ControlFile;
 import io.matriarch.postgres.control.DataDirectory;
 import io.matriarch.postgres.control.Disk;
@@ -167,6 +168,9 @@ public final class ArchiveGuard {
     hasStreamed = false;
     end = Optional.empty();
     instance.configure(request.clusterConfig());
+    if (request.permit().isEmpty()) {
+      new Receipts(instance).collect(task.deadline());
+    }
     synchronized (this) {
       update();
       mark(
