@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.Follower;
 import io.matriarch.core.resource.ResourceReport;
@@ -12,6 +13,7 @@ import io.matriarch.core.resource.Retention;
 import io.matriarch.core.resource.StartRequest;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.TaskStage;
+import io.matriarch.postgres.archive.ArchiveCommand;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -221,6 +223,67 @@ class ArchiveTest {
   }
 
   @Test
+  void historiesDecideIfTheSourceKeepsASegmentOnlyForItsArchiver() throws Exception {
+    TestNode b = replicaOf(a, "b");
+    Files.createFile(down);
+    segment(a);
+    a.sql("INSERT INTO t VALUES (1)");
+    b.awaitWalOf(a);
+    b.stop(StopMode.FAST);
+    a.sql("SELECT pg_drop_replication_slot('b')");
+    segment(a);
+    // Once a later segment is removed, the server refuses to send the earlier ones.
+    ArchiveCommand.markDone(a.dataDir.resolve("pg_wal").resolve(segment(a)));
+    segment(a);
+    segment(a);
+    a.sql("CHECKPOINT");
+
+    assertThat(b.resource.compare(a.asSource(), TestNode.call())).isEqualTo(Divergence.IN_LINE);
+  }
+
+  @Test
+  void withoutRestoreCommandTheFormerPrimaryTellsWhatItHasArchived() throws Exception {
+    TestNode b = replicaOf(a, node("b", false));
+    configure(b, "\"archive_patience\": 1");
+    hears(b, a);
+    archived(a);
+    Files.createFile(down);
+    String cut = segment(a);
+    Files.write(archive.resolve(cut), new byte[100]);
+    failOver(a, b);
+    b.retainFor("a");
+    Files.delete(down);
+    segment(b);
+    until(() -> !b.look().checkpointPending() && b.look().attributes().containsKey(GAP));
+
+    a.resource.realign(new FollowRequest(b.asSource(), a.cluster), new TestTask());
+    a.startFollowing(b);
+
+    long start = Long.parseLong(cut.substring(16), 16) << 24;
+    Map<String, String> onlyCut =
+        Map.of("from", new Lsn(start).toString(), "to", new Lsn(start + (16 << 20)).toString());
+    until(() -> onlyCut.equals(b.look().attributes().get(GAP)));
+    Files.delete(archive.resolve(cut));
+    until(() -> !b.look().attributes().containsKey(GAP));
+  }
+
+  @Test
+  void withoutRestoreCommandASwitchoverLeavesNoGap() throws Exception {
+    TestNode b = replicaOf(a, node("b", false));
+    hears(b, a);
+    a.sql("INSERT INTO t VALUES (1)");
+    a.stop(StopMode.FAST);
+    b.look();
+    b.promote();
+    b.retainFor("a");
+    a.startFollowing(b);
+
+    String next = segment(b);
+    until(() -> b.look() != null && Files.exists(archive.resolve(next)));
+    assertThat(b.look().attributes()).doesNotContainKey(GAP);
+  }
+
+  @Test
   void aRewindKeepsWhatOnlyTheFormerPrimaryHas() throws Exception {
     Files.createFile(down);
     String left = segment(a);
@@ -399,7 +462,14 @@ class ArchiveTest {
   }
 
   private TestNode node(String name) {
-    String push = "test ! -e %s && test ! -f %s/%%f && cp %%p %2$s/%%f".formatted(down, archive);
+    return node(name, true);
+  }
+
+  private TestNode node(String name, boolean restores) {
+    // Like an asynchronous pgBackRest, the command takes only files that are marked as ready.
+    String push =
+        "test -e $(dirname %p)/archive_status/%f.ready && "
+            + "test ! -e %s && test ! -f %s/%%f && cp %%p %2$s/%%f".formatted(down, archive);
     String fetch =
         "[ -e %s ] && sleep 2.5; while [ -e %s ]; do sleep 1; done; cp %s/%%f %%p"
             .formatted(slow, silent, archive);
@@ -408,7 +478,7 @@ class ArchiveTest {
             .node(name)
             .with(
                 c ->
-                    c.recoveryConf(Map.of("restore_command", fetch))
+                    c.recoveryConf(restores ? Map.of("restore_command", fetch) : Map.of())
                         .parameters(
                             TestNode.parameters(
                                 Map.of(
@@ -422,7 +492,11 @@ class ArchiveTest {
   }
 
   private TestNode replicaOf(TestNode primary, String name) throws Exception {
-    TestNode replica = node(name).cloneFrom(primary);
+    return replicaOf(primary, node(name));
+  }
+
+  private static TestNode replicaOf(TestNode primary, TestNode empty) throws Exception {
+    TestNode replica = empty.cloneFrom(primary);
     primary.sql("SELECT pg_logical_emit_message(true, 'streams', '')");
     until(() -> replica.look().streaming());
     return replica;

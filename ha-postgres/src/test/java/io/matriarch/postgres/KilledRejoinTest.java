@@ -146,13 +146,28 @@ class KilledRejoinTest {
 
   @Test
   void aRewindWhoseConnectionBreaksGoesOnWithTheSameSource() throws Exception {
+    // The histories part on timeline 2, so that both sides have a history file.
+    a.resource.realign(fromB(), new TestTask());
+    assertRejoined();
+    a.retainFor("b");
+    a.promote();
+    TestNode promoted = a;
+    a = b;
+    b = promoted;
+    a.sql("SELECT pg_switch_wal(); INSERT INTO t VALUES (2)");
+    String unused = a.ask("SELECT pg_walfile_name(pg_current_wal_lsn() + (64 << 20))");
+    Files.write(a.dataDir.resolve("pg_wal").resolve(unused), new byte[16 << 20]);
+    await().atMost(LONG).until(() -> !b.look().checkpointPending());
     // The real one empties files that it is about to copy, those of the WAL first.
     scripts.script(
         "breaks",
         "test -e $DIR/broke && exec "
             + program("pg_rewind")
             + "\ntouch $DIR/broke; echo 'pg_rewind: need to copy 1 MB'\n"
-            + "for a; do for wal in $a/pg_wal/0*; do test -f $wal && : > $wal; done; done\n"
+            + "ls $2/pg_wal > $DIR/wal\n"
+            + "for wal in "
+            + b.dataDir
+            + "/pg_wal/0*; do : > $2/pg_wal/${wal##*/}; done\n"
             + "echo 'pg_rewind: error: could not fetch remote file \"x\":"
             + " server closed the connection unexpectedly'; exit 1");
     a.with(c -> c.binNames(Map.of("pg_rewind", scripts.path("breaks").toString())));
@@ -160,6 +175,7 @@ class KilledRejoinTest {
     a.resource.realign(fromB(), new TestTask());
 
     assertThat(scripts.has("broke")).isTrue();
+    assertThat(scripts.path("wal")).content().as("room was made").doesNotContain(unused);
     assertThat(a.look().spoiled()).isFalse();
     assertRejoined();
   }

@@ -16,14 +16,12 @@ import java.util.Set;
  * What a server has that a copy is to be made from. Whatever the role may not see is left out.
  *
  * @param databases size of all databases in bytes, without {@link #tablespaces}
- * @param walBytes size of its WAL
  * @param walFiles names of its WAL files; empty if they cannot be seen
  * @param tablespaces where its tablespaces are, beside the usual ones
  * @param missingRights what {@code pg_rewind} would need and the role may not
  */
 public record SourceInventory(
     OptionalLong databases,
-    OptionalLong walBytes,
     Set<String> walFiles,
     List<Path> tablespaces,
     List<String> missingRights) {
@@ -31,8 +29,7 @@ public record SourceInventory(
 
   /** Nothing could be seen. */
   public static final SourceInventory UNKNOWN =
-      new SourceInventory(
-          OptionalLong.empty(), OptionalLong.empty(), Set.of(), List.of(), List.of());
+      new SourceInventory(OptionalLong.empty(), Set.of(), List.of(), List.of());
 
   /** Asks; takes longer the more files the server has. */
   public static SourceInventory ask(Connection connection) throws SQLException {
@@ -45,10 +42,6 @@ public record SourceInventory(
               statement,
               "SELECT sum(pg_database_size(oid)) - (SELECT coalesce(sum(pg_tablespace_size(oid)), 0)"
                   + " FROM pg_tablespace WHERE pg_tablespace_location(oid) <> '') FROM pg_database"),
-          size(
-              statement,
-              "SELECT sum((pg_stat_file('pg_wal/' || name, true)).size)"
-                  + " FROM pg_ls_dir('pg_wal', true, false) AS name"),
           new HashSet<>(names(statement, "SELECT pg_ls_dir('pg_wal', true, false)")),
           names(
                   statement,

@@ -4,10 +4,13 @@ import io.matriarch.core.model.Lsn;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.postgres.archive.SpareWal;
 import io.matriarch.postgres.control.ControlFile;
+import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.tasks.data.Directories;
+import io.matriarch.postgres.tasks.data.FreeSpace;
 import io.matriarch.postgres.tasks.data.Replacement;
 import io.matriarch.postgres.wal.Fork;
+import io.matriarch.postgres.wal.Segments;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -19,6 +22,8 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,18 +38,53 @@ import org.slf4j.LoggerFactory;
  * @param fork segment in which the histories part, without its timeline
  * @param end the last segment that was written
  * @param bytes size of a segment
+ * @param theirs the names in the source's {@code pg_wal}; empty if they are not known
  */
-record OwnWal(Path wal, Path saved, String fork, String end, long bytes) {
+record OwnWal(Path wal, Path saved, String fork, String end, long bytes, Set<String> theirs) {
   private static final Logger LOG = LoggerFactory.getLogger(OwnWal.class);
   private static final int TIMELINE_DIGITS = 8;
-  private static final int SEGMENT_DIGITS = 24;
   private static final long CHUNK = 1 << 20;
 
   /** What the last record may reach beyond its address. */
   private static final long LONGEST_CHECKPOINT = 8192;
 
+  /**
+   * Removes a stopped primary's recycled segments, and tells why the source's WAL does not fit.
+   * {@code pg_rewind} copies all of that, over files of the same name, before it removes anything.
+   */
+  static Optional<String> makeRoom(Instance instance, ControlFile control, Set<String> theirs)
+      throws ResourceException {
+    Path wal = instance.data().path().resolve("pg_wal");
+    try {
+      for (Path file : files(wal)) {
+        // A replica may have commits beyond its end, which it has received but not replayed.
+        if (control.isShutDownAsPrimary()
+            && segment(file).compareTo(end(control)) > 0
+            && Segments.timeline(file.getFileName().toString()) == control.checkpointTimeline()) {
+          Files.delete(file);
+        }
+      }
+      long lacking =
+          theirs.stream()
+              .filter(Segments::isSegment)
+              .map(wal::resolve)
+              .filter(Files::notExists)
+              .count();
+      long needed = lacking * control.segmentBytes() + FreeSpace.BESIDE / 4;
+      return FreeSpace.at(wal, OptionalLong.of(needed)).objection(OptionalLong.empty());
+    } catch (IOException e) {
+      throw new ResourceException("cannot make room in " + wal + ": " + Disk.reason(e), e);
+    }
+  }
+
+  private static String end(ControlFile control) {
+    long last = Math.max(control.end().offset(), control.checkpoint().bytes()) + LONGEST_CHECKPOINT;
+    return Fork.segmentName(new Lsn(last), control.segmentBytes());
+  }
+
   /** Empty if it cannot be kept: then a rewind has only one run. */
-  static Optional<OwnWal> save(Instance instance, Optional<Fork> fork, ControlFile control)
+  static Optional<OwnWal> save(
+      Instance instance, Optional<Fork> fork, ControlFile control, Set<String> theirs)
       throws ResourceException {
     Replacement place = Replacement.of(instance);
     Path saved = place.copy();
@@ -52,14 +92,14 @@ record OwnWal(Path wal, Path saved, String fork, String end, long bytes) {
       return Optional.empty();
     }
     long bytes = control.segmentBytes();
-    long last = Math.max(control.end().offset(), control.checkpoint().bytes()) + LONGEST_CHECKPOINT;
     OwnWal own =
         new OwnWal(
             instance.data().path().resolve("pg_wal"),
             saved,
             fork.get().segmentName(bytes),
-            Fork.segmentName(new Lsn(last), bytes),
-            bytes);
+            end(control),
+            bytes,
+            theirs);
     try {
       Directories.delete(saved);
       instance.data().create(saved);
@@ -85,6 +125,12 @@ record OwnWal(Path wal, Path saved, String fork, String end, long bytes) {
       }
     }
     transfer(saved, wal);
+    for (Path file : files(wal)) {
+      // pg_rewind asks the archive for a segment that is missing, but fails on a short one.
+      if (!segment(file).isEmpty() && Files.size(file) < bytes) {
+        Files.delete(file);
+      }
+    }
   }
 
   /**
@@ -126,19 +172,28 @@ record OwnWal(Path wal, Path saved, String fork, String end, long bytes) {
     }
   }
 
-  /** Links what the source has alike; of the rest it may have other files with the same names. */
   private void transfer(Path from, Path to) throws IOException {
     for (Path file : files(from)) {
       Path there = to.resolve(file.getFileName());
       if (segment(file).compareTo(end) <= 0) {
         Files.deleteIfExists(there);
-        if (segment(file).compareTo(fork) < 0) {
+        if (mayLink(file)) {
           Files.createLink(there, file);
         } else {
           Files.copy(file, there, StandardCopyOption.COPY_ATTRIBUTES);
         }
       }
     }
+  }
+
+  /**
+   * {@code pg_rewind} truncates each file whose name the source has, and so each link to it. Only a
+   * segment from before the fork is fetched again.
+   */
+  private boolean mayLink(Path file) {
+    int order = segment(file).compareTo(fork);
+    boolean onlyHere = !theirs.isEmpty() && !theirs.contains(file.getFileName().toString());
+    return !segment(file).isEmpty() && (order < 0 || (order > 0 && onlyHere));
   }
 
   private static List<Path> files(Path directory) throws IOException {
@@ -150,6 +205,6 @@ record OwnWal(Path wal, Path saved, String fork, String end, long bytes) {
   /** Without its timeline; empty for other files. */
   private static String segment(Path file) {
     String name = file.getFileName().toString();
-    return name.length() == SEGMENT_DIGITS ? name.substring(TIMELINE_DIGITS) : "";
+    return Segments.isSegment(name) ? name.substring(TIMELINE_DIGITS) : "";
   }
 }

@@ -9,6 +9,7 @@ import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
 import io.matriarch.core.resource.TaskStage;
 import io.matriarch.postgres.ReplicaMethod;
+import io.matriarch.postgres.archive.Receipts;
 import io.matriarch.postgres.archive.SpareWal;
 import io.matriarch.postgres.control.WorkMark.Work;
 import io.matriarch.postgres.instance.Instance;
@@ -32,6 +33,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,7 +72,7 @@ public final class RewindTask {
     EffectiveSettings settings = instance.configure(request.clusterConfig());
     int major = instance.programs().major(task.deadline());
     instance.passFile().write(request.source());
-    plan(request.source(), settings, task);
+    Plan plan = plan(request.source(), settings, task);
     stop.run(StopMode.FAST, instance.in(settings.copying().patience()), task);
     instance.epochs().forgetIfRestored();
     if (!instance.control().read(task.deadline()).isShutDown()
@@ -81,16 +83,23 @@ public final class RewindTask {
     Finding finding = comparison.examine(request.source(), instance.limit(task));
     refuseUnsoundRewind(finding, request.source(), major);
     List<Path> unarchived = new UnarchivedWal(instance).archive(task);
+    Receipts receipts = new Receipts(instance);
+    // pg_rewind removes their file, or brings the source's.
+    Set<String> archived = receipts.collect(task.deadline());
     ForeignTimelines foreign = new ForeignTimelines(instance, comparison);
     if (foreign.removeFromWal(finding)) {
       becomeReplica(request, settings, major);
     } else {
-      rewind(request, settings, major, unarchived, task);
+      makeRoom(plan, task);
+      rewind(request, settings, major, unarchived, plan.theirWal(), task);
+      receipts.add(archived);
     }
     foreign.keepOut(request.source(), task);
   }
 
-  private void plan(ReplicationSource source, EffectiveSettings settings, TaskContext task)
+  private record Plan(Set<String> theirWal, boolean canClone) {}
+
+  private Plan plan(ReplicationSource source, EffectiveSettings settings, TaskContext task)
       throws ResourceException, InterruptedException {
     RewindPreflight.Finding rewind =
         new RewindPreflight(instance, comparison)
@@ -114,8 +123,14 @@ public final class RewindTask {
                 + RejoinPlan.bound(instance.settings().copying().patience())
                 + "; if that fails "
                 + then));
-    Optional<String> noRoom = RejoinPlan.rewindRoom(rewind.there(), instance.data().path());
-    if (noRoom.isPresent() && copy.objection().isEmpty()) {
+    return new Plan(rewind.there().walFiles(), copy.objection().isEmpty());
+  }
+
+  private void makeRoom(Plan plan, TaskContext task)
+      throws ResourceException, InterruptedException {
+    Optional<String> noRoom =
+        OwnWal.makeRoom(instance, instance.control().read(task.deadline()), plan.theirWal());
+    if (noRoom.isPresent() && plan.canClone()) {
       throw refused(noRoom.get());
     }
     if (noRoom.isPresent()) {
@@ -149,13 +164,17 @@ public final class RewindTask {
       EffectiveSettings settings,
       int major,
       List<Path> unarchived,
+      Set<String> theirWal,
       TaskContext task)
       throws ResourceException, TaskCancelled, InterruptedException {
     MonoTime limit = instance.limit(task);
     Lineage timeline = comparison.lineage(request.source(), limit);
     Optional<OwnWal> own =
         OwnWal.save(
-            instance, comparison.fork(request.source(), limit), instance.control().read(limit));
+            instance,
+            comparison.fork(request.source(), limit),
+            instance.control().read(limit),
+            theirWal);
     Replacement place = Replacement.of(instance);
     Rewind rewind = new Rewind(instance);
     boolean ran = false;
