@@ -7,16 +7,20 @@ import io.matriarch.cli.CtlException;
 import io.matriarch.cli.cluster.Cluster;
 import io.matriarch.core.api.Command.Reinitialize;
 import io.matriarch.core.api.CommandResult.Cause;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Signal;
+import io.matriarch.core.model.Signals;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -27,6 +31,8 @@ import picocli.CommandLine.Parameters;
 final class ReinitCommand implements Runnable {
   private static final String ACTION = "reinitialize";
   private static final Duration LOOK_EVERY = Duration.ofSeconds(2);
+  private static final Duration FIRST_LOOKS_EVERY = Duration.ofMillis(500);
+  private static final int FIRST_LOOKS = 120;
 
   private final Session session;
 
@@ -82,8 +88,36 @@ final class ReinitCommand implements Runnable {
     Optional<Outcome> answer =
         requests.answered(
             member, cluster.client().reinitialize(member, new Reinitialize(forced, fromLeader)));
+    if (answer.filter(Outcome::isDone).isPresent()
+        && member.published().filter(MemberRecord::native_).isPresent()) {
+      awaitBeginning(cluster, member);
+    }
     answer.ifPresent(received -> requests.report(member, received));
     return answer;
+  }
+
+  /** A member accepts the order before it knows whether it can copy. */
+  private void awaitBeginning(Cluster cluster, Member member) {
+    for (int look = 0; look < FIRST_LOOKS; look++) {
+      session.terminal().pause(FIRST_LOOKS_EVERY);
+      Optional<Signals> signals = status(cluster, member).map(MemberStatus::signals);
+      Optional<String> failure = signals.flatMap(told -> told.text(Signal.REINIT_FAILURE));
+      if (failure.isPresent()) {
+        throw new CtlException(triesAgain(member, failure.get()));
+      }
+      if (signals.filter(told -> !told.has(Signal.DISCARDING)).isPresent()) {
+        return;
+      }
+    }
+    if (!wait) {
+      throw new CtlException(
+          "%s has the order, but has not begun to copy; matriarchctl why tells what it waits for"
+              .formatted(member.name()));
+    }
+  }
+
+  private static String triesAgain(Member member, String failure) {
+    return "reinitialize failed on %s, which keeps trying: %s".formatted(member.name(), failure);
   }
 
   private boolean isInTheWay(Outcome answer) {
@@ -95,10 +129,16 @@ final class ReinitCommand implements Runnable {
     List<Member> left = new ArrayList<>(begun);
     List<Member> dropped = new ArrayList<>();
 
+    Set<String> told = new HashSet<>();
     while (!left.isEmpty()) {
       session.terminal().pause(LOOK_EVERY);
       for (Member member : List.copyOf(left)) {
         MemberStatus status = status(cluster, member).orElse(null);
+        Optional.ofNullable(status)
+            .flatMap(now -> now.signals().text(Signal.REINIT_FAILURE))
+            .map(failure -> triesAgain(member, failure))
+            .filter(told::add)
+            .ifPresent(session.terminal()::line);
         if (status == null
             || status.state() == RunState.CREATING_REPLICA
             || status.signals().has(Signal.DISCARDING)) {

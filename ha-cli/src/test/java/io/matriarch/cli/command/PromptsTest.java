@@ -153,6 +153,22 @@ class PromptsTest {
   }
 
   @Test
+  void reinit_tells_no_success_if_the_copy_cannot_begin() {
+    batman.member("pg1", batman.replica(1, 100, ",\"matriarch\":\"1\""));
+    String waits = "{\"state\": \"running\", \"tags\": {\"discarding\": true";
+    batman
+        .api(1)
+        .answers("POST /reinitialize", 200, "reinitialize started")
+        .answers("GET /patroni", 200, waits + "}}")
+        .answers("GET /patroni", 200, waits + ", \"reinit_failure\": \"no room\"}}");
+
+    FakeTerminal terminal = run(1, new FakeTerminal(), "reinit", "batman", "pg1", "--force");
+
+    assertThat(terminal.shown()).doesNotContain("Success");
+    assertThat(terminal.errors()).endsWith("on pg1, which keeps trying: no room\n");
+  }
+
+  @Test
   void reinit_waits_until_the_copy_is_complete() {
     batman
         .api(1)

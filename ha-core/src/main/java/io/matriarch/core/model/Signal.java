@@ -61,7 +61,9 @@ public enum Signal {
    * Object: the {@code reason} for which the agent has long waited or retried, and its {@code
    * remedy}.
    */
-  STUCK(Map.class);
+  STUCK(Map.class),
+  /** Text: why the last attempt at an ordered reinitialization failed. The member tries again. */
+  REINIT_FAILURE(String.class);
 
   private static final Map<String, Signal> BY_TAG =
       Arrays.stream(values()).collect(Collectors.toMap(Signal::tag, signal -> signal));

@@ -72,7 +72,7 @@ final class Examination {
       return Stream.concat(calls, refusals.probe().stream()).toList();
     } catch (SQLException unanswered) {
       return refusals
-          .of(unanswered)
+          .probe()
           .map(List::of)
           .orElseGet(() -> uninterruptibleSleeps(postmaster, child -> !child.worksInBackground()));
     }

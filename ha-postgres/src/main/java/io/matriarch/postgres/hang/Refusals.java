@@ -61,10 +61,6 @@ final class Refusals {
     return found;
   }
 
-  Optional<Standstill> of(SQLException failure) {
-    return probe();
-  }
-
   private void tryOut() {
     try {
       instance.connections().local("matriarch", CONNECT).close();

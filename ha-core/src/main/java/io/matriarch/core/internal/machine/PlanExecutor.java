@@ -118,7 +118,7 @@ final class PlanExecutor {
                     spec,
                     draft.now,
                     deadline,
-                    "begun",
+                    TaskSlot.BEGUN,
                     "",
                     false,
                     Optional.empty(),

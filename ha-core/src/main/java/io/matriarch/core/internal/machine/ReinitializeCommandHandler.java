@@ -30,6 +30,8 @@ final class ReinitializeCommandHandler {
           CommandResult.failed(Cause.BUSY, task.get().spec().label() + " already in progress"));
     } else {
       PlanExecutor.cancel(draft, "reinitialize was requested");
+      // An earlier failure must neither delay this order nor be taken for its result.
+      draft.tasks = draft.tasks.forgetting(TaskSpec.Reinitialize.class);
       draft.requests =
           draft.requests.rebuild(
               Optional.of(new ReinitializeOrder(request.fromLeader(), systemId(draft))));

@@ -121,14 +121,23 @@ public final class MemberRecordFactory {
             : Optional.empty();
     Tags own = ownTags(state);
     // Whoever waits for an ordered copy must not take the old one for it.
+    boolean ordered = state.requests().rebuild().isPresent();
     boolean copyDue =
-        state.requests().rebuild().isPresent()
+        ordered
             && state
                 .tasks()
                 .running()
-                .filter(task -> task.spec() instanceof TaskSpec.Reinitialize)
+                .filter(task -> task.spec() instanceof TaskSpec.Reinitialize && !task.cancelled())
+                .filter(task -> !task.stage().equals(TaskSlot.BEGUN))
                 .isEmpty();
+    Optional<String> copyFailure =
+        state
+            .tasks()
+            .failures()
+            .filter(last -> ordered && last.of(TaskSpec.Reinitialize.class))
+            .map(TaskSlot.Failures::message);
     return (copyDue ? published(state).with(Signal.DISCARDING) : published(state))
+        .with(Signal.REINIT_FAILURE, copyFailure.orElse(null))
         .with(Signal.VOTING, voting)
         .with(Signal.DETACHED, voting && TakeOverVotes.detached(s))
         .with(Signal.EPOCHS, copy.map(it -> Rehearsal.told(s, it)).orElse(null))

@@ -19,6 +19,9 @@ public record TaskSlot(
     this(running, failures, Optional.empty());
   }
 
+  /** The stage of a task that has reported none yet. */
+  public static final String BEGUN = "begun";
+
   public static final TaskSlot IDLE = new TaskSlot(Optional.empty(), Optional.empty());
 
   /**
