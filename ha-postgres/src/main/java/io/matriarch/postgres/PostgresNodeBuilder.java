@@ -76,6 +76,7 @@ public final class PostgresNodeBuilder {
   private String apiUrl = "";
   private Tags tags = Tags.NONE;
   private String site = "";
+  private boolean mayBootstrap = true;
   private NodeListener listener = new NodeListener() {};
   private Optional<HaThreads> threads = Optional.empty();
   private Optional<Watchdogs.Part> watchdog = Optional.empty();
@@ -356,6 +357,18 @@ public final class PostgresNodeBuilder {
   }
 
   /**
+   * Whether this node creates the cluster if it has no data and the store knows none; default:
+   * true.
+   *
+   * @param value false: it waits for a leader, like an agent without a {@code bootstrap} section
+   * @return this builder
+   */
+  public PostgresNodeBuilder mayBootstrap(boolean value) {
+    mayBootstrap = value;
+    return this;
+  }
+
+  /**
    * How other members are asked.
    *
    * @param value used by this node alone, which closes it
@@ -610,7 +623,7 @@ public final class PostgresNodeBuilder {
               proxy.map(url -> url + server.database()).orElse(""),
               apiUrl,
               tags,
-              Optional.of(bootstrap),
+              mayBootstrap ? Optional.of(bootstrap) : Optional.empty(),
               view.filter(incarnation::leftLeaderKey).isPresent());
       HaNodeBuilder node =
           new HaNodeBuilder(settings)

@@ -35,6 +35,7 @@ final class MemberDescription {
             .advertise(config.connect().host(), config.connect().port())
             .apiUrl(config.agent().rest().apiUrl())
             .tags(config.agent().tags())
+            .mayBootstrap(config.bootstraps())
             .bootstrapConfiguration(config.dcs())
             .leash(
                 switch (config.agent().leash()) {

@@ -40,6 +40,20 @@ public final class ConfigSource {
    * @throws ConfigException what cannot be read, or is no configuration
    */
   public Document read() throws ConfigException {
+    Document document = assemble();
+    // Spilo names the member under postgresql. The top level wins.
+    if (document.values().get("postgresql") instanceof Map<?, ?> section) {
+      Map<String, Object> rest = YamlFile.stringKeys(section);
+      for (String key : List.of("name", "scope")) {
+        Optional.ofNullable(rest.remove(key))
+            .ifPresent(value -> document.values().putIfAbsent(key, value));
+      }
+      document.values().put("postgresql", rest);
+    }
+    return document;
+  }
+
+  private Document assemble() throws ConfigException {
     EnvironmentOverlay overlay = new EnvironmentOverlay(environment);
     if (path.isPresent() && !Files.notExists(path.get())) {
       Document document =

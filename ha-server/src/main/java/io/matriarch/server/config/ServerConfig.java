@@ -25,6 +25,7 @@ import java.util.function.Supplier;
  * @param postgres the server, and how it creates a new cluster
  * @param connect where clients and other members reach the server
  * @param proxy where clients reach a connection pool in front of it
+ * @param bootstraps the file has a {@code bootstrap} section, so the node may create the cluster
  * @param dcs the dynamic configuration of a new cluster, a JSON object
  * @param pgbouncer a PgBouncer that the agent points at the primary
  * @param warnings one line for each setting of any section that has no effect
@@ -34,6 +35,7 @@ public record ServerConfig(
     PostgresConfig postgres,
     HostPort connect,
     Optional<HostPort> proxy,
+    boolean bootstraps,
     String dcs,
     Optional<PgBouncerSettings> pgbouncer,
     List<String> warnings) {
@@ -73,7 +75,14 @@ public record ServerConfig(
         root.value("pgbouncer").map(any -> PgBouncerSettings.read(root.section("pgbouncer")));
     return () ->
         new ServerConfig(
-            agent, postgres.get(), connect, proxy, dcs, pgbouncer, document.warnings(root));
+            agent,
+            postgres.get(),
+            connect,
+            proxy,
+            document.values().containsKey("bootstrap"),
+            dcs,
+            pgbouncer,
+            document.warnings(root));
   }
 
   /** Refuses values of the wrong type, which members would replace with defaults. */

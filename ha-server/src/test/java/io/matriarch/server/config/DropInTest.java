@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.matriarch.agent.config.ConfigSource;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -138,6 +140,52 @@ class DropInTest {
         nostream: false
         custom: value
       """;
+
+  /** The keys and spellings that are particular to the files of Spilo. */
+  private static final String LIKE_SPILO =
+      """
+      scope: &cluster 'shop'
+      restapi: {listen: ':8008', connect_address: '127.0.0.1:8008'}
+      zookeeper: {hosts: ['127.0.0.1:2181']}
+      bootstrap:
+        post_init: /opt/fill "staff"
+        dcs:
+          loop_wait: &pause 5
+          postgresql: {parameters: {wal_level: hot_standby, hot_standby: 'on', archive_timeout: 90s}}
+        method: from_bucket
+        from_bucket:
+          command: envdir "/etc/source" /opt/fetch
+            --until=""
+          recovery_conf: {recovery_target_action: pause, recovery_target_inclusive: false}
+      postgresql:
+        name: 'shop-0'
+        scope: *cluster
+        listen: '*:5432'
+        connect_address: 127.0.0.1:5432
+        data_dir: data/postgresql0
+        parameters: {log_file_mode: '0640', log_directory: ../logs, bg_mon.history_buckets: 5}
+        authentication: {superuser: {username: postgres}, replication: {username: standby}}
+        callbacks: {on_role_change: '/opt/changed staff true'}
+        create_replica_method: [bucket, stream]
+        bucket: {command: /opt/fetch, threshold_megabytes: 10, retries: 1, no_leader: 1}
+        stream: {command: /opt/stream, retries: 1}
+        for_a_standby_cluster: {command: /opt/fetch, no_leader: 1}
+      """;
+
+  @Test
+  void aFileOfSpiloIsTaken(@TempDir Path folder) throws Exception {
+    Path file =
+        Files.writeString(
+            folder.resolve("node.yml"), LIKE_SPILO.replace("data/postgresql0", folder + "/data"));
+
+    ServerConfig config = ServerConfig.read(ConfigSource.file(file).read(), Set.of("zookeeper"));
+
+    assertThat(config.agent().name().value()).isEqualTo("shop-0");
+    assertThat(config.warnings()).isEmpty();
+    assertThat(config.postgres().copying().withoutLeader()).hasSize(1);
+    assertThat(new ConfigSource(Optional.of(file), Map.of("PATRONI_NAME", "other")).read().values())
+        .containsEntry("name", "other");
+  }
 
   @Test
   void nothingThatIsDocumentedIsRefusedOrUnknown(@TempDir Path folder) throws Exception {

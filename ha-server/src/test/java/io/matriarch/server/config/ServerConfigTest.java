@@ -87,7 +87,11 @@ class ServerConfigTest {
         .isEqualTo(
             "{\"ttl\":30,\"postgresql\":"
                 + "{\"use_pg_rewind\":true,\"parameters\":{\"max_connections\":50}}}");
-    assertThat(read(GOOD.replaceFirst("bootstrap:\n(  .*\n)+", "")).dcs()).isEqualTo("{}");
+    assertThat(read(GOOD.replaceFirst("bootstrap:\n(  .*\n)+", "")).bootstraps()).isFalse();
+    assertThat(read(GOOD.replaceFirst("bootstrap:\n(  .*\n)+", "bootstrap:\n")).bootstraps())
+        .isTrue();
+    assertThat(read(GOOD.replaceFirst("bootstrap:\n(  .*\n)+", "bootstrap: {}\n")).dcs())
+        .isEqualTo("{}");
   }
 
   @Test

@@ -109,7 +109,15 @@ final class BootstrapRules {
           row("400.80", "Do not bootstrap in an unsupported mode")
               .when(Fact.MAY_BOOTSTRAP, Fact.MODE_NOT_BUILT)
               .then(s -> Plan.hold(NONE, WAITING + ": " + LeadingRules.modes(s))),
-          row("400.90", "Wait for others").then(s -> Plan.hold(NONE, WAITING)));
+          row("400.90", "Wait for others")
+              .then(
+                  s ->
+                      Plan.hold(
+                          NONE,
+                          s.state().settings().bootstrapConfig().isPresent()
+                              ? WAITING
+                              : WAITING
+                                  + ": only a node with a bootstrap section creates the cluster")));
 
   static final List<Rule> CREATION =
       List.of(
