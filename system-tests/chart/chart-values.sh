@@ -54,6 +54,7 @@ password pgbouncer.databases.shop.password=x
 backup.s3.bucket restore.from=old
 service.primary.nodePort service.primary.nodePort=30432
 backup.options.recovery-option backup.enabled=true,backup.options.repo1-type=posix,backup.options.recovery-option.a=b
+restore.newOwner= restore.from=db,fullnameOverride=db,backup.enabled=true,backup.options.repo1-type=posix,restore.newOwner=other/db
 restore.from restore.targetTime=2026-01-31 12:00:00+00
 TEXT
 }
@@ -121,7 +122,8 @@ chart_writes_pgbackrest_options() {
   renders 'backup: {enabled: true, options: {repo1-type: posix, archive-push-queue-max: 1073741824, db-timeout: 0.5,
     log-level-console: off, repo1-bundle: off, archive-async: y, start-fast: null, exclude: [a, b]}}' \
     $'archive-push-queue-max=1073741824\n' db-timeout=0.5 log-level-console=off repo1-bundle=n archive-async=y '!start-fast' \
-    $'exclude=a\n    exclude=b'
+    $'exclude=a\n    exclude=b' '!archive_owner' &&
+    renders '{backup: {enabled: true, options: {repo1-type: posix}}, restore: {from: db, newOwner: default/db}}' '"archive_owner":"db"'
 }
 
 chart_has_pgbouncer() {

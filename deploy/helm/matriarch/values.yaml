@@ -98,6 +98,7 @@ backup: # by pgBackRest
 restore: # makes a new cluster from the repository that backup names
   from: "" # the name of the cluster that was backed up
   targetTime: "" # e.g. 2026-01-31 12:00:00+00; by default the end of the archive
+  newOwner: "" # NAMESPACE/NAME of this cluster, if it replaces the original and continues its backups
 
 rollout: # the job after every install, upgrade and rollback
   check: true # false: stores a dynamicConfiguration that the members refuse

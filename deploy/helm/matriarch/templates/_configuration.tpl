@@ -18,10 +18,24 @@
 {{- if gt (int $sync.nodeCount) 1 }}{{ $_ := set $own "synchronous_node_count" $sync.nodeCount }}{{ end -}}
 {{- end -}}
 {{- if kindIs "bool" .Values.fastFailover }}{{ $_ := set $own "fast_failover" .Values.fastFailover }}{{ end -}}
+{{- if include "matriarch.replacesOriginal" . }}{{ $_ := set $own "archive_owner" (include "matriarch.name" .) }}{{ end -}}
 {{- $all := mergeOverwrite $own (deepCopy .Values.dynamicConfiguration) -}}
 {{- include "matriarch.dropEmptyKeys" $all -}}
 {{- with include "matriarch.dynamicHba" . }}{{ $_ := set $all.postgresql "pg_hba" (fromJsonArray .) }}{{ end -}}
 {{ toJson $all }}
+{{- end }}
+
+{{/*
+A copy under its source's name has its source's stanza. The permission names the namespace, so that the same values
+give none in another one. A release that runs already, with its own namespace's repository, can still be upgraded.
+*/}}
+{{- define "matriarch.replacesOriginal" -}}
+{{- $name := include "matriarch.name" . -}}
+{{- $self := print .Release.Namespace "/" $name -}}
+{{- if eq .Values.restore.newOwner $self }}true
+{{- else if and .Values.backup.enabled (eq .Values.restore.from $name) (or .Release.IsInstall (get .Values.backup.options "repo1-path")) -}}
+{{- fail (printf "restore.from: %s is this cluster's name too, so the copy would write into its source's backups; choose another release name, or set backup.enabled=false. If it replaces the original, set restore.newOwner=%s" $name $self) -}}
+{{- end -}}
 {{- end }}
 
 {{/*

@@ -3,9 +3,11 @@ package io.matriarch.postgres;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.DataState;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.TaskCancelled;
@@ -122,6 +124,7 @@ class NewClusterTest {
     try (var connection = old.connect("postgres", "another");
         var statement = connection.createStatement()) {
       statement.execute("CREATE TABLE t AS SELECT 1 AS x");
+      statement.execute("ALTER SYSTEM SET archive_command = 'cp -f %p " + archive + "/%f'");
     }
     Path copy = harness.folder().resolve("backup");
     Process made =
@@ -238,6 +241,56 @@ class NewClusterTest {
         .hasMessageContaining("password authentication failed");
     TestNode b = harness.node("b").cloneFrom(a);
     assertThat(b.look().role()).isEqualTo(Role.REPLICA);
+  }
+
+  @Test
+  void aCopyWritesIntoItsSourcesArchiveOnlyAsItsOwner() throws Exception {
+    TestNode a = restoring("a", backup(), "promote");
+    Path archive = harness.folder().resolve("archive");
+    a.cluster =
+        """
+        {"postgresql": {"recovery_conf": {"restore_command": "cp ARCHIVE/%f %p"},
+          "parameters": {"archive_mode": "on", "archive_command": "cp %p ARCHIVE/%f"}}}
+        """
+            .replace("ARCHIVE", archive.toString());
+    a.bootstrap();
+    assertThat(a.look().attributes().get(ResourceReport.IGNORED_SETTINGS))
+        .asString()
+        .contains("matriarchctl edit-config -s archive_owner=test-cluster");
+
+    TestNode clone = harness.node("clone");
+    clone.cluster = a.cluster;
+    clone.cloneFrom(a);
+    // The backup has another password.
+    TestNode fromBackup =
+        harness
+            .node("b")
+            .with(
+                c ->
+                    c.pgHba(
+                        List.of(
+                            "host all all 127.0.0.1/32 trust",
+                            "host replication all 127.0.0.1/32 trust")));
+    fromBackup.cluster =
+        a.cluster.replace(
+            "\"parameters\"",
+            "\"create_replica_methods\": [\"m\"], \"m\": {\"command\": \"%s\"}, \"parameters\""
+                .formatted(a.config.newCluster().method().orElseThrow().command().words().get(0)));
+    fromBackup.cloneFrom(a);
+    assertThat(scripts.log()).hasSize(2);
+    await().atMost(Duration.ofSeconds(20)).until(() -> fromBackup.look().restartNeeded());
+    clone.promote();
+
+    for (TestNode node : List.of(a, clone, fromBackup)) {
+      assertThat(node.ask("SHOW archive_command")).as(node.name).isEmpty();
+    }
+    assertThat(archive).isDirectoryNotContaining("glob:**/0000000[23]*");
+
+    a.resource.configure(
+        "{\"archive_owner\": \"test-cluster\", " + a.cluster.substring(1), false, TestNode.call());
+    a.sql("SELECT pg_switch_wal()");
+    await().until(() -> Files.exists(archive.resolve("00000002.history")));
+    assertThat(a.look().attributes()).doesNotContainKey(ResourceReport.IGNORED_SETTINGS);
   }
 
   @Test

@@ -24,6 +24,7 @@ public final class DynamicKeys {
       archive_patience | seconds 1..86399 | 60 | Time without progress until [the archive is given up](archive.md#a-slow-or-silent-archive).
       archive_keep_size | size 0..2147483647 | `2GB` | How much [unarchived WAL](archive.md#a-change-of-the-primary) a replica keeps; a bare number means MB. 0: no slot keeps any.
       archive_gap_dismissed | lsn | | An LSN. [A gap in the archive](archive.md#a-gap) that ends there or earlier is no longer reported.
+      archive_owner | single | | The `scope` of a restored cluster that may write into [the archive that it came from](archive.md#timelines-of-other-servers).
       fast_failover | flag | `false` | [Replaces a primary whose machine is gone within a few seconds](replication.md#fast-failover).
       fast_failover_scale | int 1..10 | 1 | Multiplies its times; a whole number up to 10.
       primary_stop_timeout master_stop_timeout | seconds 0.. | 0 | Time for sessions to end in a stop, after which the server is [stopped at once](operation.md#switch-over). In a synchronous mode it also limits a primary's shutdown checkpoint. With 0, sessions have 10 s.

@@ -8,6 +8,7 @@ import io.matriarch.postgres.parameters.ConfigurationFiles;
 import io.matriarch.postgres.parameters.EffectiveSettings;
 import io.matriarch.postgres.parameters.LocalConfig;
 import io.matriarch.postgres.parameters.OldArchive;
+import io.matriarch.postgres.parameters.SourceArchive;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -59,7 +60,9 @@ public final class InstanceState {
   public synchronized EffectiveSettings configure(String newest) {
     LastGoodValues<Problem> good = withLastGoodValues(newest);
     List<String> lines = new ArrayList<>(good.problems().stream().map(Problem::toString).toList());
-    lines.addAll(oldArchive.complaints(EffectiveSettings.merge(local.get(), good.document())));
+    EffectiveSettings configured = EffectiveSettings.merge(local.get(), good.document());
+    lines.addAll(oldArchive.complaints(configured));
+    lines.addAll(new SourceArchive(local.get().dataDir()).complaints(configured));
     lines.stream()
         .filter(line -> !ignored.contains(line))
         .forEach(line -> LOG.warn("ignored: {}", line));

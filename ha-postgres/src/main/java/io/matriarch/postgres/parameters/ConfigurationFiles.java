@@ -198,6 +198,7 @@ public final class ConfigurationFiles {
     libraries.removeMissing(usable);
     OldArchive oldArchive = new OldArchive(data.path());
     usable.replaceAll((name, value) -> oldArchive.withholds(name, value) ? "" : value);
+    new SourceArchive(data.path()).withhold(usable, settings);
     if (!settings.restores()) {
       restoreCommand(settings).ifPresent(command -> usable.put("restore_command", command));
     }

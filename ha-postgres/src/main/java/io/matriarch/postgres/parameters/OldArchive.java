@@ -41,11 +41,15 @@ public final class OldArchive {
   }
 
   private static Stream<Map.Entry<String, String>> reaching(EffectiveSettings settings) {
+    return configured(settings).filter(each -> reachesArchive(each.getKey(), each.getValue()));
+  }
+
+  /** The parameters of all roles, and those of recovery. */
+  static Stream<Map.Entry<String, String>> configured(EffectiveSettings settings) {
     return Stream.concat(
-            Stream.of(ServerRole.values())
-                .flatMap(role -> settings.parameters(role).entrySet().stream()),
-            settings.recovery().entrySet().stream())
-        .filter(each -> reachesArchive(each.getKey(), each.getValue()));
+        Stream.of(ServerRole.values())
+            .flatMap(role -> settings.parameters(role).entrySet().stream()),
+        settings.recovery().entrySet().stream());
   }
 
   public static boolean reachesArchive(String parameter, String value) {
@@ -124,7 +128,7 @@ public final class OldArchive {
     return NodeFiles.of(dataDir, "." + dataDir.getFileName() + ".old_archive");
   }
 
-  private static String digest(String command) {
+  static String digest(String command) {
     try {
       return HexFormat.of()
           .formatHex(

@@ -151,6 +151,20 @@ public final class Connections {
     }
   }
 
+  /**
+   * A parameter of another server, or "" if it has none of that name; empty if it does not answer.
+   */
+  public Optional<String> show(ReplicationSource source, String parameter) {
+    try (Connection connection = replication(source, LONGEST_CONNECT);
+        Statement statement = connection.createStatement();
+        ResultSet row = statement.executeQuery("SHOW " + parameter)) {
+      return row.next() ? Optional.of(row.getString(1)) : Optional.empty();
+    } catch (SQLException e) {
+      boolean undefined = "42704".equals(e.getSQLState());
+      return undefined ? Optional.of("") : Optional.empty();
+    }
+  }
+
   /** Of several servers, the one that accepts writes. */
   private Connection connect(ReplicationSource source, Properties properties) throws SQLException {
     List<ReplicationSource> servers = source.servers();

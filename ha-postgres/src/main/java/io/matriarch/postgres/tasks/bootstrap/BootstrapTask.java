@@ -84,7 +84,7 @@ public final class BootstrapTask {
       Optional<CustomCluster> custom =
           instance.config().newCluster().method().map(m -> new CustomCluster(instance, m));
       if (custom.isPresent()) {
-        custom.get().make(task);
+        custom.get().make(instance.configure(clusterConfig), task);
         instance.epochs().forget();
       } else {
         initdb(place, task);

@@ -9,6 +9,8 @@ import io.matriarch.postgres.CustomBootstrap;
 import io.matriarch.postgres.control.DataDirectory;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.os.CommandResult;
+import io.matriarch.postgres.parameters.EffectiveSettings;
+import io.matriarch.postgres.parameters.SourceArchive;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The first data of a cluster by a program of the operator's, e.g. restored from a backup. They may
@@ -36,7 +39,7 @@ final class CustomCluster {
     this.method = method;
   }
 
-  void make(TaskContext task)
+  void make(EffectiveSettings settings, TaskContext task)
       throws IOException, ResourceException, TaskCancelled, InterruptedException {
     task.stage(TaskStage.progress("running custom bootstrap script"));
     instance.data().prepareForScript(instance.data().path());
@@ -64,6 +67,12 @@ final class CustomCluster {
           "custom bootstrap failed: %s (%s) ended with %d: %s"
               .formatted(method.name(), method.command(), result.exitCode(), left));
     }
+    new SourceArchive(instance.data().path())
+        .note(
+            Stream.of(
+                String.join(" ", words), method.recoveryConf().getOrDefault("restore_command", "")),
+            settings,
+            instance.data());
     foundAutoConf = instance.data().lines(AUTO_CONF);
     Files.deleteIfExists(path("promote"));
   }

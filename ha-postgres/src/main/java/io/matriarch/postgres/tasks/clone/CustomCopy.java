@@ -13,6 +13,7 @@ import io.matriarch.postgres.os.CommandResult;
 import io.matriarch.postgres.os.ProgramFolders;
 import io.matriarch.postgres.os.ProgressMonitor;
 import io.matriarch.postgres.parameters.ConnInfo;
+import io.matriarch.postgres.parameters.SourceArchive;
 import io.matriarch.postgres.tasks.data.Replacement;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -57,6 +58,11 @@ final class CustomCopy {
         refuseOtherVersion(method, source.get());
       }
       instance.files().keepRestoreCommand();
+      new SourceArchive(instance.data().path())
+          .noteForReplica(
+              source.flatMap(from -> instance.connections().show(from, SourceArchive.PARAMETER)),
+              instance.settings(),
+              instance.data());
       instance.data().becomeReplica();
       done = true;
       return old;
