@@ -78,6 +78,25 @@ usable_pgbouncer() { "$(program_in pgbouncer/bin pgbouncer)" --version >/dev/nul
 
 usable_pgbackrest() { "$(program_in pgbackrest/bin pgbackrest)" version >/dev/null 2>&1; }
 
+usable_newest_pgbackrest() { "$cache/pgbackrest-newest/bin/pgbackrest" version >/dev/null 2>&1; }
+
+# Debian 12's pgBackRest does not know PostgreSQL 18. This one needs all libraries of its own suite, and their loader.
+fetch_newest_pgbackrest() {
+  local dir=$cache/pgbackrest-newest libraries
+  look_at_suite forky || return 1
+  libraries=$(in_suite forky apt-cache -o Dir::State::status=/dev/null depends pgbackrest | sed -n 's/^ *Depends: lib/lib/p')
+  # shellcheck disable=SC2046,SC2086
+  unpack forky "$dir" pgbackrest/forky $(in_suite forky apt-get -o Dir::State::status=/dev/null -s --no-install-recommends install $libraries |
+    sed -n 's|^Inst \([^ ]*\) .*|\1/forky|p') || return 1
+  make_program "$dir/bin/pgbackrest" "'$(find "$dir" -type f -name 'ld-*.so.*')'" --argv0 pgbackrest \
+    --library-path "'$(library_path "$dir")'" "'$dir/usr/bin/pgbackrest'"
+}
+
+usable_etcdctl() { "$(program_in etcdctl/bin etcdctl)" version >/dev/null 2>&1; }
+
+# ensure_etcdctl LOG
+ensure_etcdctl() { ensure_neighbour "$1" etcdctl usable_etcdctl "fetch_program etcdctl usr/bin/etcdctl etcd-client"; }
+
 usable_chromium() { "$(program_in chromium/bin chromium)" --version >/dev/null 2>&1; }
 
 usable_prometheus() { "$(program_in prometheus/bin prometheus)" --version >/dev/null 2>&1; }
