@@ -129,7 +129,7 @@ class DiskFullTest {
     FollowRequest fromA = new FollowRequest(a.asSource(), TestNode.CLUSTER);
     resize(usedMegabytes() + 10);
     assertThatThrownBy(() -> b.resource.realign(fromA, new TestTask()))
-        .hasMessageContaining("cannot rewind: no room");
+        .hasMessageContaining("not rewound: no room");
     assertThat(b.look().spoiled()).isFalse();
 
     resize(usedMegabytes() + 75);

@@ -72,7 +72,7 @@ public final class RewindTask {
     EffectiveSettings settings = instance.configure(request.clusterConfig());
     int major = instance.programs().major(task.deadline());
     instance.passFile().write(request.source());
-    Plan plan = plan(request.source(), settings, task);
+    Set<String> theirWal = plan(request.source(), settings, task);
     stop.run(StopMode.FAST, instance.in(settings.copying().patience()), task);
     instance.epochs().forgetIfRestored();
     if (!instance.control().read(task.deadline()).isShutDown()
@@ -90,16 +90,14 @@ public final class RewindTask {
     if (foreign.removeFromWal(finding)) {
       becomeReplica(request, settings, major);
     } else {
-      makeRoom(plan, task);
-      rewind(request, settings, major, unarchived, plan.theirWal(), task);
+      makeRoom(theirWal, task);
+      rewind(request, settings, major, unarchived, theirWal, task);
       receipts.add(archived);
     }
     foreign.keepOut(request.source(), task);
   }
 
-  private record Plan(Set<String> theirWal, boolean canClone) {}
-
-  private Plan plan(ReplicationSource source, EffectiveSettings settings, TaskContext task)
+  private Set<String> plan(ReplicationSource source, EffectiveSettings settings, TaskContext task)
       throws ResourceException, InterruptedException {
     RewindPreflight.Finding rewind =
         new RewindPreflight(instance, comparison)
@@ -123,18 +121,16 @@ public final class RewindTask {
                 + RejoinPlan.bound(instance.settings().copying().patience())
                 + "; if that fails "
                 + then));
-    return new Plan(rewind.there().walFiles(), copy.objection().isEmpty());
+    return rewind.there().walFiles();
   }
 
-  private void makeRoom(Plan plan, TaskContext task)
+  private void makeRoom(Set<String> theirWal, TaskContext task)
       throws ResourceException, InterruptedException {
     Optional<String> noRoom =
-        OwnWal.makeRoom(instance, instance.control().read(task.deadline()), plan.theirWal());
-    if (noRoom.isPresent() && plan.canClone()) {
-      throw refused(noRoom.get());
-    }
+        OwnWal.makeRoom(instance, instance.control().read(task.deadline()), theirWal);
     if (noRoom.isPresent()) {
-      throw new ResourceException("cannot rewind: " + noRoom.get());
+      // A copy may make room, or else names the operator's command.
+      throw refused(noRoom.get());
     }
   }
 
