@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
+import java.util.stream.Stream;
 
 /**
  * Local and dynamic configuration together. Local values win parameter by parameter, except for the
@@ -44,6 +45,7 @@ import java.util.function.BiPredicate;
  * @param copying how a replica gets its data
  * @param pgCtlTimeout how long a start or a promotion may make no progress
  * @param drainTimeout how long a planned stop waits for listening clients; zero: none is told
+ * @param stopTimeout {@code primary_stop_timeout}; empty if that is 0 or not set
  * @param archive how long the archive is waited for, and how much is kept for it
  */
 public record EffectiveSettings(
@@ -66,6 +68,7 @@ public record EffectiveSettings(
     CopySettings copying,
     Duration pgCtlTimeout,
     Duration drainTimeout,
+    Optional<Duration> stopTimeout,
     ArchiveSettings archive) {
 
   private static final long DRAIN_SECONDS = 3;
@@ -112,6 +115,12 @@ public record EffectiveSettings(
         local.copying().over(postgresql, standby.map(any -> cluster.section("standby_cluster")));
     Duration drainTimeout =
         Duration.ofSeconds(cluster.checked("primary_drain_timeout", "s").orElse(DRAIN_SECONDS));
+    Optional<Duration> stopTimeout =
+        Stream.of("primary_stop_timeout", "master_stop_timeout")
+            .flatMap(key -> cluster.checked(key, "s").stream().boxed())
+            .findFirst()
+            .filter(seconds -> seconds > 0)
+            .map(Duration::ofSeconds);
     ArchiveSettings archive = ArchiveSettings.of(cluster);
     return new EffectiveSettings(
         clusterConfig,
@@ -133,6 +142,7 @@ public record EffectiveSettings(
         copying,
         local.ownPgCtlTimeout().or(dynamic::pgCtlTimeout).orElse(PostgresConfig.PG_CTL_TIMEOUT),
         drainTimeout,
+        stopTimeout,
         archive);
   }
 

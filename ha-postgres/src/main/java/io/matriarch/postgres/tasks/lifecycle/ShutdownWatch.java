@@ -5,7 +5,6 @@ import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskContext;
 import io.matriarch.core.resource.TaskStage;
-import io.matriarch.core.settings.Section;
 import io.matriarch.postgres.control.ControlFile;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.process.ProcessSigns;
@@ -15,7 +14,6 @@ import io.matriarch.postgres.timeline.LocalPosition;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * Notices that the shutdown checkpoint is written, although the postmaster may wait much longer for
@@ -37,7 +35,6 @@ final class ShutdownWatch {
   private final boolean successorNeeded;
   private final List<ProcessSigns> children;
   private final Optional<ProcessSigns> postmaster;
-  private final Optional<Duration> configured;
   private MonoTime stoppingSince;
   private boolean checkpointing;
   private MonoTime finalSince = MonoTime.MAX;
@@ -59,13 +56,6 @@ final class ShutdownWatch {
     this.postmaster = instance.postmaster().pid().stream().mapToObj(ProcessSigns::new).findAny();
     this.children = postmaster.map(ProcessSigns::children).orElse(List.of());
     this.stoppingSince = instance.ticker().now();
-    Section cluster = Section.ofJson(instance.settings().clusterConfig());
-    this.configured =
-        Stream.of("primary_stop_timeout", "master_stop_timeout")
-            .flatMap(key -> cluster.checked(key, "s").stream().boxed())
-            .findFirst()
-            .filter(seconds -> seconds > 0)
-            .map(Duration::ofSeconds);
   }
 
   /**
@@ -100,6 +90,7 @@ final class ShutdownWatch {
       stoppingSince = now;
     }
 
+    Optional<Duration> configured = instance.settings().stopTimeout();
     Duration limit = configured.orElse(SESSIONS_END_WITHIN);
     if (done || !now.hasReached(stoppingSince.plus(limit))) {
       return Optional.empty();
