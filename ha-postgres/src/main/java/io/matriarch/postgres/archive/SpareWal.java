@@ -7,9 +7,9 @@ import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.wal.Segments;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
+import java.io.OutputStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
@@ -114,21 +114,25 @@ public final class SpareWal {
           continue;
         }
         Path fresh = fresh();
-        try (FileChannel out =
-            FileChannel.open(fresh, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-          for (long at = 0; at < segments.bytes(); at += CHUNK_BYTES) {
-            ByteBuffer bytes =
-                ByteBuffer.wrap(read(there, "pg_wal/" + name, at).orElse(new byte[0]));
-            while (bytes.hasRemaining()) {
-              out.write(bytes);
-            }
-          }
-        }
+        download(there, name, segments, Files.createFile(fresh));
         // Once it is archived, the leader may recycle the file under the copy.
         if (isReady(there, name) && Files.size(fresh) > 0) {
           finish(fresh, name);
         }
         Files.deleteIfExists(fresh);
+      }
+    }
+  }
+
+  /**
+   * Writes a file of another server's {@code pg_wal} into an empty one; nothing if it is not there.
+   */
+  public static void download(Connection there, String name, Segments segments, Path target)
+      throws IOException, SQLException {
+    try (OutputStream out =
+        Files.newOutputStream(target, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
+      for (long at = 0; at < segments.bytes(); at += CHUNK_BYTES) {
+        out.write(read(there, "pg_wal/" + name, at).orElse(new byte[0]));
       }
     }
   }

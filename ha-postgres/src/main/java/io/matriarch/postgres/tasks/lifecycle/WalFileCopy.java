@@ -5,18 +5,14 @@ import io.matriarch.core.model.Position;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
 import io.matriarch.core.resource.TaskStage;
+import io.matriarch.postgres.archive.SpareWal;
 import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.wal.Segments;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 
 /**
@@ -24,8 +20,6 @@ import java.sql.SQLException;
  * and a delayed one must not replay the rest. One thread.
  */
 final class WalFileCopy {
-  private static final int CHUNK_BYTES = 256 << 10;
-
   private final Instance instance;
   private final Connection source;
   private final Segments segments;
@@ -71,22 +65,9 @@ final class WalFileCopy {
 
   private void download(String name, Path target) throws SQLException, IOException {
     instance.data().writeForServer(target, new byte[0]);
-    try (OutputStream out =
-            Files.newOutputStream(target, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
-        PreparedStatement read =
-            source.prepareStatement("SELECT pg_read_binary_file(?, ?, ?, false)")) {
-      read.setString(1, "pg_wal/" + name);
-      read.setLong(3, CHUNK_BYTES);
-      for (long offset = 0; offset < segments.bytes(); offset += CHUNK_BYTES) {
-        read.setLong(2, offset);
-        try (ResultSet row = read.executeQuery()) {
-          row.next();
-          out.write(row.getBytes(1));
-        }
-      }
-    }
+    SpareWal.download(source, name, segments, target);
     if (Files.size(target) != segments.bytes()) {
-      throw new IOException("its file " + name + " is incomplete");
+      throw new IOException("its file " + name + " is missing or incomplete");
     }
   }
 }
