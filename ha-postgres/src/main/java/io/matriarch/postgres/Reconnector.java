@@ -129,7 +129,8 @@ final class Reconnector implements AutoCloseable {
     private final Thread thread = new Thread(this::run, "postgres-receiver");
     private final CountDownLatch ended = new CountDownLatch(1);
     private boolean hasStreamed;
-    private volatile int attempts;
+    private int attempts;
+    private volatile boolean diagnosing;
     private volatile Optional<Lsn> removed = Optional.empty();
     private int probes;
 
@@ -144,7 +145,7 @@ final class Reconnector implements AutoCloseable {
 
     /** A watch that has used up its attempts begins anew only after a stream. */
     boolean isToBeRenewed(ResourceReport report) {
-      return !thread.isAlive() || (attempts >= ATTEMPTS && report.streaming());
+      return !thread.isAlive() || (diagnosing && report.streaming());
     }
 
     private void run() {
@@ -170,6 +171,7 @@ final class Reconnector implements AutoCloseable {
 
     /** Goes on until the watch ends. The archive has its patience to bring the WAL. */
     private void diagnose() throws ResourceException, InterruptedException {
+      diagnosing = true;
       Optional<Lsn> before = Optional.empty();
       MonoTime askAt = MonoTime.MAX;
       for (int periods = 0; pause(periods); periods = PERIODS_BETWEEN_DIAGNOSES) {
