@@ -1,9 +1,10 @@
 package io.matriarch.core.internal.policy.rules;
 
-import java.util.HashMap;
+import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 
 /** The operator's next step for each rule, in case a node keeps waiting or retrying under it. */
 public final class Remedies {
@@ -47,13 +48,13 @@ public final class Remedies {
   }
 
   private static Map<String, String> read() {
-    Map<String, String> remedies = new HashMap<>();
+    Map<String, String> remedies = new TreeMap<>();
     for (String line : TABLE.lines().toList()) {
       String[] cells = line.split(" \\| ");
       for (String rule : cells[0].split(" ")) {
         remedies.put(rule, cells[1]);
       }
     }
-    return Map.copyOf(remedies);
+    return Collections.unmodifiableMap(remedies);
   }
 }
