@@ -224,6 +224,14 @@ final class TaskFold {
               task.spec().getClass(), count, failed.message(), failed.fatal(), draft.now));
     }
     boolean stop = task.spec() instanceof TaskSpec.Stop;
-    return outcome instanceof Outcome.Done && !stop ? Optional.empty() : before;
+    // A promotion that ends the server would otherwise be tried for ever, with the lock held.
+    boolean beforeNextPromotion =
+        task.spec() instanceof TaskSpec.Start start
+            && !start.makesPrimary()
+            && draft.situation().lease().isPresent()
+            && before.filter(last -> last.of(TaskSpec.Promote.class)).isPresent();
+    return outcome instanceof Outcome.Done && !stop && !beforeNextPromotion
+        ? Optional.empty()
+        : before;
   }
 }
