@@ -348,7 +348,7 @@ final class Risks {
         WARNING,
         MemberFacts::archivingFails,
         "Archiving fails or stands still on %s: WAL piles up, and the archive falls behind.",
-        "Read the server's log, and mend archive_command or its destination.");
+        "Read matriarchctl list and the server's log, and mend archive_command or its destination.");
     members(
         "archive-backlog",
         WARNING,

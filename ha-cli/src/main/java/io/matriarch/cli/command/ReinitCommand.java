@@ -117,7 +117,8 @@ final class ReinitCommand implements Runnable {
   }
 
   private static String triesAgain(Member member, String failure) {
-    return "reinitialize failed on %s, which keeps trying: %s".formatted(member.name(), failure);
+    return "reinitialize failed on %s, which keeps trying until it gets DELETE /reinitialize: %s"
+        .formatted(member.name(), failure);
   }
 
   private boolean isInTheWay(Outcome answer) {

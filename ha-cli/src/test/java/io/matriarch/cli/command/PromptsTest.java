@@ -165,7 +165,8 @@ class PromptsTest {
     FakeTerminal terminal = run(1, new FakeTerminal(), "reinit", "batman", "pg1", "--force");
 
     assertThat(terminal.shown()).doesNotContain("Success");
-    assertThat(terminal.errors()).endsWith("on pg1, which keeps trying: no room\n");
+    assertThat(terminal.errors())
+        .endsWith("on pg1, which keeps trying until it gets DELETE /reinitialize: no room\n");
   }
 
   @Test

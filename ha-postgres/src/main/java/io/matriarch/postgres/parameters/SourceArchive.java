@@ -163,7 +163,7 @@ public final class SourceArchive {
         .distinct()
         .map(
             name ->
-                "%s names the archive that this cluster was restored from, so it is not used and WAL piles up; change it, or set archive_mode=off. If this cluster replaces the original, or the archive is another one, run: matriarchctl edit-config -s archive_owner=%s"
+                "%s names the archive that this cluster was restored from, so it is not used and WAL piles up; point it and restore_command at a new archive, or run: matriarchctl edit-config -p archive_mode=off, and restart. If this cluster replaces the original, or the archive is another one, run: matriarchctl edit-config -s archive_owner=%s"
                     .formatted(name, scope(settings)))
         .toList();
   }

@@ -24,7 +24,8 @@ final class ReinitializeCommandHandler {
       draft.reply(replyId, CommandResult.notBegun("I am the leader, can not reinitialize"));
     } else if (leader.isEmpty()) {
       draft.reply(replyId, CommandResult.notBegun("Cluster has no leader, can not reinitialize"));
-    } else if (task.isPresent() && !request.force()) {
+    } else if (task.filter(running -> !isIdleRetry(draft, running)).isPresent()
+        && !request.force()) {
       draft.reply(
           replyId,
           CommandResult.failed(Cause.BUSY, task.get().spec().label() + " already in progress"));
@@ -37,6 +38,13 @@ final class ReinitializeCommandHandler {
               Optional.of(new ReinitializeOrder(request.fromLeader(), systemId(draft))));
       draft.reply(replyId, CommandResult.done("reinitialize started"));
     }
+  }
+
+  /** A clone that has failed is tried again and again, and has no work to lose before it copies. */
+  private static boolean isIdleRetry(Draft draft, TaskSlot.Running task) {
+    return task.spec() instanceof TaskSpec.Reinitialize
+        && task.stage().equals(TaskSlot.BEGUN)
+        && draft.tasks.failures().filter(last -> last.of(TaskSpec.Reinitialize.class)).isPresent();
   }
 
   static void cancelled(Draft draft, long replyId) {

@@ -13,6 +13,7 @@ import io.matriarch.core.internal.election.TwinTimeline;
 import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.election.UpgradeStanding;
 import io.matriarch.core.internal.election.Upstream;
+import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.Intent;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.LeaseState;
@@ -255,7 +256,9 @@ public final class MemberRecordFactory {
         .isPresent();
   }
 
-  /** A clone that is under way needs its slot again. */
+  /**
+   * A clone that is under way needs its slot again. An operator may order one for a sound replica.
+   */
   private static boolean needsClone(NodeState state) {
     boolean cloneFails =
         state
@@ -270,7 +273,10 @@ public final class MemberRecordFactory {
                 .filter(
                     last ->
                         last.plan().intent() instanceof Intent.Run run
-                            && run.spec() instanceof TaskSpec.Reinitialize)
+                            && run.spec() instanceof TaskSpec.Reinitialize clone
+                            && !(clone.ordered()
+                                && last.facts().has(Fact.RUNNING)
+                                && !last.facts().has(Fact.DIVERGED)))
                 .isPresent();
     return (cloneFails || lacksWal(state)) && state.tasks().running().isEmpty();
   }

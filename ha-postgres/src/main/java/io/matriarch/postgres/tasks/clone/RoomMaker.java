@@ -95,8 +95,13 @@ final class RoomMaker {
     }
     if (!allowed) {
       throw refused(
-          "%s, or have the present data deleted first: %s"
-              .formatted(found.objection().orElseThrow(), reinit()));
+          "%s, or have the present data deleted first%s: %s"
+              .formatted(
+                  found.objection().orElseThrow(),
+                  instance.state().hasDiverged()
+                      ? ", with any commits that only this member has"
+                      : "",
+                  reinit()));
     }
     delete(found.room());
     found = preflight.look(method, source, place);
