@@ -3,6 +3,7 @@ package io.matriarch.core.internal.machine;
 import io.matriarch.core.internal.effect.WatchdogEffect;
 import io.matriarch.core.internal.election.Identity;
 import io.matriarch.core.internal.event.WatchdogEvent;
+import io.matriarch.core.internal.state.Creation;
 import io.matriarch.core.internal.state.GuardOrders;
 import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.internal.state.WatchdogState;
@@ -70,9 +71,18 @@ final class WatchdogManager {
       return new GuardOrders(right.get().fenceAt(), right.get().validUntil());
     }
     GuardOrders present = GuardPlan.of(draft);
-    return present.fenceAt().isFinite() && GuardPlan.claimedUntil(draft).isEmpty()
+    return present.fenceAt().isFinite() && !createsForLong(draft)
         ? present.noLaterThan(draft.watchdog.told())
         : present;
+  }
+
+  /**
+   * Each read renews the claim to create the cluster. A short creation needs only its first term.
+   */
+  private static boolean createsForLong(Draft draft) {
+    return GuardPlan.claimedUntil(draft).isPresent()
+        && draft.now.hasReached(
+            draft.bootstrap.creation().orElseThrow().from().plus(Creation.GOOD_FOR.dividedBy(3)));
   }
 
   static void fold(Draft draft, WatchdogEvent event) {
