@@ -110,7 +110,7 @@ final class Reconnector implements AutoCloseable {
   synchronized boolean isToClone(ReplicationSource leader) {
     return awaited.filter(this::lacksWalAt).isPresent()
         && followed.equals(Optional.of(leader.address()))
-        && !instance.settings().restores()
+        && instance.files().restoreCommand(instance.settings()).isEmpty()
         && !clonedWithoutStream;
   }
 

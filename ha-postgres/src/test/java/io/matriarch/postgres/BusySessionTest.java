@@ -3,6 +3,8 @@ package io.matriarch.postgres;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.matriarch.core.model.Lsn;
+import io.matriarch.core.model.Position;
 import io.matriarch.core.resource.StopMode;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -18,20 +20,32 @@ class BusySessionTest {
   @RegisterExtension final PostgresHarness harness = new PostgresHarness();
 
   @Test
-  void aStopEndsTheServerAndTellsWhereItsWalEnds() throws Exception {
+  void aStopEndsTheServerAndTellsItsLastCommit() throws Exception {
     TestNode a = harness.node("a");
     a.cluster = "{\"primary_stop_timeout\": 1}";
     TestNode b = harness.node("b").cloneFrom(a.primary());
     await().until(b::streams);
     compute(a);
-    a.sql("CREATE TABLE t AS SELECT 1");
-    TestTask task = new TestTask(Duration.ofSeconds(9));
+    a.sql("CREATE TABLE t (x text)");
+    long committed =
+        Lsn.parse(a.ask("INSERT INTO t VALUES ('') RETURNING pg_current_wal_insert_lsn()")).bytes();
+    // Some of this WAL is written, but never flushed or sent.
+    beside(
+        () ->
+            a.ask(
+                "INSERT INTO t SELECT repeat('x', 1500) FROM generate_series(1, 100000) n"
+                    + " WHERE n % 20 > 0 OR pg_sleep(0.02) IS NULL"));
+    await()
+        .until(() -> Lsn.parse(a.ask("SELECT pg_current_wal_lsn()")).bytes() > committed + 500_000);
+    TestTask task = new TestTask(Duration.ofSeconds(20));
 
     a.resource.stop(StopMode.FAST, task);
 
     assertThat(a.look().running().alive()).isFalse();
-    assertThat(task.stages.stream().flatMap(stage -> stage.position().stream()))
-        .containsExactly(b.look().position().orElseThrow());
+    Position told =
+        task.stages.stream().flatMap(stage -> stage.position().stream()).findAny().orElseThrow();
+    assertThat(told.offset()).isStrictlyBetween(committed, committed + 100_000);
+    assertThat(b.look().position().orElseThrow()).isGreaterThanOrEqualTo(told);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.matriarch.core.config;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -101,6 +102,16 @@ public record ClusterConfig(
    */
   public static ClusterConfig parse(String json, boolean mixed) {
     return ClusterConfigReader.read(json, mixed);
+  }
+
+  /** {@return {@code primary_stop_timeout}; empty if that is 0 or not set} */
+  public Optional<Duration> primaryStopTimeout() {
+    Map<String, Object> document = Json.object(text).orElse(Map.of());
+    return Stream.of("primary_stop_timeout", "master_stop_timeout")
+        .flatMap(key -> Values.integer(document.get(key), "s").stream().boxed())
+        .findFirst()
+        .filter(seconds -> seconds > 0)
+        .map(seconds -> Duration.ofSeconds(Math.min(seconds, Integer.MAX_VALUE)));
   }
 
   /** {@return the permanent replication slots by name, each as the document describes it} */

@@ -18,7 +18,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
-import java.util.stream.Stream;
 
 /**
  * Local and dynamic configuration together. Local values win parameter by parameter, except for the
@@ -115,12 +114,6 @@ public record EffectiveSettings(
         local.copying().over(postgresql, standby.map(any -> cluster.section("standby_cluster")));
     Duration drainTimeout =
         Duration.ofSeconds(cluster.checked("primary_drain_timeout", "s").orElse(DRAIN_SECONDS));
-    Optional<Duration> stopTimeout =
-        Stream.of("primary_stop_timeout", "master_stop_timeout")
-            .flatMap(key -> cluster.checked(key, "s").stream().boxed())
-            .findFirst()
-            .filter(seconds -> seconds > 0)
-            .map(Duration::ofSeconds);
     ArchiveSettings archive = ArchiveSettings.of(cluster);
     return new EffectiveSettings(
         clusterConfig,
@@ -142,7 +135,7 @@ public record EffectiveSettings(
         copying,
         local.ownPgCtlTimeout().or(dynamic::pgCtlTimeout).orElse(PostgresConfig.PG_CTL_TIMEOUT),
         drainTimeout,
-        stopTimeout,
+        common.primaryStopTimeout(),
         archive);
   }
 

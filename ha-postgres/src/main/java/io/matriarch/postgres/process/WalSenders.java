@@ -6,6 +6,7 @@ import io.matriarch.core.model.Ticker;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.postgres.os.Poll;
+import io.matriarch.postgres.os.ProcessWork;
 import io.matriarch.postgres.os.Signals;
 import io.matriarch.postgres.os.Signals.Signal;
 import io.matriarch.postgres.parameters.StandbyNames;
@@ -42,6 +43,8 @@ public final class WalSenders {
   private static final Duration CONFIRM_WITHIN = Duration.ofSeconds(5);
 
   private static final Duration MOMENT = Duration.ofMillis(100);
+
+  private static final long MORE_THAN_SIGNALS_BYTES = 64 << 10;
 
   // Less than 64 kB does not fill a socket.
   private static final String CLIENTS =
@@ -166,6 +169,16 @@ public final class WalSenders {
     return left.stream().anyMatch(this::isAwaited);
   }
 
+  /** True while a member that may take over is still being sent a backlog of WAL. */
+  public boolean successorCatchesUp() {
+    return left.stream()
+        .anyMatch(
+            sender ->
+                isSuccessor(sender.client)
+                    && sender.client.behind()
+                    && !lasts(sender.readWalAt, LONG_WAIT));
+  }
+
   /** Ends those whose time is over. */
   public void look(Phase now) {
     if (now != phase) {
@@ -245,6 +258,8 @@ public final class WalSenders {
     private Optional<String> sleep = Optional.empty();
     private MonoTime asleepSince = ticker.now();
     private MonoTime endedAt = MonoTime.MIN;
+    private MonoTime readWalAt = ticker.now();
+    private long readBytes;
 
     Sender(ProcessHandle process) {
       this.process = process;
@@ -252,6 +267,11 @@ public final class WalSenders {
     }
 
     void look() {
+      long read = ProcessWork.bytes(process.pid()).orElse(readBytes);
+      if (read - readBytes > MORE_THAN_SIGNALS_BYTES) {
+        readBytes = read;
+        readWalAt = ticker.now();
+      }
       Optional<String> before = sleep;
       sleep = ServerProcesses.sleep(process.pid());
       if (sleep.isEmpty() ? !isFrozen() : !sleep.equals(before)) {

@@ -91,6 +91,30 @@ public record Segments(String systemId, long bytes) {
     return ends(directory, end.epoch(), end.offset() - 1, end.offset(), WalRecords::lastIsShutdown);
   }
 
+  /**
+   * Where the last commit after this checkpoint ends, or else the checkpoint's record.
+   *
+   * @param end the end of the WAL, which is also the result if the files do not lead there
+   */
+  public Position lastCommit(Path directory, Lsn checkpoint, Position end) throws IOException {
+    Optional<WalFormat> format = WalFormat.find(directory, new BigInteger(systemId).longValue());
+    if (format.isEmpty()) {
+      return end;
+    }
+    try (WalPages pages = new WalPages(directory, format.get(), end.epoch())) {
+      WalRecords records = new WalRecords(pages, format.get());
+      long commit = 0;
+      Optional<Boundary> at = Optional.of(new Boundary(checkpoint.bytes(), 0));
+      while (at.isPresent() && at.get().address() < end.offset()) {
+        at = records.after(at.get());
+        if (at.isPresent() && (commit == 0 || records.lastIsCommit())) {
+          commit = at.get().address();
+        }
+      }
+      return at.isPresent() && commit > 0 ? new Position(end.epoch(), commit) : end;
+    }
+  }
+
   /** Whether a record ends exactly at {@code end}, and passes the test. */
   private boolean ends(
       Path directory, long timeline, long near, long end, Predicate<WalRecords> test)

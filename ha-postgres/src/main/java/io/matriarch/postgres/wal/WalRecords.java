@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Optional;
+import java.util.Set;
 import java.util.zip.CRC32C;
 
 /**
@@ -19,6 +20,12 @@ final class WalRecords {
   private static final int KIND_BITS = 0xF0;
   private static final int SWITCH_SEGMENT = 0x40;
   private static final int ONLINE_CHECKPOINT = 0x10;
+  private static final int TRANSACTIONS = 1;
+  private static final int TRANSACTION_KIND_BITS = 0x70;
+
+  /** Commit, prepare, and the commit and abort of a prepared transaction. */
+  private static final Set<Integer> ACKNOWLEDGED = Set.of(0x00, 0x10, 0x30, 0x40);
+
   private static final int ALIGNMENT = 8;
 
   private final WalPages pages;
@@ -76,6 +83,12 @@ final class WalRecords {
   /** Whether {@link #after} has just passed a shutdown checkpoint. */
   boolean lastIsShutdown() {
     return lastEnd != 0 && header.get(RESOURCE_MANAGER) == 0 && (header.get(INFO) & KIND_BITS) == 0;
+  }
+
+  /** Whether {@link #after} has just passed a record that a client may have been promised. */
+  boolean lastIsCommit() {
+    return header.get(RESOURCE_MANAGER) == TRANSACTIONS
+        && ACKNOWLEDGED.contains(header.get(INFO) & TRANSACTION_KIND_BITS);
   }
 
   private Optional<Boundary> read(long address, long previous) throws IOException {

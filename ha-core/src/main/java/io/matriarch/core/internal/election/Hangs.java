@@ -33,12 +33,26 @@ public final class Hangs {
     if (task.finalPosition().isPresent() || s.state().stateless()) {
       return false;
     }
+    if ((task.spec() instanceof TaskSpec.Stop || task.spec() instanceof TaskSpec.Restart)
+        && hasTimeToStop(s)) {
+      return failoverByHand(s);
+    }
     if (task.spec() instanceof TaskSpec.Restart) {
       // A restart may be the operator's answer to the hang, so it gets its own time.
       return timedOut(s, task.startedAt()) || failoverByHand(s);
     }
     return (task.spec() instanceof TaskSpec.Stop || task.spec() instanceof TaskSpec.Promote)
         && (timedOut(s, MonoTime.MIN) || failoverByHand(s));
+  }
+
+  /** A stop that waits for a session looks hung, and ends by itself at the operator's limit. */
+  private static boolean hasTimeToStop(Situation s) {
+    return s.state()
+        .health()
+        .hungSince()
+        .flatMap(since -> s.state().config().primaryStopTimeout().map(since::plus))
+        .filter(end -> !s.reached(end))
+        .isPresent();
   }
 
   /** A member that answered could take over from this hung leader. */

@@ -2,6 +2,7 @@ package io.matriarch.postgres.tasks.lifecycle;
 
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.Position;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskContext;
 import io.matriarch.core.resource.TaskStage;
@@ -11,6 +12,8 @@ import io.matriarch.postgres.process.ProcessSigns;
 import io.matriarch.postgres.process.WalSenders;
 import io.matriarch.postgres.process.WalSenders.Phase;
 import io.matriarch.postgres.timeline.LocalPosition;
+import io.matriarch.postgres.wal.Segments;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -92,7 +95,7 @@ final class ShutdownWatch {
 
     Optional<Duration> configured = instance.settings().stopTimeout();
     Duration limit = configured.orElse(SESSIONS_END_WITHIN);
-    if (done || !now.hasReached(stoppingSince.plus(limit))) {
+    if (done || !now.hasReached(stoppingSince.plus(limit)) || senders.successorCatchesUp()) {
       return Optional.empty();
     }
     String within = " within %d s (primary_stop_timeout)".formatted(limit.toSeconds());
@@ -107,15 +110,23 @@ final class ShutdownWatch {
   }
 
   /**
-   * Reports where the WAL of a primary ends that was stopped at once. A replica with that WAL has
-   * all that crash recovery would find here, so a switchover can go on.
+   * Reports the last commit of a primary that was stopped at once, so that a replica which has it
+   * can take over. Later WAL may not have been flushed, and then no replica has got it.
    */
-  void reportEndOfWal() throws ResourceException, InterruptedException {
-    if (successorNeeded) {
-      new LocalPosition(instance)
-          .ofStopped(control.look(true))
-          .map(TaskStage::shutdownCheckpoint)
-          .ifPresent(task::stage);
+  void reportLastCommit() throws ResourceException, InterruptedException {
+    ControlFile found = control.look(true);
+    Optional<Position> end =
+        successorNeeded ? new LocalPosition(instance).ofStopped(found) : Optional.empty();
+    try {
+      if (end.isPresent()) {
+        Segments segments = new Segments(found.systemId(), found.segmentBytes());
+        task.stage(
+            TaskStage.shutdownCheckpoint(
+                segments.lastCommit(
+                    instance.data().path().resolve("pg_wal"), found.checkpoint(), end.get())));
+      }
+    } catch (IOException e) {
+      throw new ResourceException("cannot find the last commit in pg_wal: " + e.getMessage(), e);
     }
   }
 

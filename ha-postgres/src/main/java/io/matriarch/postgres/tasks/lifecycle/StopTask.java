@@ -135,11 +135,11 @@ public final class StopTask {
   /** PostgreSQL takes the death of one session for a crash, so the whole server has to end. */
   private void stopAtOnce(String why, ShutdownWatch watch)
       throws ResourceException, TaskCancelled, InterruptedException {
-    LOG.warn("{}: stopping at once; the next start runs crash recovery", why);
+    LOG.warn("{}: stopping at once; crash recovery will empty the unlogged tables", why);
     instance.postmaster().pid().ifPresent(instance.postmaster()::kill);
     awaitEndAfterQuit();
     instance.postmaster().endStrays(instance.in(AFTER_QUIT));
-    watch.reportEndOfWal();
+    watch.reportLastCommit();
   }
 
   private void awaitEndAfterQuit() throws ResourceException, TaskCancelled, InterruptedException {
