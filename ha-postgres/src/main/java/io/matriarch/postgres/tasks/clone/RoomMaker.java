@@ -14,6 +14,7 @@ import io.matriarch.postgres.os.ProgramFolders;
 import io.matriarch.postgres.sql.Connections;
 import io.matriarch.postgres.sql.ReplicationProtocol;
 import io.matriarch.postgres.tasks.clone.CopyPreflight.Finding;
+import io.matriarch.postgres.tasks.data.Directories;
 import io.matriarch.postgres.tasks.data.FreeSpace;
 import io.matriarch.postgres.tasks.data.Replacement;
 import io.matriarch.postgres.tasks.lifecycle.StopTask;
@@ -76,7 +77,7 @@ final class RoomMaker {
     // Beside spoiled data, a leftover may be this member's last usable copy.
     if (found.lacksRoom()
         && !place.leftovers().isEmpty()
-        && (allowed || !instance.workMark().forbidsUse())) {
+        && (allowed || (!instance.workMark().forbidsUse() && fitsWithoutLeftovers(found.room())))) {
       requireSource();
       LOG.warn("no room for a new copy ({}): deleting {}", found.room(), place.leftovers());
       place.leftovers().forEach(place::remove);
@@ -109,6 +110,12 @@ final class RoomMaker {
     return found.lacksRoom()
         ? new Finding(cleared, found.databases(), found.options(), Optional.empty())
         : found;
+  }
+
+  /** A leftover may hold commits that a failover has lost, so it is not deleted in vain. */
+  private boolean fitsWithoutLeftovers(FreeSpace room) {
+    return room.free() + place.leftovers().stream().mapToLong(Directories::bytes).sum()
+        >= room.needed().orElse(0);
   }
 
   private void delete(FreeSpace room)

@@ -61,7 +61,7 @@ public final class Directories {
   /**
    * The size of the files below a path. Links are not followed, and unreadable files count as 0.
    */
-  static long bytes(Path path) {
+  public static long bytes(Path path) {
     if (Files.isSymbolicLink(path)) {
       return 0;
     }
