@@ -138,6 +138,9 @@ final class UpgradeCommand implements Runnable {
       confirm("Go back to the old version?");
       Outcomes.require(client.takeUpgradeBack());
       follow(client, last.id(), Set.of(State.RETURNED, State.ABANDONED));
+      once(
+          note(
+              "if you have run pgBackRest's stanza-upgrade, run it again now, or archiving fails"));
     } else {
       session.terminal().line(last.message());
       last.notes().forEach(line -> once(note(line)));
