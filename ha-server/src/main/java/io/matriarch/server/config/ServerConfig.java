@@ -25,7 +25,7 @@ import java.util.function.Supplier;
  * @param postgres the server, and how it creates a new cluster
  * @param connect where clients and other members reach the server
  * @param proxy where clients reach a connection pool in front of it
- * @param bootstraps the file has a {@code bootstrap} section, so the node may create the cluster
+ * @param bootstraps the file has a bootstrap section, so the node may create the cluster
  * @param dcs the dynamic configuration of a new cluster, a JSON object
  * @param pgbouncer a PgBouncer that the agent points at the primary
  * @param warnings one line for each setting of any section that has no effect
