@@ -109,7 +109,11 @@ final class ReinitCommand implements Runnable {
         return;
       }
     }
-    if (!wait) {
+    // A resource that reports no stages shows its copy only by the state.
+    if (!wait
+        && status(cluster, member)
+            .filter(now -> now.state() == RunState.CREATING_REPLICA)
+            .isEmpty()) {
       throw new CtlException(
           "%s has the order, but has not begun to copy; matriarchctl why tells what it waits for"
               .formatted(member.name()));
