@@ -49,7 +49,8 @@ class RefusingPrimaryTest {
           full.dataDir.toString());
       full.look();
 
-      assertThat(hung(lost).problem().orElseThrow()).startsWith("the server refuses connections: ");
+      assertThat(hung(lost).problem())
+          .contains("the server refuses connections: database \"postgres\" does not exist");
       assertThat(hung(full).problem()).contains("the server refuses connections: the disk is full");
       assertThat(full.look().role()).isEqualTo(Role.PRIMARY);
       assertThat(closed.look().running()).isEqualTo(RunPhase.UNRESPONSIVE);
