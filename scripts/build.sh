@@ -28,3 +28,39 @@ ensure_built() {
 class_path() {
   say "$1/target/classes:ha-server/target/matriarch/lib/*"
 }
+
+# Agents and command lines take a third less processor time with an archive of the classes that they load.
+distribution=$PWD/ha-server/target/matriarch
+class_lists=$PWD/target/class-lists
+
+# listing_classes COMMAND...: the agents that it starts list theirs.
+listing_classes() {
+  local -x MATRIARCH_JAVA_OPTS=${MATRIARCH_JAVA_OPTS:-}
+  mkdir -p "$class_lists"
+  [[ $PWD == *' '* ]] || MATRIARCH_JAVA_OPTS+=" -XX:DumpLoadedClassList=$class_lists/matriarch-%p.classes"
+  "$@"
+}
+
+# Uses the lists up.
+write_class_archives() {
+  local program path list
+  for program in matriarch matriarchctl; do
+    list=$class_lists/$program
+    compgen -G "$list-*.classes" >/dev/null || continue
+    [ $program = matriarch ] && path="$distribution/lib/*" || path=$(ls "$distribution"/lib/ha-cli-*.jar)
+    sed '/ source: /d; s/ id: .*//' "$list"-*.classes | awk '!seen[$0]++' >"$list"
+    "$java" -Xshare:dump -XX:+UseSerialGC -XX:SharedClassListFile="$list" -cp "$path" \
+      -XX:SharedArchiveFile="$list.jsa" >>"$logs/classes.log" && mv -f "$list.jsa" "$distribution" || true
+  done
+  rm -rf "$class_lists"
+}
+
+# Both archives, from clusters that run only for this, as a release has them.
+train_class_archives() {
+  [[ -n ${MATRIARCH_POSTGRES_BIN:-} && $PWD != *' '* && $distribution/matriarchctl.jsa -ot $built ]] && etcd_program >/dev/null || return 0
+  rm -rf "$class_lists" "$distribution"/*.jsa && mkdir "$class_lists"
+  MATRIARCHCTL_CDS=off quietly "$logs/classes.log" "Listing the classes that agents load" "$java" "${brief_jvm[@]}" \
+    -cp "system-tests/target/classes:system-tests/target/lib/*" io.matriarch.system.release.Training \
+    "$distribution/bin" "$class_lists" etcd zookeeper || return 0
+  write_class_archives
+}

@@ -18,7 +18,7 @@ build_stores_image() {
 
 kits_in_containers() {
   docker info >/dev/null 2>&1 || die "--containers: no Docker engine answers; start one, or set DOCKER_HOST"
-  ensure_neighbours "$logs"
+  need etcd-3.5 consul kubernetes
   docker image inspect "$stores_image" >/dev/null 2>&1 ||
     quietly "$logs/stores-image.log" "Making the image $stores_image, once" build_stores_image || die "there is no image"
   build_with_tests
@@ -26,6 +26,6 @@ kits_in_containers() {
   export MATRIARCH_STORES_IMAGE=$stores_image TESTCONTAINERS_RYUK_DISABLED=true TESTCONTAINERS_CHECKS_DISABLE=true \
     TESTCONTAINERS_HOST_OVERRIDE=127.0.0.1
   test_classes | grep -E '^dcs-.*ConformanceTest' | grep -v Older |
-    run_built_tests containers -T2 -Pcontainers surefire:test@default-test
+    run_tests containers -T2 -Pcontainers surefire:test@default-test
   note_test_results
 }

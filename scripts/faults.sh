@@ -65,3 +65,42 @@ with_places() {
     "${command[@]}"
   fi
 }
+
+# telling_faults_on STORE OPTION...: the most telling faults, on real processes.
+telling_faults_on() {
+  local store=$1 log=$logs/faults-$1.log on=$1 line status=0
+  [[ $* != *--fast-failover* ]] || log=$logs/faults-fast-failover.log on="$1 with fast failover"
+  [[ $* != *"--leash off"* ]] || log=$logs/faults-no-leash.log on="$1 without the leash"
+  if [ -z "${MATRIARCH_POSTGRES_BIN:-}" ]; then
+    skip "faults on $store" "$postgres_missing"
+    return 0
+  fi
+  if ! case $store in etcd) ensure_etcd "$logs/etcd.log" ;; consul | kubernetes) "usable_$store" ;; esac then
+    skip "faults on $store" "there is no server in $cache"
+    return 0
+  fi
+  faults --dcs "$@" 2>&1 </dev/null | tee "$log" | sed -u 's/^/  /' || status=$?
+  while IFS= read -r line; do
+    case $line in
+      passed:*) pass "fault on $on: ${line#passed: }" ;;
+      failed:*) fail "fault on $on: ${line#failed: }" ;;
+      skipped:*) note skipped "fault on $on: ${line#skipped: }" ;;
+    esac
+  done <"$log"
+  [ "$status" -eq 0 ] || grep -q '^failed: ' "$log" || fail "faults on $on; see $log"
+}
+
+# random_faults SECONDS: overlapping faults, always the same ones. The version 18f683e loses commits in the first round.
+random_faults() {
+  local log=$logs/chaos.log status=0
+  if [ -z "${MATRIARCH_POSTGRES_BIN:-}" ]; then
+    skip "random faults" "$postgres_missing"
+    return 0
+  fi
+  chaos --basic --seconds "$1" --seed 41 2>&1 </dev/null | tee "$log" | sed -u 's/^/  /' || status=$?
+  if [ "$status" -eq 0 ]; then
+    pass "random faults: $(sed -n 's/^passed: //p' "$log")"
+  else
+    fail "random faults: $(sed -n 's/^\(failed\|chaos\): //p' "$log" | head -n 1); the schedule is in $log"
+  fi
+}

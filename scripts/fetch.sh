@@ -22,7 +22,7 @@ in_suite() {
   local dir=$cache/apt/$1 tool=$2
   shift 2
   "$tool" -o Dir::Etc::SourceList="$dir/sources.list" -o Dir::Etc::SourceParts=- \
-    -o Dir::State::Lists="$dir/lists" -o Dir::Cache="$dir/cache" -o Acquire::http::Timeout=20 "$@"
+    -o Dir::State::Lists="$dir/lists" -o Dir::Cache="$dir/cache" -o Acquire::http::Timeout=20 -o Dir::Cache::pkgcache=pkgcache.bin "$@"
 }
 
 # look_at_suite SUITE: fetches its lists, unless that was done minutes ago.

@@ -94,9 +94,6 @@ fetch_newest_pgbackrest() {
 
 usable_etcdctl() { "$(program_in etcdctl/bin etcdctl)" version >/dev/null 2>&1; }
 
-# ensure_etcdctl LOG
-ensure_etcdctl() { ensure_neighbour "$1" etcdctl usable_etcdctl "fetch_program etcdctl usr/bin/etcdctl etcd-client"; }
-
 usable_chromium() { "$(program_in chromium/bin chromium)" --version >/dev/null 2>&1; }
 
 usable_prometheus() { "$(program_in prometheus/bin prometheus)" --version >/dev/null 2>&1; }
@@ -140,43 +137,47 @@ ensure_neighbour() {
   $usable || neighbours_missing+=("$what: not in $cache, where it is put from Debian's archive on a Debian machine")
 }
 
-# ensure_neighbours LOGS: sets neighbours_missing to a line for each that is not there, and tells the
-# tests where the others are.
-ensure_neighbours() {
-  neighbours_missing=()
+# need NAME...: fetches what is missing of these, and tells the tests where they are. Those without theirs are skipped.
+need() {
+  local name log neighbours_missing=()
   export MATRIARCH_CACHE=$cache
-  ensure_neighbour "$1/patroni-4.1.log" "Patroni 4.1" "usable_patroni 4.1" "fetch_patroni forky 4.1"
-  ensure_neighbour "$1/patroni-3.0.log" "Patroni 3.0" "usable_patroni 3.0" "fetch_patroni bookworm 3.0"
-  ensure_neighbour "$1/etcd-3.5.log" "etcd 3.5" "usable_etcd 3.5" "fetch_etcd trixie 3.5"
-  ensure_neighbour "$1/etcd-3.4.log" "etcd 3.4" "usable_etcd 3.4" "fetch_etcd bookworm 3.4"
-  ensure_neighbour "$1/consul.log" Consul usable_consul fetch_consul
-  ensure_kubernetes "$1/kubernetes.log" || true
-  ensure_neighbour "$1/haproxy.log" "HAProxy" usable_haproxy "fetch_program haproxy usr/sbin/haproxy haproxy"
-  ensure_neighbour "$1/promtool.log" "promtool" usable_promtool "fetch_program promtool usr/bin/promtool prometheus"
-  ensure_neighbour "$1/prometheus.log" Prometheus usable_prometheus fetch_prometheus
-  ensure_neighbour "$1/pgbouncer.log" PgBouncer usable_pgbouncer "fetch_program pgbouncer usr/sbin/pgbouncer pgbouncer"
-  ensure_neighbour "$1/pgbackrest.log" pgBackRest usable_pgbackrest "fetch_program pgbackrest usr/bin/pgbackrest pgbackrest"
-  ensure_neighbour "$1/chromium.log" Chromium usable_chromium "fetch_program chromium usr/lib/chromium/chromium chromium chromium-common"
+  for name; do
+    log=$logs/$name.log
+    case $name in
+      postgresql) ensure_postgres "$log" || { [ "${CI:-}" != true ] && say "$postgres_missing"; } || die "$postgres_missing" ;;
+      postgresql-newest) ensure_newest_postgres "$log" || skip "tests on PostgreSQL $NEWEST_POSTGRES" "install it, or micromamba, with which it is fetched" ;;
+      postgresql-upgraded) ensure_upgraded_postgres "$log" || say "pg_upgrade is tried from the machine's PostgreSQL" ;;
+      fault-tools) ensure_fault_tools "$log" ;;
+      kubernetes) ensure_kubernetes "$log" || true ;;
+      valkey) [ -x "$cache/valkey/bin/valkey-server" ] || quietly "$log" "Fetching Valkey into $cache" from_conda_forge "$cache/valkey" valkey-server || true ;;
+      patroni-4.1) ensure_neighbour "$log" "Patroni 4.1" "usable_patroni 4.1" "fetch_patroni forky 4.1" ;;
+      patroni-3.0) ensure_neighbour "$log" "Patroni 3.0" "usable_patroni 3.0" "fetch_patroni bookworm 3.0" ;;
+      etcd-3.5) ensure_neighbour "$log" "etcd 3.5" "usable_etcd 3.5" "fetch_etcd trixie 3.5" ;;
+      etcd-3.4) ensure_neighbour "$log" "etcd 3.4" "usable_etcd 3.4" "fetch_etcd bookworm 3.4" ;;
+      etcdctl) ensure_neighbour "$log" etcdctl usable_etcdctl "fetch_program etcdctl usr/bin/etcdctl etcd-client" ;;
+      consul) ensure_neighbour "$log" Consul usable_consul fetch_consul ;;
+      haproxy) ensure_neighbour "$log" HAProxy usable_haproxy "fetch_program haproxy usr/sbin/haproxy haproxy" ;;
+      promtool) ensure_neighbour "$log" promtool usable_promtool "fetch_program promtool usr/bin/promtool prometheus" ;;
+      prometheus) ensure_neighbour "$log" Prometheus usable_prometheus fetch_prometheus ;;
+      pgbouncer) ensure_neighbour "$log" PgBouncer usable_pgbouncer "fetch_program pgbouncer usr/sbin/pgbouncer pgbouncer" ;;
+      pgbackrest) ensure_neighbour "$log" pgBackRest usable_pgbackrest "fetch_program pgbackrest usr/bin/pgbackrest pgbackrest" ;;
+      pgbackrest-newest) ensure_neighbour "$log" "a pgBackRest for PostgreSQL 18" usable_newest_pgbackrest fetch_newest_pgbackrest ;;
+      chromium) ensure_neighbour "$log" Chromium usable_chromium "fetch_program chromium usr/lib/chromium/chromium chromium chromium-common" ;;
+      *) die "scripts/neighbours.sh knows no '$name'" ;;
+    esac
+  done
+  [ "${#neighbours_missing[@]}" -eq 0 ] || printf '%s\n' "${neighbours_missing[@]}"
 }
 
-# Names and versions of what is there.
-neighbours_here() {
-  local PATH=$cache/haproxy/bin:$cache/promtool/bin:$cache/pgbouncer/bin:$cache/pgbackrest/bin:$cache/chromium/bin:$PATH generation
+# The versions of PostgreSQL, the stores and Patroni.
+server_versions() {
   {
-    for generation in 4.1 3.0; do
-      usable_patroni "$generation" && "$cache/patroni-$generation/bin/patroni" --version
-    done
-    for generation in 3.5 3.4; do
-      usable_etcd "$generation" &&
-        "$cache/etcd-$generation/usr/bin/etcd" --version | sed -n 's/^etcd Version: /etcd /p'
-    done
-    usable_consul && consul_version
-    usable_kubernetes && "$(kube_apiserver)" --version
-    usable_haproxy && haproxy -v | sed -n '1s/^HAProxy version \([^ -]*\).*/haproxy \1/p'
-    usable_promtool && promtool --version 2>&1 | sed -n '1s/^promtool, version \([^ +]*\).*/promtool \1/p'
-    usable_pgbouncer && pgbouncer --version | sed -n 1p
-    usable_pgbackrest && pgbackrest version
-    usable_chromium && chromium --version 2>/dev/null | cut -d ' ' -f 1,2
-    true
-  } | paste -s -d , | sed 's/,/, /g'
+    "${MATRIARCH_POSTGRES_BIN:-}/postgres" --version
+    "${MATRIARCH_NEWEST_POSTGRES_BIN:-}/postgres" --version
+    sed -n 's/.*<zookeeper.version>\(.*\)<.*/ZooKeeper \1/p' pom.xml
+    "$(etcd_program)" --version | sed -n 's/^etcd Version: /etcd /p'
+    consul_version
+    "$(kube_apiserver)" --version
+    "$cache/patroni-4.1/bin/patroni" --version
+  } 2>/dev/null | sed 's/^postgres (PostgreSQL) \([^ ]*\).*/PostgreSQL \1/' | paste -s -d , | sed 's/,/, /g' || true
 }

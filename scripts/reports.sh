@@ -55,7 +55,7 @@ times_of_modules() {
 slowest_tests() {
   surefire_reports | while read -r report; do cat "$report"; done |
     sed -nE 's/.*<testcase name="([^"]*)" classname="([^"]*\.)?([^".]+)" time="([0-9.]+)".*/\4 s  \3.\1/p' |
-    sort -rn | head -n "$1"
+    sort -rn | sed -n "1,$1p"
 }
 
 # The store conformance kit's results, one column for each store that it ran against.

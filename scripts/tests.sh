@@ -2,7 +2,7 @@
 # shellcheck disable=SC2046,SC2086 # names of modules have no spaces
 
 most_unsteady=5
-# Set by --long.
+# The part of the long tests that is running, if any.
 long=
 of_simulator='^ha-testkit/.*/sim/'
 
@@ -10,30 +10,39 @@ modules() { sed -n 's|.*<module>\(.*\)</module>.*|\1|p' pom.xml | grep -v '^ha-b
 
 test_classes() { find $(modules) -path '*/src/test/java/*' \( -name '*Test.java' -o -name '*EndToEnd.java' \); }
 
-# Prints "CLASS[#METHOD+METHOD...] REASON" for the tests that this run leaves to --long.
-long_tests() {
-  [ -n "$long" ] || awk '
-    function flush() { if (test) print test why }
-    /^[A-Z]/ { flush(); test = $1; joint = "#"; $1 = ""; why = $0; next }
+# Prints "PART CLASS[#METHOD+METHOD...] [larger]" for each entry of the list.
+long_list() {
+  awk '
+    function flush() { if (test) print part, test, larger; test = "" }
+    /^\[/ { flush(); part = substr($1, 2, length($1) - 2) }
+    /^[A-Z]/ { flush(); test = $1; joint = "#"; larger = $2 }
     /^ +[a-z]/ { test = test joint $1; joint = "+" }
     END { flush() }' scripts/long-tests.txt
 }
 
-# left_to_long WHAT WHY
-left_to_long() { note skipped "$1: left to ./verify --long, since $2"; }
+# Prints the sources of the classes that the main tests run, or the running part.
+tests_of_this_run() {
+  if [ -n "$long" ]; then
+    test_classes | grep -Ff <(long_list | awk -v part="$long" '$1 == part { sub(/#.*/, "", $2); print "/" $2 ".java" }')
+  else
+    test_classes | grep -vFf <(long_list | awk '$2 !~ /#/ && !$3 { print "/" $2 ".java" }')
+  fi
+}
 
-note_long_tests() {
-  local test why classes source name
+# A wrong entry could keep a test from ever running.
+check_long_list() {
+  local part test larger classes source name
   classes=$(test_classes)
-  while read -r test why; do
-    source=$(grep -m 1 "/${test%#*}.java$" <<<"$classes") || true
+  while read -r part test larger; do
+    [[ " ${parts_with_classes[*]} " == *" $part "* ]] || die "scripts/long-tests.txt: $test is in [$part]; move it to one of: ${parts_with_classes[*]}"
+    [[ ${larger:-larger} == larger ]] || die "scripts/long-tests.txt: '$larger' follows $test; write 'larger' or nothing"
+    source=$(grep "/${test%#*}.java$" <<<"$classes") || die "scripts/long-tests.txt: there is no test ${test%#*}; remove its line"
+    [[ $source != *$'\n'* ]] || die "scripts/long-tests.txt: several classes are named ${test%#*}; rename one"
     for name in ${test//[#+]/ }; do
       # A method may be inherited from another class of the package.
-      grep -qswE "(class|void) $name" "${source%/*}"/*.java ||
-        fail "scripts/long-tests.txt: there is no test $name; remove its line"
+      grep -qswE "(class|void) $name" "${source%/*}"/*.java || die "scripts/long-tests.txt: there is no test $name; remove its line"
     done
-    left_to_long "${test//+/, }" "$why"
-  done < <(long_tests)
+  done < <(long_list)
 }
 
 # Has Maven write each module's class path to target/class-path.
@@ -42,7 +51,9 @@ class_path_goal=(dependency:build-classpath -Dmdep.outputFile=target/class-path)
 # Builds everything once, so that no module's tests wait for those of the modules that it uses.
 build_with_tests() {
   remove_old_reports
+  [[ -n $(changed_source) || ! $built -ot target/built-with-tests ]] || return 0
   if quietly "$logs/build.log" "Building, the tests too" build_everything -DskipTests package "${class_path_goal[@]}"; then
+    touch target/built-with-tests
     pass "the build with its rules: compiler lints, dependencies"
   else
     fail "the build; see $logs/build.log"
@@ -65,40 +76,35 @@ maven_progress() {
     /^\[ERROR\]/ && errors++ < 40 { print "  " $0; fflush() }'
 }
 
-# run_tests NAME MAVEN-ARGUMENT...: runs the test classes whose sources the input names. Fails if Maven does;
-# failed tests are in the reports.
+# run_tests NAME MAVEN-ARGUMENT...: runs the test classes whose sources the input names. Failed tests are in the
+# reports. No class is written, so several can run at once: the empty phase "compile" only tells Maven where they are.
 run_tests() {
   local name=$1 log=$logs/tests-$1.log left_out=$logs/tests-$1.left-out classes tested status=0
   shift
   classes=$(cat)
+  [ -n "$classes" ] || return 0
   tested=$(sed 's|/src/.*||' <<<"$classes" | sort -u)
   # Surefire's usual pattern for inner classes is not among these: beside names of methods, it drops @Nested tests.
   # So an inner class whose name ends in Test would run in every lane.
   test_classes | grep -vxF "$classes" | sed 's|.*/src/test/java/||' >"$left_out"
-  long_tests | sed 's| .*||; s|^|**/|' >>"$left_out"
+  [ -n "$long" ] || long_list | awk '$2 ~ /#/ { print "**/" $2 }' >>"$left_out"
   mvn -B -Denforcer.skip -Dmaven.test.failure.ignore=true -Dsurefire.rerunFailingTestsCount=1 \
+    -pl "$(paste -s -d , - <<<"$tested")" -am -Dmaven.main.skip -Dmaven.resources.skip compile \
     -Dsurefire.excludesFile="$PWD/$left_out" -DtempDir="surefire-$name" ${long:+-Dlong=true} "$@" 2>&1 </dev/null |
     tee "$log" | maven_progress || status=$?
   each "note time" < <(times_of_modules "$name" "$log" $tested)
   # Maven ignores a test process that died as it does a failed test, but no report tells of it.
   if grep -qE 'forked VM terminated|error in the forked process|timeout in the fork' "$log"; then status=1; fi
   [ "$status" -eq 0 ] || fail "the tests ($name) did not run to their end; see $log"
-  return "$status"
-}
-
-# run_built_tests NAME MAVEN-ARGUMENT...: the same without writing a class, so that several can run at once.
-# The empty phase "compile" only tells Maven where the modules' classes are.
-run_built_tests() {
-  run_tests "$1" -Dmaven.main.skip -Dmaven.resources.skip compile "${@:2}" || return 0
-  grep -q 'Tests run: [1-9]' "$logs/tests-$1.log" || fail "no test ($1) ran; see $logs/tests-$1.log"
+  grep -q 'Tests run: [1-9]' "$log" || fail "no test ($name) ran; see $log"
 }
 
 # simulator_tests SEEDS MAVEN-ARGUMENT...: all in one process, which runs long enough for the optimizing compiler to
 # pay, unless that inlines as much as it likes.
 simulator_tests() {
-  run_built_tests simulator surefire:test@default-test -pl ha-testkit -am -Dtest.classes.at.once=2 -Dsim.seeds="$1" \
+  run_tests simulator surefire:test@default-test -Dtest.classes.at.once=2 -Dsim.seeds="$1" \
     -Dtest.compiler='-XX:MaxInlineLevel=6 -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000' "${@:2}"
-  each "note about" < <(sed -n 's/.*SimSmokeTest - simulator: /the simulator: /p' "$logs/tests-simulator.log")
+  [ ! -e "$logs/tests-simulator.log" ] || each pass < <(sed -n 's/.*SimSmokeTest - simulator: /the simulator: /p' "$logs/tests-simulator.log")
 }
 
 # Only what this kind of machine cannot offer may be skipped where everything must run, and the kit's
@@ -111,15 +117,18 @@ skipped_test() {
   esac
 }
 
+# Moves the reports to the logs, where the next part leaves them alone. The servers' logs stay if anything went wrong.
 note_test_results() {
-  local counts
+  local counts report
   read -r -a counts <<<"$(count_tests)"
   note tests "${counts[0]}"
-  each fail < <(tests_with 'failure|error')
+  each fail < <(tests_with 'failure|error' | sed "s|\$|; see $logs/reports|")
   each skipped_test < <(tests_with skipped)
-  each "note unsteady" < <(failed_once)
-  [ "$(noted unsteady | wc -l)" -le "$most_unsteady" ] || fail "more than $most_unsteady tests had to be run again"
+  each "note unsteady" < <(failed_once | sed 's/$/ (passed when it was run again)/')
+  [ "$(failed_once | wc -l)" -le "$most_unsteady" ] || fail "more than $most_unsteady tests had to be run again"
   each "note kit" < <(conformance_table)
   each "note slow" < <(slowest_tests 20)
-  note about "$((counts[0] + counts[1])) tests of the modules"
+  [ -n "$(noted "failed|unsteady")" ] || rm -rf "$logs/servers"
+  rm -rf "$logs/reports" && mkdir "$logs/reports"
+  surefire_reports | while read -r report; do mv "$report" "$logs/reports"; done
 }

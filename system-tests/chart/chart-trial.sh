@@ -13,7 +13,7 @@ trial_values+=,resources.requests.cpu=10m,resources.requests.memory=128Mi,resour
 # run_trial TRIAL: leaves nothing behind but logs.
 run_trial() (
   local began=$SECONDS own_namespace=''
-  trial_dir=$logs/chart
+  trial_dir=$logs/${1//_/-}
   trap end_trial EXIT
   trap 'exit 130' INT TERM
   rm -rf "$trial_dir" && mkdir -p "$trial_dir" || exit 1

@@ -72,15 +72,15 @@ ensure_local_kubernetes() {
   ensure_image_base "$logs/image.log"
 }
 
-# try_chart [TRIAL]: trial_of_faults unless another is named. Needs the built launcher.
+# try_chart TRIAL: needs the built launcher.
 try_chart() {
-  local line status=0
+  local line log=$logs/${1//_/-}.log status=0
   can_have_places || { note skipped "the chart on Kubernetes: not on this kind of machine: it needs root, and namespaces"; return 0; }
   ensure_local_kubernetes || { skip "the chart on Kubernetes" "$chart_missing"; return 0; }
-  run_trial "${1:-trial_of_faults}" 2>&1 </dev/null | tee "$logs/chart.log" || status=$?
-  while IFS= read -r line; do pass "the chart: $line"; done < <(sed -n 's/^passed: //p' "$logs/chart.log")
-  note about "the chart's trial: $(sed -n 's/^took: //p' "$logs/chart.log")"
-  [ "$status" -eq 0 ] || fail "the chart: $(sed -n 's/^failed: //p' "$logs/chart.log"); see $logs/chart.log and $logs/chart"
+  run_trial "$1" 2>&1 </dev/null | tee "$log" || status=$?
+  while IFS= read -r line; do pass "the chart: $line"; done < <(sed -n 's/^passed: //p' "$log")
+  note time "the chart's ${1//_/ }: $(sed -n 's/^took: //p' "$log")"
+  [ "$status" -eq 0 ] || fail "the chart: $(sed -n 's/^failed: //p' "$log"); see $log and ${log%.log}"
 }
 
 # On the cluster that KUBECONFIG names if the person agrees, else on a local one.
@@ -102,5 +102,5 @@ quickstart_on_kubernetes() {
     require_java_and_maven
     ensure_built "$logs/build.log"
   fi
-  run_trial trial_of_faults || die "the trial failed; the pods' logs are in $logs/chart"
+  run_trial trial_of_faults || die "the trial failed; the pods' logs are in $logs/trial-of-faults"
 }

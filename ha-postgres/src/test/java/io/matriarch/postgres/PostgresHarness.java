@@ -3,6 +3,7 @@ package io.matriarch.postgres;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.matriarch.testkit.host.LoopbackPorts;
+import io.matriarch.testkit.host.ServerLogs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,6 +53,9 @@ final class PostgresHarness implements BeforeEachCallback, AfterEachCallback {
       node.end();
     }
     if (folder != null) {
+      if (context.getExecutionException().isPresent()) {
+        ServerLogs.keep(folder, context.getRequiredTestClass().getSimpleName());
+      }
       Template.remove(folder);
     }
   }

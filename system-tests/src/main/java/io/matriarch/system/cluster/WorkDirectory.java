@@ -1,5 +1,6 @@
 package io.matriarch.system.cluster;
 
+import io.matriarch.testkit.host.ServerLogs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,11 +21,20 @@ public record WorkDirectory(Path path) {
     return new WorkDirectory(path);
   }
 
-  /** Removes it with everything in it. */
+  /** The test or program that is calling. */
+  private static String user() {
+    return Stream.of(Thread.currentThread().getStackTrace())
+        .map(StackTraceElement::getClassName)
+        .filter(name -> name.startsWith("io.matriarch."))
+        .reduce("", (inner, outer) -> outer.substring(outer.lastIndexOf('.') + 1));
+  }
+
+  /** Removes it with everything in it, after {@link ServerLogs#keep}. */
   public void delete() throws IOException {
     if (!Files.exists(path)) {
       return;
     }
+    ServerLogs.keep(path, user());
     List<Path> all;
     try (Stream<Path> walk = Files.walk(path)) {
       all = walk.sorted(Comparator.reverseOrder()).toList();

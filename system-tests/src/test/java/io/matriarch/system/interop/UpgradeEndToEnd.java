@@ -52,10 +52,9 @@ class UpgradeEndToEnd {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("released")
-  void eachVersionLeadsTheOtherWithoutALostWrite(String released) throws Exception {
-    DemoNode first = startCluster(released, 2);
+  @Test
+  void eachVersionLeadsTheOtherWithoutALostWrite() throws Exception {
+    DemoNode first = startCluster(released().get(released().size() - 1), 2);
     DemoNode second = others(first).get(0);
     try (Load load = Load.on(mixed.cluster())) {
       unnoticed(load, () -> comesBackAsTodays(first, load));

@@ -1,0 +1,194 @@
+# What ./verify runs, and what each part of ./verify --long does. To be sourced after tests.sh.
+# Two lanes at once may wait for servers and leases; more would miss their deadlines. The others only compute.
+
+# These run their sections of scripts/long-tests.txt.
+parts_with_classes=(modules faults agents patroni releases)
+long_parts=("${parts_with_classes[@]}" chart chart-operations year)
+
+# Whether other programs keep all processors busy, in each of five looks.
+machine_is_busy() {
+  local running
+  for _ in 1 2 3 4 5; do
+    running=$(awk '$1 == "procs_running" { print $2 }' /proc/stat 2>/dev/null) && [ "$running" -gt "$(nproc)" ] || return 1
+    sleep 0.2
+  done
+}
+
+# with_the_rest COMMAND...: with what the tests leave of the processors, unless nothing would ever be left.
+with_the_rest() {
+  [ -n "$busy" ] || renice -n 19 -p "$BASHPID" >/dev/null || true
+  "$@"
+}
+
+# Clusters of tests need no disk, and lose leases while a busy one syncs. Their scripts must run from there.
+work_in_memory() {
+  local room options
+  read -r room options < <(findmnt -bn -o AVAIL,OPTIONS /dev/shm 2>/dev/null) || return 0
+  [[ $room -lt $((4 << 30)) || $options == *noexec* ]] || export MATRIARCH_WORK_DIR=${MATRIARCH_WORK_DIR:-/dev/shm}
+}
+
+# set_up SERVER...: builds, and fetches these beside those that most tests use.
+set_up() {
+  check_long_list
+  busy=
+  ! machine_is_busy || busy=yes
+  # Compilers run faster on large pages.
+  export MAVEN_OPTS="-XX:+UseTransparentHugePages ${MAVEN_OPTS:-}"
+  # Like a release's agents, ours do not compile what runs only at the start. With their whole heap, they collect less often.
+  export MATRIARCH_JAVA_OPTS="-Xms48m -XX:CompileThresholdScaling=5 ${MATRIARCH_JAVA_OPTS:-}"
+  export MATRIARCH_LOGS=$PWD/$logs/servers
+  rm -rf "$MATRIARCH_LOGS"
+  timed "build" build_with_tests &
+  local building=$!
+  timed "servers" need postgresql{,-newest,-upgraded} fault-tools etcd-3.5 consul kubernetes patroni-4.1 valkey "$@"
+  wait "$building"
+  work_in_memory
+}
+
+# Each test class is of one of these four kinds.
+tests_like() { tests_of_this_run | grep -E "$@" || true; }
+of_postgres='^(ha-postgres|ha-junit|ha-server|examples)/.*Test.java$'
+postgres_tests() { tests_like "$of_postgres" | run_tests postgres surefire:test@default-test; }
+library_tests() { tests_like -v "$of_postgres|$of_simulator|EndToEnd.java$" | run_tests libraries surefire:test@default-test; }
+end_to_end_tests() { tests_like 'EndToEnd.java$' | run_tests end-to-end surefire:test@end-to-end; }
+simulated_tests() { tests_like "$of_simulator" | simulator_tests "$([ -n "$long" ] && say 400 || say 30)"; }
+
+# At twice the times, so that a busy machine neither keeps the peer lease away nor prolongs a blip beyond it.
+fast_failover() { telling_faults_on etcd --fast-failover --scale 2 --ttl 30 --replication quorum --only "$1"; }
+
+main_tests() {
+  local released=("${released[@]: -1}")
+  set_up
+  lane "the simulator" with_the_rest simulated_tests
+  lane "lints" with_the_rest lints changed_sources "${released[0]}"
+  lane "libraries and clusters" libraries_and_clusters
+  lane "failovers and PostgreSQL" failovers_and_postgres
+  wait
+  note_test_results
+  note about "$(server_versions)"
+}
+
+libraries_and_clusters() {
+  ensure_released "$logs/released.log"
+  compare_with_released
+  library_tests
+  end_to_end_tests
+}
+
+# Asynchronous, with a quorum, and strict with the leash. SynchronousBesidePatroniEndToEnd has the fourth mode.
+failovers_and_postgres() {
+  timed "quickstart" listing_classes check_quickstart 4.1
+  timed "fast failover" listing_classes fast_failover primary-isolated
+  write_class_archives
+  timed "the leash" telling_faults_on zookeeper --replication strict --only agent-frozen
+  postgres_tests
+}
+
+main_tests_only() {
+  main_tests
+  each "note left" < <(long_list | awk '!$3 { print $2 ": ./verify --long " $1 }')
+  each "note left" <<TEXT
+more faults on each store, and larger searches: ./verify --long faults
+older versions, the published jars, the packages, and the lints on unchanged files: ./verify --long releases
+the chart: ./verify --long chart chart-operations
+the install guide and a year's operations: ./verify --long year
+TEXT
+}
+
+# long_tests [PART...]: one after the other, each with logs of its own, and also after a failure.
+long_tests() {
+  local part
+  for part; do printf '%s\n' "${long_parts[@]}" | grep -xF -e "$part" >/dev/null || bad_option "there is no part '$part': write one of ${long_parts[*]}"; done
+  if [ $# -eq 0 ]; then
+    lane "the main tests" main_tests
+    wait
+    set -- "${long_parts[@]}"
+  fi
+  for part; do
+    lane "the part $part" long_part "$part"
+    wait
+  done
+}
+
+long_part() {
+  long=$1 logs=$logs/long/$1
+  rm -rf "$logs" && mkdir -p "$logs"
+  remove_old_reports
+  "part_${1//-/_}"
+  wait
+  note_test_results
+}
+
+# The part's section of the list.
+listed_tests() {
+  lane "the simulator" with_the_rest simulated_tests
+  lane "libraries" library_tests
+  postgres_tests
+  end_to_end_tests
+}
+
+part_modules() {
+  set_up etcd-3.4 promtool
+  listed_tests
+}
+
+part_faults() {
+  set_up
+  listed_tests
+  telling_faults_on zookeeper
+  MATRIARCH_POSTGRES_BIN=${MATRIARCH_NEWEST_POSTGRES_BIN:-${MATRIARCH_POSTGRES_BIN:-}} telling_faults_on etcd --replication quorum
+  telling_faults_on consul --replication on
+  telling_faults_on kubernetes --replication strict
+  fast_failover blip-1s
+  # The version f63307b loses commits here: the replica that is not promoted goes on confirming them.
+  telling_faults_on etcd --leash off --ttl 6 --replication quorum --only agent-frozen
+  random_faults 120
+}
+
+part_agents() {
+  set_up patroni-3.0 haproxy promtool prometheus pgbouncer pgbackrest chromium
+  train_class_archives
+  listed_tests
+}
+
+part_patroni() {
+  set_up patroni-3.0 etcd-3.4 haproxy
+  listed_tests
+  check_quickstart 3.0
+}
+
+part_releases() {
+  set_up
+  lane "the published jars" with_the_rest consumer_outside_of_the_build
+  lane "lints" with_the_rest lints all_sources
+  ensure_released "$logs/released.log"
+  compare_with_released
+  listed_tests
+  timed "packages" check_packages
+  wait
+  service_through_failovers
+}
+
+# The trials below have nothing beside them, because they bound the time without writes.
+part_chart() {
+  ensure_built "$logs/build.log"
+  check_chart
+  try_chart trial_of_faults
+  proxy_period=1ms try_chart trial_of_hand_overs
+}
+
+part_chart_operations() {
+  ensure_built "$logs/build.log"
+  try_chart trial_of_operations
+  try_chart trial_of_changes
+}
+
+part_year() {
+  need fault-tools
+  if can_have_places && [ "$(own_suite)" = bookworm ] && losetup --find >/dev/null; then
+    timed "the install guide" try_install
+    timed "a year" try_year 500
+  else
+    note skipped "the install guide and a year: not on this kind of machine: they need root, namespaces and loop devices on Debian 12"
+  fi
+}

@@ -1,0 +1,146 @@
+# The options of ./verify that run one program. To be sourced after suite.sh.
+
+# in_seconds TIME: 90, 90s, 30m or 2h.
+in_seconds() {
+  local number=${1%[smh]}
+  [[ $number =~ ^[1-9][0-9]{0,6}$ ]] || bad_option "'$1' is not a time: write 90s, 30m or 2h"
+  case $1 in
+    *h) say $((number * 3600)) ;;
+    *m) say $((number * 60)) ;;
+    *) say "$number" ;;
+  esac
+}
+
+simulator() {
+  "$java" -XX:+UseParallelGC -cp "$(class_path ha-testkit)" io.matriarch.testkit.sim.SimMain "$@"
+}
+
+# simulate OPTION ARGUMENT...
+simulate() {
+  local option=$1 seconds cases=${3:-ha-testkit/src/test/resources/corpus} status=0
+  case $option in
+    --seed) [[ $# -eq 2 && $2 =~ ^[0-9]{1,18}$ ]] || bad_option "--seed needs one number of up to 18 digits, not '${*:2}'" ;;
+    --seeds)
+      [[ $# -eq 2 && $2 =~ ^[0-9]{1,18}:[0-9]{1,18}$ ]] || bad_option "--seeds needs FROM:TO, each of up to 18 digits, not '${*:2}'"
+      ((10#${2%:*} < 10#${2#*:})) || bad_option "--seeds $2 has no seed: TO is not included, so make it greater than FROM"
+      ;;
+    --case | --replay) [[ $# -eq 2 && -r $2 ]] || bad_option "$option needs one file that can be read, not '${*:2}'" ;;
+    --vary)
+      [[ $# -le 3 && -r $cases ]] || bad_option "--vary takes a time, and one file or folder that can be read, not '${*:3}'"
+      seconds=$(in_seconds "${2:-}")
+      set -- --vary "$cases" --seconds "$seconds"
+      ;;
+    *)
+      [ $# -le 2 ] || bad_option "$option takes only a time, not '${*:3}': to choose seeds, use --seed N or --seeds FROM:TO alone"
+      seconds=$(in_seconds "${2:-}")
+      set -- --seconds "$seconds"
+      [ "$option" = --simulate ] || set -- --planted "$logs/simulation.md" "$@"
+      ;;
+  esac
+  ensure_built "$logs/build.log"
+  simulator "$@" || status=$?
+  case $status in
+    0) pass "the simulator: $*" ;;
+    2) exit 2 ;; # The simulator has refused its input, and said why.
+    *) fail "the simulator: $*" ;;
+  esac
+  [[ $1 != --case || ! $(dirname "$2") -ef ha-testkit/src/test/resources/open ]] ||
+    say "This case is a known finding that is not mended yet: see docs/measurements.md#searches-for-bugs"
+}
+
+# ready_for_clusters OPTION...: with the stores that these name.
+ready_for_clusters() {
+  mkdir -p "$logs"
+  require_java_and_maven
+  ensure_postgres "$logs/postgresql.log" || die "$postgres_missing"
+  ensure_built "$logs/build.log"
+  need fault-tools
+  ensure_store "$logs" "$@"
+}
+
+# with_released_agent COMMAND...: the commit of a released version after --agent stands for its program.
+with_released_agent() {
+  local word words=() previous=
+  for word; do
+    if [[ $previous == --agent && " ${released[*]} " == *" $word "* ]]; then
+      ensure_released "$logs/released.log"
+      word=$(released_folder "$word")/matriarch/bin/matriarch
+    fi
+    words+=("$word")
+    previous=$word
+  done
+  "${words[@]}"
+}
+
+# only_faults N OPTION...
+only_faults() {
+  [[ ${1:-} =~ ^[1-9][0-9]{0,2}$ ]] || bad_option "--faults needs a number of repetitions"
+  ready_for_clusters "$@"
+  ensure_faketime "$logs/faketime.log"
+  with_released_agent faults --report "$logs/faults.md" --repeat "$@"
+}
+
+# only_chaos TIME OPTION...
+only_chaos() {
+  local seconds
+  seconds=$(in_seconds "${1:-}")
+  ready_for_clusters "$@"
+  [[ " $* " =~ " --"(basic|dcs)" " ]] || ensure_store "$logs" --dcs etcd --dcs consul --dcs kubernetes
+  [[ " $* " == *" --basic "* ]] || ensure_released "$logs/released.log"
+  work_in_memory
+  with_released_agent chaos --seconds "$seconds" "${@:2}"
+}
+
+# only_busy TIME OPTION...
+only_busy() {
+  local seconds
+  seconds=$(in_seconds "${1:-}")
+  ready_for_clusters --dcs etcd "$@"
+  busy_run "$seconds" "${@:2}"
+}
+
+ready_for_timings() {
+  ready_for_clusters
+  need patroni-4.1 etcd-3.5 consul kubernetes haproxy pgbouncer
+}
+
+only_figures() {
+  ready_for_timings
+  work_in_memory
+  train_class_archives
+  figures "${1:-}"
+}
+
+bench() {
+  ready_for_timings
+  case ${1:-} in
+    --silent | --clients)
+      "${1#--}_bench" "${@:2}"
+      return
+      ;;
+    --packaged)
+      compgen -G 'target/release/matriarch-*.tar.gz' >/dev/null || die "there is no archive in target/release: run ./release"
+      rm -rf "$logs/packaged" && mkdir "$logs/packaged"
+      tar -xzf target/release/matriarch-*.tar.gz -C "$logs/packaged" --strip-components=1
+      set -- --release "$PWD/$logs/packaged" --dcs etcd "${@:2}"
+      ;;
+  esac
+  exec "$java" -Xmx128m -XX:+UseSerialGC -XX:-UsePerfData -cp "system-tests/target/classes:system-tests/target/lib/*" \
+    io.matriarch.system.bench.BenchMain "$@"
+}
+
+try_install() {
+  need postgresql fault-tools etcd-3.5 etcdctl pgbackrest
+  ensure_built "$logs/build.log"
+  step "docs/install.md as printed, and a failover; see $logs/install.log" \
+    quietly "$logs/install.log" "Following docs/install.md" system-tests/install/trial || true
+}
+
+# try_year [MEGABYTES]
+try_year() {
+  [[ $# -le 1 && ${1:-100} =~ ^[1-9][0-9]{2,4}$ ]] || bad_option "--year takes one size in megabytes, from 100 to 99999, not '$*'"
+  is_root || die "--year makes machines and volumes: run it as root"
+  need postgresql{,-newest,-upgraded} fault-tools etcd-3.5 etcdctl pgbackrest{,-newest}
+  ensure_built "$logs/build.log"
+  step "a year's operations; see target/verify/year.md" system-tests/install/year "$@" || true
+}
