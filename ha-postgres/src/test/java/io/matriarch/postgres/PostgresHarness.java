@@ -53,7 +53,10 @@ final class PostgresHarness implements BeforeEachCallback, AfterEachCallback {
       node.end();
     }
     if (folder != null) {
-      if (context.getExecutionException().isPresent()) {
+      // A caller without a context cannot tell whether its test has failed.
+      if (context == null) {
+        ServerLogs.keep(folder, "PostgresHarness");
+      } else if (context.getExecutionException().isPresent()) {
         ServerLogs.keep(folder, context.getRequiredTestClass().getSimpleName());
       }
       Template.remove(folder);

@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Comparator;
 import java.util.stream.Stream;
 import org.postgresql.util.PasswordUtil;
@@ -30,8 +29,7 @@ final class Template {
   }
 
   private static Path create() throws Exception {
-    Path folder = Files.createTempDirectory(Path.of("/tmp"), "ha-pg-template");
-    Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
+    Path folder = PostgresHarness.newFolder();
     Runtime.getRuntime().addShutdownHook(new Thread(() -> remove(folder), "remove-template"));
     TestNode node = new TestNode("template", folder.resolve("node"), PostgresHarness.freePort());
     try {

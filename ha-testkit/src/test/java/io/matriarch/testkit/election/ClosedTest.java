@@ -40,7 +40,7 @@ class ClosedTest {
   void noSharedThreadIsLeft() {
     try (Match match = new Match()) {
       HaThreads shared = HaThreads.builder().name("closing-shared").build();
-      Player player = match.add("a", it -> it.threads(shared));
+      Player player = match.add("a", it -> it.threads(shared).ttl(Duration.ofMinutes(1)));
       match.awaitLeader();
 
       Thread.currentThread().interrupt();

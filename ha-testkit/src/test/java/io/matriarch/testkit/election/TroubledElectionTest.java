@@ -17,9 +17,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** What participants of an election experience when store, listeners or others misbehave. */
 @Tag("slow")
+@Isolated("other tests' garbage collections take much of a lease of two seconds")
 class TroubledElectionTest {
   private final Match match = new Match();
   private final CountDownLatch released = new CountDownLatch(1);

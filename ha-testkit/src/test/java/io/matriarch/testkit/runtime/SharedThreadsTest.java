@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.matriarch.core.api.HaNode;
+import io.matriarch.core.config.Timing;
 import io.matriarch.core.internal.runtime.ThreadPools;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
@@ -51,7 +52,11 @@ class SharedThreadsTest {
   @DisplayName("however many nodes there are, the number of threads is bounded")
   void manyNodesFewThreads() {
     for (int i = 0; i < CLUSTERS; i++) {
-      herd(i).add("a");
+      TestCluster herd = herd(i);
+      // One loop on a busy machine cannot renew so many short leases in time.
+      herd.timing =
+          new Timing(Duration.ofSeconds(30), Duration.ofSeconds(10), Duration.ofSeconds(10));
+      herd.add("a");
     }
 
     await().atMost(SOON).until(() -> herds.stream().allMatch(SharedThreadsTest::leads));

@@ -51,6 +51,9 @@ final class TestCluster implements AutoCloseable {
   /** Messages of fast failover reach these nodes in neither direction. */
   final Set<NodeName> isolated = ConcurrentHashMap.newKeySet();
 
+  /** Of the nodes that are added from now on. */
+  Timing timing = new Timing(TTL, Duration.ofSeconds(1), Duration.ofSeconds(1));
+
   private final String scope;
   private final Optional<ThreadPools> shared;
   private Ticker nextTicker = ticker;
@@ -109,14 +112,7 @@ final class TestCluster implements AutoCloseable {
             false);
     ClusterConfig config =
         new ClusterConfig(
-            "{}",
-            false,
-            new Timing(TTL, Duration.ofSeconds(1), Duration.ofSeconds(1)),
-            FailoverPolicy.DEFAULT,
-            false,
-            false,
-            List.of(),
-            List.of());
+            "{}", false, timing, FailoverPolicy.DEFAULT, false, false, List.of(), List.of());
     return new NodeRuntime(
         settings,
         config,

@@ -21,6 +21,7 @@ import java.io.OutputStream;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -424,9 +425,7 @@ final class FaultCluster {
         };
     try {
       signals.kill(all);
-      if (options.keepLogs()) {
-        keepServerLogs();
-      }
+      keepServerLogs();
     } catch (TrialException | IOException e) {
       System.err.println(e.getMessage());
     } finally {
@@ -440,7 +439,10 @@ final class FaultCluster {
     for (Member member : members) {
       Path log = member.node().spec().home().resolve("data.log");
       if (Files.exists(log)) {
-        Files.copy(log, directory.resolve(member.name() + "-server.log"));
+        Files.copy(
+            log,
+            directory.resolve(member.name() + "-server.log"),
+            StandardCopyOption.REPLACE_EXISTING);
       }
     }
   }

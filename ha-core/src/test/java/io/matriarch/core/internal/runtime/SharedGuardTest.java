@@ -75,7 +75,7 @@ class SharedGuardTest {
     ticker.advance(Duration.ofSeconds(10));
 
     await().atMost(SOON).until(() -> others.stream().allMatch(other -> other.fenced.get() == 1));
-    assertThat(hanging).hasValue(20);
+    await().atMost(SOON).until(() -> hanging.get() == 20);
   }
 
   @Test
