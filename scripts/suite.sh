@@ -1,5 +1,5 @@
 # What ./verify runs, and what each part of ./verify --long does. To be sourced after tests.sh.
-# Two lanes at once may wait for servers and leases; more would miss their deadlines. The others only compute.
+# Two lanes at once may run clusters; more would miss their deadlines. The stores mostly wait, and the rest gives way.
 
 # These run their sections of scripts/long-tests.txt.
 parts_with_classes=(modules faults agents patroni releases)
@@ -45,11 +45,12 @@ set_up() {
   work_in_memory
 }
 
-# Each test class is of one of these four kinds.
+# Each test class is of one of these five kinds.
 tests_like() { tests_of_this_run | grep -E "$@" || true; }
 of_postgres='^(ha-postgres|ha-junit|ha-server|examples)/.*Test.java$'
 postgres_tests() { tests_like "$of_postgres" | run_tests postgres surefire:test@default-test; }
-library_tests() { tests_like -v "$of_postgres|$of_simulator|EndToEnd.java$" | run_tests libraries surefire:test@default-test; }
+store_tests() { tests_like '^dcs-' | run_tests stores surefire:test@default-test; }
+library_tests() { tests_like -v "^dcs-|$of_postgres|$of_simulator|EndToEnd.java$" | run_tests libraries surefire:test@default-test; }
 end_to_end_tests() { tests_like 'EndToEnd.java$' | run_tests end-to-end surefire:test@end-to-end; }
 simulated_tests() { tests_like "$of_simulator" | simulator_tests "$([ -n "$long" ] && say 400 || say 30)"; }
 
@@ -61,6 +62,7 @@ main_tests() {
   set_up
   lane "the simulator" with_the_rest simulated_tests
   lane "lints" with_the_rest lints changed_sources "${released[0]}"
+  lane "stores" store_tests
   lane "libraries and clusters" libraries_and_clusters
   lane "failovers and PostgreSQL" failovers_and_postgres
   wait
@@ -122,6 +124,7 @@ long_part() {
 # The part's section of the list.
 listed_tests() {
   lane "the simulator" with_the_rest simulated_tests
+  lane "stores" store_tests
   lane "libraries" library_tests
   postgres_tests
   end_to_end_tests

@@ -7,10 +7,8 @@ import io.matriarch.testkit.sim.run.Report;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -20,24 +18,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class CorpusTest {
   private static final Path CORPUS = Path.of("src", "test", "resources", "corpus");
 
-  /** A longer case is slow, and a shift in timing is likely to send it on another course. */
-  private static final int MOST_FAULTS_OF_A_SHORT_CASE = 20;
-
-  static List<Path> shortCases() throws IOException {
-    List<Path> cases = new ArrayList<>();
-    for (Path file : casesIn(CORPUS)) {
-      if (!(read(file) instanceof SimCase cluster)
-          || cluster.swarm().faults().size() <= MOST_FAULTS_OF_A_SHORT_CASE) {
-        cases.add(file);
-      }
-    }
-    return cases;
-  }
-
-  static List<Path> longCases() throws IOException {
-    List<Path> cases = new ArrayList<>(casesIn(CORPUS));
-    cases.removeAll(shortCases());
-    return cases;
+  static List<Path> cases() throws IOException {
+    return casesIn(CORPUS);
   }
 
   private static KeptCase read(Path file) throws IOException {
@@ -52,7 +34,7 @@ class CorpusTest {
 
   @Test
   void thereAreSome() throws IOException {
-    assertThat(shortCases()).isNotEmpty();
+    assertThat(cases()).isNotEmpty();
   }
 
   /** A shift in timing must not make a known fault look mended. */
@@ -77,15 +59,8 @@ class CorpusTest {
     assertThat(kept.quietly(HaMachine.standard()).longestOverlap()).isZero();
   }
 
-  @Tag("slow")
   @ParameterizedTest
-  @MethodSource("longCases")
-  void aLongCaseBreaksNothingAnyMore(Path file) throws IOException {
-    breaksNothingAnyMore(file);
-  }
-
-  @ParameterizedTest
-  @MethodSource("shortCases")
+  @MethodSource("cases")
   void breaksNothingAnyMore(Path file) throws IOException {
     KeptCase kept = read(file);
 
