@@ -16,7 +16,7 @@ import org.postgresql.core.BaseConnection;
 
 /**
  * Holds new transactions during a planned change of the primary, and parks each connection as soon
- * as it is idle. Thread safe; only {@link #await} and {@link #follow} block.
+ * as it is idle. Thread safe; only {@link #await} and {@link #code} block.
  */
 final class Gate {
   final SqlTraits.Cache traits = new SqlTraits.Cache();
@@ -76,20 +76,17 @@ final class Gate {
   }
 
   /**
-   * Adds what the SQL can reach in the database. All connections share one reading.
+   * All connections share one reading.
    *
    * @param sinceNanos the reading must be newer than this {@code nanoTime}
    */
-  SqlTraits follow(SqlTraits sql, BaseConnection driver, long sinceNanos) throws SQLException {
-    if (sql.words.isEmpty()) {
-      return sql;
-    }
+  StoredCode code(BaseConnection driver, long sinceNanos) throws SQLException {
     StoredCode known = code;
     if (known == null || !known.wasReadAfter(sinceNanos)) {
       known = new StoredCode(driver);
       code = known;
     }
-    return known.follow(sql);
+    return known;
   }
 
   boolean isHolding() {

@@ -6,7 +6,6 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.postgresql.core.BaseConnection;
 
 /**
@@ -17,12 +16,10 @@ final class Loan {
   /** An LSN that no replica reaches. */
   static final long UNKNOWN_LSN = Long.MAX_VALUE;
 
-  private static final long CODE_AGE_NANOS = TimeUnit.SECONDS.toNanos(10);
-
   // DISCARD ALL would also drop the driver's prepared statements.
   private static final String RESET =
       "SET SESSION AUTHORIZATION DEFAULT; RESET ALL; CLOSE ALL; DISCARD TEMP; UNLISTEN *;"
-          + " SELECT pg_catalog.pg_advisory_unlock_all()";
+          + " SELECT pg_catalog.pg_advisory_unlock_all();";
 
   private final MovingConnection connection;
 
@@ -51,13 +48,10 @@ final class Loan {
         asks ? CallKind.SESSION : CallKind.LOCAL,
         () -> {
           connection.pin(null);
-          long since = System.nanoTime() - (clean == null ? 0 : CODE_AGE_NANOS);
-          boolean changed =
-              borrowing.isUsed()
-                  && connection.ask(MovingConnection.ANSWER_WITHIN, this::follow).changesSession;
+          boolean changed = borrowing.sent().mayLeaveState();
           if (clean == null || cleanForOneLoan || changed) {
             SessionState found =
-                connection.save(borrowing.sentWithSetUp(), since, MovingConnection.ANSWER_WITHIN);
+                connection.save(borrowing.sentWithSetUp(), false, MovingConnection.ANSWER_WITHIN);
             if (found.settings() == null) {
               throw new SQLException("a session cannot be lent: " + found.obstacle(), "08006");
             }
@@ -73,7 +67,7 @@ final class Loan {
           settings.keySet().stream()
               .filter(name -> name.contains("."))
               .forEach(borrowing.sent().settings::add);
-          SessionState.set(driver(), settings);
+          SessionState.set(driver(), "", settings);
           return null;
         });
   }
@@ -93,7 +87,7 @@ final class Loan {
           } else if (!used) {
             return Map.of();
           }
-          SessionState now = connection.save(MovingConnection.ANSWER_WITHIN);
+          SessionState now = connection.save();
           if (connection.loss(now) != null) {
             throw immovable(connection.loss(now));
           }
@@ -137,21 +131,15 @@ final class Loan {
       driver().execSQLUpdate("ROLLBACK");
       connection.commits.setPending(false);
     }
-    SqlTraits all = follow();
-    if (!all.changesSession && !connection.isPinned()) {
+    SqlTraits sent = connection.borrowing.sent();
+    if (!sent.mayLeaveState() && !connection.isPinned()) {
       return true;
     } else if (connection.isParked() || clean.obstacle() != null) {
-      return false;
+      return !sent.changesSession && connection.save().addsNothingTo(clean);
     }
-    String more = all.words.contains("prepare") ? "DEALLOCATE ALL; " : "";
-    driver().execSQLQuery(more + RESET).getStatement().close();
-    SessionState.set(driver(), clean.settings());
+    String more = sent.words.contains("prepare") ? "DEALLOCATE ALL; " : "";
+    SessionState.set(driver(), more + RESET, clean.settings());
     return true;
-  }
-
-  private SqlTraits follow() throws SQLException {
-    SqlTraits sent = connection.borrowing.sent();
-    return connection.gate.follow(sent, driver(), System.nanoTime() - CODE_AGE_NANOS);
   }
 
   /** An LSN after the writes that were committed since the last question; 0 without any. */

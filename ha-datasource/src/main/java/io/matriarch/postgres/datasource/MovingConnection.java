@@ -22,6 +22,7 @@ final class MovingConnection {
   static final Duration ANSWER_WITHIN = Duration.ofSeconds(10);
   private static final Logger LOG = LoggerFactory.getLogger(LeaderDataSource.class);
   private static final Duration NO_LIMIT = Duration.ofDays(1);
+  private static final Duration CODE_AGE = Duration.ofSeconds(10);
 
   /** Makes the next session. */
   interface Opener {
@@ -120,7 +121,7 @@ final class MovingConnection {
         return false;
       }
       link.tenure().park();
-      parked = save(hold.left());
+      parked = save(borrowing.sent(), true, hold.left());
       return true;
     } catch (SQLException broken) {
       return true;
@@ -146,15 +147,12 @@ final class MovingConnection {
     return link.isInTransaction() || unfinished.get() > 0;
   }
 
-  /** Reads the state that the session has after the holder's SQL. */
-  SessionState save(Duration within) {
-    return save(borrowing.sent(), lastCallNanos, within);
+  /** The state that the session has after the holder's SQL. */
+  SessionState save() {
+    return parked != null ? parked : save(borrowing.sent(), false, ANSWER_WITHIN);
   }
 
-  /**
-   * @param sinceNanos as in {@link Gate#follow}
-   */
-  SessionState save(SqlTraits sql, long sinceNanos, Duration within) {
+  SessionState save(SqlTraits sql, boolean primaryEnds, Duration within) {
     if (isPinned()) {
       return SessionState.unknown(pinned);
     }
@@ -162,7 +160,9 @@ final class MovingConnection {
       return ask(
           within,
           () -> {
-            SqlTraits all = gate.follow(sql, link.driver(), sinceNanos);
+            long since = primaryEnds ? lastCallNanos : System.nanoTime() - CODE_AGE.toNanos();
+            SqlTraits all =
+                sql.words.isEmpty() ? sql : gate.code(link.driver(), since).addTo(sql, primaryEnds);
             borrowing.know(all);
             return SessionState.of(link.driver(), borrowing.settingsBeside(all), all.doubt);
           });
@@ -302,7 +302,7 @@ final class MovingConnection {
       return;
     }
     int networkTimeoutMillis = link.driver().getNetworkTimeout();
-    state = state == null ? save(ANSWER_WITHIN) : state;
+    state = state == null ? save() : state;
     String loss = loss(state);
     if (!promoted && (!leaves || loss != null) && answers(within)) {
       staysOnPrimary |= leaves;
@@ -345,7 +345,7 @@ final class MovingConnection {
       borrowing.setUp(driver);
       root.repeatSetters(driver, false);
       if (state.settings() != null) {
-        SessionState.set(driver, state.changesSince(SessionState.of(driver, Set.of(), null)));
+        SessionState.set(driver, "", state.changesSince(SessionState.of(driver, Set.of(), null)));
       }
       root.repeatSetters(driver, true);
       driver.setNetworkTimeout(Runnable::run, networkTimeoutMillis);

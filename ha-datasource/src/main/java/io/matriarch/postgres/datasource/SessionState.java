@@ -101,13 +101,25 @@ record SessionState(Map<String, String> settings, String obstacle) {
     return changes;
   }
 
-  static void set(BaseConnection driver, Map<String, String> settings) throws SQLException {
+  /** A custom setting is empty after a transaction that has set it locally. */
+  boolean addsNothingTo(SessionState before) {
+    return settings != null
+        && (obstacle == null || obstacle.equals(before.obstacle))
+        && changesSince(before).keySet().stream()
+            .allMatch(name -> "".equals(settings.get(name)) && !before.settings.containsKey(name));
+  }
+
+  /**
+   * @param first statements to send ahead of the settings, in the same round trip
+   */
+  static void set(BaseConnection driver, String first, Map<String, String> settings)
+      throws SQLException {
     StringJoiner rows = new StringJoiner(",");
     for (Map.Entry<String, String> one : settings.entrySet()) {
       rows.add("(" + literal(driver, one.getKey()) + "," + literal(driver, one.getValue()) + ")");
     }
     if (!settings.isEmpty()) {
-      driver.execSQLQuery(SET.formatted(rows)).getStatement().close();
+      driver.execSQLQuery(first + SET.formatted(rows)).getStatement().close();
     }
   }
 

@@ -27,10 +27,10 @@ final class SqlTraits {
               + " pg_try_advisory_lock pg_try_advisory_lock_shared");
 
   /** PostgreSQL's own functions that keep unlisted state, or run a text as SQL. */
-  static final Set<String> OPAQUE =
+  private static final Set<String> OPAQUE =
       words("setseed query_to_xml query_to_xml_and_xmlschema ts_stat ts_rewrite");
 
-  /** The words of statements that can reach a table or a function. */
+  /** The words of statements that can run code. A call is there twice, as "f" and "f(". */
   final Set<String> words = new HashSet<>();
 
   /** The custom settings that it may make. */
@@ -44,7 +44,7 @@ final class SqlTraits {
 
   boolean mayCommit;
 
-  static Set<String> words(String list) {
+  private static Set<String> words(String list) {
     return Set.of(list.split(" "));
   }
 
@@ -98,6 +98,11 @@ final class SqlTraits {
     return more.doubt == null ? this : doubt(more.doubt);
   }
 
+  /** False only for the likes of {@code SELECT 1}: any table may have a trigger or a policy. */
+  boolean mayLeaveState() {
+    return changesSession || !words.isEmpty();
+  }
+
   SqlTraits doubt(String reason) {
     doubt = doubt == null ? reason : doubt;
     changesSession = true;
@@ -115,9 +120,10 @@ final class SqlTraits {
         boolean alone = tokens.get(i + 1).equals(";"); // Numbers are no tokens: SELECT 1.
         runsCode = body || !(RUNS_NO_CODE.contains(token) || (alone && token.equals("select")));
       }
-      if (token.equals("set_config")) {
+      boolean call = tokens.get(i + 1).equals("(");
+      if (call && token.equals("set_config")) {
         setConfig(tokens, i);
-      } else if (OPAQUE.contains(token)) {
+      } else if (call && OPAQUE.contains(token)) {
         doubt("calls " + token);
       } else if (body && token.equals("execute")) {
         doubt("runs dynamic SQL");
@@ -127,6 +133,7 @@ final class SqlTraits {
       changesSession |= CHANGING_WORDS.contains(token);
       if (runsCode && !token.startsWith("'") && !token.equals(";")) {
         words.add(token);
+        words.add(call ? token + "(" : token);
       }
     }
     return this;
