@@ -95,6 +95,8 @@ paths:
     get:
       tags: [information]
       summary: All members, freshly read from the store
+      parameters:
+        - {name: cached, in: query, schema: {type: boolean}, description: "With true, the last reading, also while the store is away."}
       responses:
         "200": {description: The cluster., content: {application/json: {schema: {$ref: "#/components/schemas/Cluster"}}}}
         "503": {$ref: "#/components/responses/Text"}

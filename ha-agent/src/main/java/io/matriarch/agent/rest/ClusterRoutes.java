@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
@@ -27,12 +28,19 @@ final class ClusterRoutes {
 
   List<Route> routes() {
     return List.of(
-        Route.open("GET", "cluster", request -> cluster()),
+        Route.open("GET", "cluster", this::cluster),
         Route.get("config", request -> config()),
         Route.get("history", request -> history()));
   }
 
-  private CompletionStage<Answer> cluster() {
+  private CompletionStage<Answer> cluster(Request request) {
+    if ("true".equals(request.query().get("cached"))) {
+      return CompletableFuture.completedFuture(
+          lastView
+              .get()
+              .map(view -> Answer.json(ClusterJson.document(node.status(), view)))
+              .orElseGet(() -> Answer.text(503, "the store has not been read yet")));
+    }
     Duration deadline = node.status().config().timing().retryTimeout().plus(GRACE);
     return waits
         .await(deadline, node::reread)

@@ -37,7 +37,10 @@ public final class ClusterJson {
 
   /** Of a status that has a view. */
   public static Map<String, Object> document(NodeStatus status) {
-    ClusterView view = status.view().orElseThrow();
+    return document(status, status.view().orElseThrow());
+  }
+
+  public static Map<String, Object> document(NodeStatus status, ClusterView view) {
     ClusterConfig config =
         view.config()
             .map(Versioned::value)

@@ -121,6 +121,7 @@ class InformationRoutesTest {
     assertThat(http.get("/history").body()).isEqualTo("[[1, 2, \"x\"]]");
     assertThat(http.get("/failsafe").statusCode()).isEqualTo(200);
     assertThat(http.get("/cluster").statusCode()).isEqualTo(503);
+    assertThat(http.get("/cluster?cached=true").body()).contains("\"members\"");
   }
 
   @Test
