@@ -13,6 +13,7 @@ import io.matriarch.postgres.datasource.LeaderDataSource;
 import io.matriarch.postgres.datasource.OnUnknown;
 import io.matriarch.postgres.datasource.RoutingDataSource;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
@@ -249,7 +250,6 @@ class LeaderDataSourceCalmTest {
       cluster.sql("node1", "INSERT INTO orders SELECT generate_series(60001, 65000)");
       await()
           .atMost(ThreeNodes.SOON)
-          .ignoreExceptionsInstanceOf(SQLException.class)
           .until(() -> reader(routed).equals("node1") && reader(either).equals("node1"));
       try (Connection standIn = either.getConnection();
           Connection pinned = either.getConnection()) {
@@ -257,11 +257,7 @@ class LeaderDataSourceCalmTest {
         assertThat(standIn.isValid(30)).isTrue();
         cluster.sql("node2", "SELECT pg_wal_replay_resume()");
 
-        // The pool may still lend the connection that was ended when its replica fell back.
-        await()
-            .atMost(ThreeNodes.SOON)
-            .ignoreExceptionsInstanceOf(SQLException.class)
-            .until(() -> reader(routed).equals("node2"));
+        await().atMost(ThreeNodes.SOON).until(() -> reader(routed).equals("node2"));
         await().atMost(ThreeNodes.SOON).until(() -> !standIn.isValid(30));
         assertThat(cluster.server(standIn)).isEqualTo("node2");
         assertThat(cluster.server(pinned)).isEqualTo("node1");
@@ -382,6 +378,107 @@ class LeaderDataSourceCalmTest {
     } finally {
       cluster.sql("node2", "SELECT pg_wal_replay_resume()");
       cluster.sql("node3", "SELECT pg_wal_replay_resume()");
+    }
+  }
+
+  @Test
+  @DisplayName("asks the servers for the lag, and lets a running transaction finish")
+  void lagIsMeasured() throws Exception {
+    await().atMost(ThreeNodes.SOON).until(cluster::allHaveAll);
+    LeaderDataSource source =
+        cluster.dataSource().onUnknown(OnUnknown.KEEP).loginTimeout(ThreeNodes.SOON).build();
+    try (RoutingDataSource routed = source.routing(100_000, LeaderDataSourceCalmTest::pool);
+        Connection held = routed.getConnection()) {
+      awaitReplica(routed);
+      held.setReadOnly(true);
+      held.setAutoCommit(false);
+      String slow = cluster.server(held);
+      PreparedStatement last = held.prepareStatement("SELECT FROM orders WHERE id = ANY (?)");
+      cluster.store().cut(NodeName.of("datasource"), true); // No published position arrives.
+      cluster.sql(slow, "SELECT pg_wal_replay_pause()");
+      cluster.sql("node1", "INSERT INTO orders VALUES (70000)");
+      cluster.sql("node1", "INSERT INTO orders SELECT generate_series(70001, 75000)");
+
+      await()
+          .during(Duration.ofMillis(300))
+          .atMost(ThreeNodes.SOON)
+          .until(() -> held.isValid(30) && cluster.server(held).equals(slow));
+      held.commit();
+
+      last.setObject(1, new long[] {70000});
+      assertThat(last.executeQuery().next()).isTrue();
+      assertThat(cluster.server(held)).isNotEqualTo(slow);
+    } finally {
+      cluster.store().cut(NodeName.of("datasource"), false);
+      replay("resume");
+    }
+  }
+
+  @Test
+  @DisplayName("shows an outer reader what an inner transaction has written, or fails")
+  void nestedWritesAreSeen() throws Exception {
+    try (RoutingDataSource routed = routing();
+        Connection outer = routed.getConnection()) {
+      outer.setReadOnly(true);
+      outer.setAutoCommit(false);
+      PreparedStatement find = outer.prepareStatement("SELECT FROM orders WHERE id = ?");
+      String replica = cluster.server(outer);
+      replay("pause");
+      try (Connection inner = routed.getConnection()) {
+        write(inner, -20);
+      }
+      find.setLong(1, -20);
+      assertThatThrownBy(find::executeQuery).hasMessageContaining(replica + " has not replayed");
+      replay("resume");
+      assertThat(find.executeQuery().next()).isTrue();
+
+      cluster.sql("node1", "SET synchronous_commit = off; INSERT INTO orders VALUES (-21)");
+      find.setLong(1, -21);
+      assertThat(routed.readOwnWrites(find::executeQuery).next()).isTrue();
+
+      outer.commit();
+      replay("pause");
+      try (Connection inner = routed.getConnection()) {
+        write(inner, -22);
+        find.setLong(1, -22);
+        assertThat(find.executeQuery().next()).as("between transactions").isTrue();
+      }
+    } finally {
+      replay("resume");
+    }
+  }
+
+  @Test
+  @DisplayName("changes sides whatever its columns are called, with what a function has set")
+  void namesAreNoObstacle() throws Exception {
+    cluster.sql(
+        "node1",
+        """
+        CREATE FUNCTION archive() RETURNS int LANGUAGE plpgsql
+          AS $$ BEGIN EXECUTE 'SET app.shelf = 3'; RETURN 1; END $$;
+        CREATE FUNCTION report() RETURNS int LANGUAGE plpgsql
+          AS $$ BEGIN EXECUTE 'SELECT archive()'; RETURN 1; END $$;
+        CREATE UNLOGGED TABLE draft ()
+        """);
+    await().atMost(ThreeNodes.SOON).until(cluster::allHaveAll);
+    try (RoutingDataSource routed = routing();
+        Connection connection = routed.getConnection();
+        Connection next = routed.getConnection()) {
+      connection.setReadOnly(true);
+      assertThat(ask(connection, "SELECT pg_is_in_recovery() AS archive, report() AS draft"))
+          .isEqualTo("t");
+      connection.setReadOnly(false);
+      Statement onPrimary = connection.createStatement();
+      next.setReadOnly(true);
+      assertThat(ask(next, "SHOW app.shelf")).isEmpty();
+      onPrimary.execute("INSERT INTO orders VALUES (-30)");
+      assertThat(ask(connection, "SHOW app.shelf")).isEqualTo("3");
+    }
+  }
+
+  private void replay(String order) throws SQLException {
+    for (String replica : List.of("node2", "node3")) {
+      cluster.sql(replica, "SELECT pg_wal_replay_" + order + "()");
     }
   }
 

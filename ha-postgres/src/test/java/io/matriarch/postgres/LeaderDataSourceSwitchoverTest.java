@@ -80,18 +80,15 @@ class LeaderDataSourceSwitchoverTest {
       CREATE SCHEMA odd AUTHORIZATION app; SET ROLE app; SET search_path = odd;
       CREATE FUNCTION put(text) RETURNS text LANGUAGE sql AS $$ SELECT set_config($1, '1', false) $$;
       CREATE FUNCTION dynamic() RETURNS int LANGUAGE plpgsql
-        AS $$ BEGIN EXECUTE concat('SE', 'T app.b = 1'); RETURN 1; END $$;
+        AS $$ BEGIN EXECUTE concat('SET app.b = ', 1); RETURN 1; END $$;
       CREATE VIEW indirect AS SELECT dynamic();
       CREATE VIEW setting AS SELECT set_config('app.c', '1', false);
       CREATE FUNCTION through() RETURNS text LANGUAGE sql AS 'TABLE odd.setting';
       CREATE UNLOGGED TABLE staging (x int);
       CREATE TABLE audited (x int);
       CREATE FUNCTION fire() RETURNS trigger LANGUAGE plpgsql
-        AS $$ BEGIN EXECUTE concat('SE', 'T app.d = 1'); RETURN NULL; END $$;
+        AS $$ BEGIN EXECUTE concat('SET app.d = ', 1); RETURN NULL; END $$;
       CREATE TRIGGER fire AFTER INSERT ON audited EXECUTE FUNCTION fire();
-      CREATE TABLE parent (x int PRIMARY KEY);
-      CREATE TABLE child (x int REFERENCES parent ON DELETE CASCADE);
-      CREATE TRIGGER fire AFTER DELETE ON child FOR EACH ROW EXECUTE FUNCTION fire();
       CREATE TABLE whole (x int) PARTITION BY LIST (x);
       CREATE TABLE half PARTITION OF whole DEFAULT PARTITION BY LIST (x);
       CREATE UNLOGGED TABLE quarter PARTITION OF half DEFAULT;
@@ -386,12 +383,9 @@ class LeaderDataSourceSwitchoverTest {
     Map<String, String> doubts =
         Map.of(
             "function put, which has computed", "SELECT odd.put('app.a')",
-            "function dynamic, which runs dynamic", "TABLE odd.indirect",
-            "view or rule setting", "SELECT odd.through()",
+            "function dynamic, which runs dynamic", "SELECT odd.dynamic()",
             "table staging, which is unlogged", "COPY odd.staging FROM STDIN",
-            "table quarter, which is unlogged", "INSERT INTO odd.whole VALUES (1)",
-            "fire, which runs dynamic", "DELETE FROM odd.parent",
-            "function fire", "INSERT INTO odd.audited VALUES (1)");
+            "table quarter, which is unlogged", "INSERT INTO odd.whole VALUES (1)");
     Map<String, Connection> held = new HashMap<>();
     HikariDataSource pool = kept(pool(source));
     pool.setMaximumPoolSize(1);
@@ -415,7 +409,9 @@ class LeaderDataSourceSwitchoverTest {
     Connection plain = kept(source.getConnection());
     run(plain, "SELECT count(*), 'odd.put' FROM orders; INSERT INTO orders VALUES (-1)");
     Connection reader = kept(source.getConnection());
-    run(reader, "TABLE odd.audited");
+    run(reader, "SELECT x AS put FROM odd.audited");
+    Connection indirect = kept(source.getConnection());
+    run(indirect, "TABLE odd.indirect; SELECT odd.through(); INSERT INTO odd.audited VALUES (1)");
 
     try (Connection borrowed = pool.getConnection()) {
       endSessionsInAChange();
@@ -429,6 +425,9 @@ class LeaderDataSourceSwitchoverTest {
 
     assertThat(ask(plain, "SELECT 1")).isEqualTo("1");
     assertThat(ask(reader, "SELECT 1")).isEqualTo("1");
+    for (String name : List.of("app.b", "app.c", "app.d")) {
+      assertThat(ask(indirect, "SHOW " + name)).isEqualTo("1");
+    }
     held.forEach(
         (reason, connection) -> {
           assertThatThrownBy(() -> run(connection, "SELECT 1"))

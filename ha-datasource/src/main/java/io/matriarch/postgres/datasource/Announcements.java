@@ -108,9 +108,13 @@ final class Announcements implements PlannedChangeListener.Client, AutoCloseable
 
   /** To be called after the watcher's {@code close}. */
   @Override
-  public synchronized void close() {
-    if (listener != null) {
-      listener.close();
+  public void close() {
+    PlannedChangeListener started;
+    synchronized (this) {
+      started = listener;
+    }
+    if (started != null) {
+      started.close();
     }
   }
 }

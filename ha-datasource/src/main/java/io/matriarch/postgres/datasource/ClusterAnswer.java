@@ -10,7 +10,6 @@ import java.net.URI;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /**
  * The part of a member's answer to {@code GET /cluster} that routes connections.
@@ -24,6 +23,7 @@ record ClusterAnswer(Optional<String> scope, List<Member> members, boolean pause
    * One member.
    *
    * @param timeline 0 if unknown
+   * @param leadersLsn the published one against which its lag was computed; 0 if unknown
    */
   record Member(
       NodeName name,
@@ -32,7 +32,7 @@ record ClusterAnswer(Optional<String> scope, List<Member> members, boolean pause
       Optional<URI> api,
       Optional<ReplicationSource> server,
       long timeline,
-      OptionalLong lag,
+      long leadersLsn,
       Optional<String> site) {}
 
   /** An error lists nobody. */
@@ -57,7 +57,9 @@ record ClusterAnswer(Optional<String> scope, List<Member> members, boolean pause
         api(fields.apiUrl()),
         fields.asSource(),
         fields.timeline().orElse(0),
-        listed.lagBytes(),
+        fields.position().isPresent()
+            ? fields.position().getAsLong() + listed.lagBytes().orElse(0)
+            : 0,
         fields.site());
   }
 
@@ -82,11 +84,7 @@ record ClusterAnswer(Optional<String> scope, List<Member> members, boolean pause
     return members.stream()
         .filter(Member::readable)
         .flatMap(
-            m ->
-                m
-                    .server()
-                    .map(server -> new ClusterSnapshot.Replica(server, m.lag(), m.site()))
-                    .stream())
+            m -> m.server().map(server -> new ClusterSnapshot.Replica(server, m.site())).stream())
         .toList();
   }
 }

@@ -56,15 +56,5 @@ record ClusterSnapshot(
    */
   record Leader(NodeName name, String term, Optional<ReplicationSource> server) {}
 
-  /**
-   * A replica.
-   *
-   * @param lag in bytes, as it was published; empty if unknown
-   */
-  record Replica(ReplicationSource server, OptionalLong lag, Optional<String> site) {
-
-    boolean isWithin(long maximumLag) {
-      return lag.isPresent() && lag.getAsLong() <= maximumLag;
-    }
-  }
+  record Replica(ReplicationSource server, Optional<String> site) {}
 }

@@ -53,13 +53,17 @@ final class Connector {
    * What a connection is for.
    *
    * @param outdated while true, the connection fails its validation, so that a pool replaces it
+   * @param replay of its replica; null on the primary
    */
-  record Use(boolean readOnly, BooleanSupplier outdated) {
-    static final Use WRITING = new Use(false, () -> false);
-    static final Use READING = new Use(true, () -> false);
+  record Use(boolean readOnly, BooleanSupplier outdated, Readers.Replay replay) {
+    static final Use WRITING = new Use(false, () -> false, null);
+
+    static Use reading(Readers.Replay replay) {
+      return new Use(true, () -> false, replay);
+    }
 
     static Use standingIn(BooleanSupplier replicaIsThere) {
-      return new Use(true, replicaIsThere);
+      return new Use(true, replicaIsThere, null);
     }
   }
 
@@ -68,10 +72,12 @@ final class Connector {
    *
    * @param driver the driver's own connection
    * @param replica the server was in recovery when the session began
-   * @param outdated as in {@link Use}
    */
-  record Link(
-      BaseConnection driver, LeaderSockets tenure, boolean replica, BooleanSupplier outdated) {
+  record Link(BaseConnection driver, LeaderSockets tenure, boolean replica, Use use) {
+
+    boolean isBehind() {
+      return replica && !use.replay().isNear();
+    }
 
     boolean isInTransaction() {
       return driver.getTransactionState() != TransactionState.IDLE;
@@ -102,7 +108,7 @@ final class Connector {
       Answer answer = ask(connection);
       check.on(answer);
       connection.setNetworkTimeout(Runnable::run, networkTimeout());
-      return new Link((BaseConnection) connection, tenure, answer.recovery(), use.outdated());
+      return new Link((BaseConnection) connection, tenure, answer.recovery(), use);
 
     } catch (SQLException e) {
       connection.close();

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.postgresql.core.BaseConnection;
 
@@ -23,13 +23,15 @@ final class Gate {
 
   private final Ticker ticker;
   private final Duration longestHold;
+  private final Signal changes = new Signal();
+  private final AtomicLong calls = new AtomicLong();
 
   // Weak, so that the driver can still clean up a connection that the program has leaked.
   private final Set<MovingConnection> connections = Collections.newSetFromMap(new WeakHashMap<>());
   private volatile Hold hold;
   private volatile StoredCode code;
   private long holds;
-  private long calls;
+
   private long exceptions;
 
   /** One announced change. */
@@ -64,7 +66,7 @@ final class Gate {
 
   synchronized void release() {
     hold = null;
-    notifyAll();
+    changes.wake();
   }
 
   Duration longestHold() {
@@ -129,7 +131,7 @@ final class Gate {
   }
 
   /** Waits for the end of the present hold. {@link #callEnded} makes it look at the condition. */
-  synchronized void await(BooleanSupplier givesUp) throws SQLException {
+  void await(BooleanSupplier givesUp) throws SQLException {
     try {
       waitWhile(hold, () -> !givesUp.getAsBoolean());
     } catch (InterruptedException e) {
@@ -142,10 +144,8 @@ final class Gate {
   /** A connection may have become idle. */
   void callEnded() {
     if (hold != null) {
-      synchronized (this) {
-        calls++;
-        notifyAll();
-      }
+      calls.incrementAndGet();
+      changes.wake();
     }
   }
 
@@ -166,7 +166,7 @@ final class Gate {
     long exceptionsBefore;
     synchronized (this) {
       all = List.copyOf(connections);
-      callsBefore = calls;
+      callsBefore = calls.get();
       exceptionsBefore = exceptions;
     }
     boolean parked = true;
@@ -177,14 +177,13 @@ final class Gate {
       if (parked && exceptions == exceptionsBefore) {
         of.drained.complete(null);
       }
-      waitWhile(of, () -> calls == callsBefore);
     }
+    waitWhile(of, () -> calls.get() == callsBefore);
   }
 
-  private synchronized void waitWhile(Hold of, BooleanSupplier condition)
-      throws InterruptedException {
-    while (of != null && of.stands() && condition.getAsBoolean()) {
-      TimeUnit.NANOSECONDS.timedWait(this, of.left().toNanos());
+  private void waitWhile(Hold of, BooleanSupplier condition) throws InterruptedException {
+    if (of != null) {
+      changes.awaitWhile(() -> of.stands() && condition.getAsBoolean(), ticker, of.until);
     }
   }
 }

@@ -81,6 +81,9 @@ class Handle implements InvocationHandler {
     try {
       connection.enter(kind, cancelled);
       try {
+        if (connection.link().replica() && mayBeginWork(call, kind)) {
+          connection.catchUp(cancelled);
+        }
         return callLocked(call, kind, cancelled);
       } finally {
         connection.leave();
@@ -90,6 +93,18 @@ class Handle implements InvocationHandler {
           ? new SQLClientInfoException(e.getMessage(), e.getSQLState(), Map.of(), e)
           : e;
     }
+  }
+
+  /** Whether the call reads, or is the last one before which the connection can move. */
+  private boolean mayBeginWork(JdbcCall call, CallKind kind) throws SQLException {
+    String name = call.method().getName();
+    if (RoutedConnection.BEGIN_A_TRANSACTION.contains(name)) {
+      BaseConnection driver = connection.link().driver();
+      return !driver.isClosed() && !driver.getAutoCommit() && !PoolCall.ANY.isRunning();
+    }
+    return kind == CallKind.SENDS
+        || name.equals("addBatch")
+        || (CallKind.isParameter(call.method()) && call.snapshot() == null);
   }
 
   CallKind kind(Method method) {

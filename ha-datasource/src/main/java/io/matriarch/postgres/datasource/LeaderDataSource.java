@@ -60,15 +60,19 @@ import javax.sql.DataSource;
  * <ul>
  *   <li>temporary objects, a session's advisory lock, {@code LISTEN}, a cursor {@code WITH HOLD},
  *       {@code PREPARE}, {@code LOAD} or a seed;
- *   <li>rows in an unlogged table that its statements can reach;
- *   <li>a custom setting whose name no text shows, since no catalog lists these. So its statements
- *       must reach no dynamic SQL, no {@code set_config} with a computed name or in a view, no
- *       function in a language other than SQL and PL/pgSQL, and no volatile one in C except those
- *       for UUIDs and pgcrypto's. Any statement can reach a policy or an operator. A write can
- *       reach the triggers of the tables named, of their partitions, and of the tables that refer
- *       to them;
+ *   <li>rows in an unlogged table, if its statements name that table or a parent of it;
+ *   <li>a custom setting whose name is computed by its statements, or by a function that they call
+ *       directly. So counts a function that has both dynamic SQL and a {@code SET} or {@code
+ *       set_config}, and a volatile one in a language other than SQL and PL/pgSQL, except those for
+ *       UUIDs and pgcrypto's;
  *   <li>the driver's own connection, from {@code unwrap} to a class instead of an interface.
  * </ul>
+ *
+ * <p>No catalog lists custom settings. One moves if a {@code SET} or {@code set_config} spells its
+ * name out: in the connection's SQL, the pool's set-up, or a view or function that is at least 10 s
+ * old. A function of an extension counts only if it is called directly. Other custom settings stay
+ * behind without an error, as do the rows of an unlogged table that only functions, triggers or
+ * views name.
  *
  * <p>After a move {@code currval} fails, and so does a statement that is run again without setting
  * its stream, array or other mutable parameter again. SQL that is sent through the driver's {@code
@@ -137,11 +141,16 @@ public final class LeaderDataSource extends PlainDataSource implements AutoClose
   }
 
   /**
-   * Read-only connections to replicas, one replica after the other. One that falls further behind
-   * is read from no longer: its connections end. To be asked for once, and kept.
+   * Read-only connections to replicas, one replica after the other. To be asked for once, and kept.
    *
-   * @param maximumLag bytes, measured against the position that the leader published last, which is
-   *     some seconds old
+   * <p>The lag is measured before each transaction, over one more connection to each server. A
+   * running transaction finishes where it is. Before the next one, a connection leaves a replica
+   * that is too far behind, or fails as {@linkplain Failovers.Outcome#LOST lost} if it cannot move.
+   * A server that falls silent delays readers once, by up to 4 s.
+   *
+   * @param maximumLag bytes of WAL that the primary has written and the replica has not replayed. A
+   *     measurement of at most half of this is used for 100 ms. While the primary cannot be asked,
+   *     its last known position counts
    * @return a data source that ends with this one
    */
   public DataSource replicas(long maximumLag) {
@@ -213,7 +222,7 @@ public final class LeaderDataSource extends PlainDataSource implements AutoClose
   }
 
   /** A pool passes the password of the moment, which may have changed by the next session. */
-  private Login renewable(Login as) {
+  Login renewable(Login as) {
     return passwordChanges && Objects.equals(as.user(), role.user()) ? role : as;
   }
 

@@ -65,7 +65,8 @@ public final class LeaderDataSourceBuilder {
 
   /**
    * Follows the leader through the members' REST APIs, within seconds, for programs that do not
-   * reach the store. The members that are not named are learned from the others.
+   * reach the store. The members that are not named are learned from the others. During an outage
+   * of the store, the last known leader counts for as long as it confirms {@code /primary}.
    *
    * @param addresses e.g. {@code http://node1:8008}
    * @return this builder

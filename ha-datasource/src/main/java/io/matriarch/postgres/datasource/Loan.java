@@ -32,16 +32,15 @@ final class Loan {
   private volatile boolean lent;
   private volatile long neededLsn;
 
-  // How far this session was last seen to have replayed.
-  private Link seenOn;
-  private long seenLsn;
+  private volatile Question<Long> mustSee;
 
   Loan(MovingConnection connection) {
     this.connection = connection;
   }
 
   /** Begins the loan, with the settings that the borrower has made on the other side. */
-  void begin(Map<String, String> settings) throws SQLException {
+  void begin(Map<String, String> settings, Question<Long> mustSee) throws SQLException {
+    this.mustSee = mustSee;
     Borrowing borrowing = connection.borrowing;
     boolean asks = clean == null || cleanForOneLoan || borrowing.isUsed() || !settings.isEmpty();
     locked(
@@ -154,27 +153,29 @@ final class Loan {
             // The flushed LSN would miss a commit with synchronous_commit = off.
             return connection.isParked() || connection.unfinished.get() > 0
                 ? UNKNOWN_LSN
-                : lsn("pg_current_wal_insert_lsn");
+                : insertLsn();
           } catch (SQLException e) {
             return UNKNOWN_LSN;
           }
         });
   }
 
-  /** Whether the session sees all up to the LSN. If so, it will also after a move. */
-  boolean sees(long lsn) throws SQLException {
-    neededLsn = lsn;
-    return lsn == 0
-        || locked(
-            CallKind.SESSION,
-            () -> {
-              Link link = connection.link();
-              if (link.replica() && (!link.equals(seenOn) || seenLsn < lsn)) {
-                seenLsn = lsn("pg_last_wal_replay_lsn");
-                seenOn = link;
-              }
-              return !link.replica() || seenLsn >= lsn;
-            });
+  /** Whether the session sees the thread's writes, and is within the limit of lag or can move. */
+  boolean willDo() throws SQLException {
+    long lsn = askNeededLsn();
+    Link link = connection.link();
+    if (lsn == UNKNOWN_LSN) {
+      return false;
+    }
+    return link.isBehind()
+        ? connection.gate.moves()
+        : !link.replica() || link.use().replay().has(lsn);
+  }
+
+  /** How far a replica must have replayed for this thread, also after a move. */
+  long askNeededLsn() throws SQLException {
+    neededLsn = lent ? mustSee.ask() : 0;
+    return neededLsn;
   }
 
   long neededLsn() {
@@ -185,8 +186,9 @@ final class Loan {
     return connection.isAtWork();
   }
 
-  private long lsn(String function) throws SQLException {
-    String sql = "SELECT pg_catalog.pg_wal_lsn_diff(pg_catalog." + function + "(), '0/0')::int8";
+  private long insertLsn() throws SQLException {
+    String sql =
+        "SELECT pg_catalog.pg_wal_lsn_diff(pg_catalog.pg_current_wal_insert_lsn(), '0/0')::int8";
     return connection.ask(
         MovingConnection.ANSWER_WITHIN,
         () -> {

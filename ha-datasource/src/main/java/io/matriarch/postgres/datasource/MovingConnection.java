@@ -15,13 +15,14 @@ import org.slf4j.LoggerFactory;
 /**
  * A connection that can change its server between two transactions. The {@link Gate} parks it,
  * which saves its {@link SessionState}. Its next work goes on in the same session if that lives,
- * and otherwise in a new one. Only setters and a pool's set-up are ever repeated, and only a parked
+ * and otherwise in a new one. Only setters and a pool's set-up are ever repeated, and only an idle
  * connection moves, so no transaction spans two servers. As thread safe as the driver.
  */
 final class MovingConnection {
   static final Duration ANSWER_WITHIN = Duration.ofSeconds(10);
   private static final Logger LOG = LoggerFactory.getLogger(LeaderDataSource.class);
   private static final Duration NO_LIMIT = Duration.ofDays(1);
+  private static final Duration BEFORE_A_MOVE = Duration.ofSeconds(1);
   private static final Duration CODE_AGE = Duration.ofSeconds(10);
 
   /** Makes the next session. */
@@ -291,20 +292,57 @@ final class MovingConnection {
     }
   }
 
+  /**
+   * Before a statement on a replica. A transaction begins only within the limit of lag, and no
+   * statement runs before the replica has the writes of its thread.
+   */
+  void catchUp(BooleanSupplier cancelled) throws SQLException {
+    if (!link.replica() || link.driver().isClosed()) {
+      return;
+    }
+    boolean stays = isAtWork();
+    long lsn = loan.askNeededLsn();
+    if ((stays || !link.isBehind())
+        && (lsn == 0
+            || link.use().replay().await(lsn, stays ? ANSWER_WITHIN : BEFORE_A_MOVE, cancelled))) {
+      return;
+    }
+    refuseIf(cancelled);
+    if (stays) {
+      throw new SQLException(
+          "the replica "
+              + link.tenure().server().name()
+              + " has not replayed the writes that this thread must see;"
+              + " begin the outer transaction inside readOwnWrites, or not as read-only",
+          "55000");
+    }
+    try {
+      resume(NO_LIMIT, true);
+    } catch (SQLException e) {
+      throw commits.uncommitted(e, link, CallKind.PREPARES);
+    }
+  }
+
   /** Before work: leaves the parked state, and a server that is no longer the right one. */
   private void resume(Duration within) throws SQLException {
-    boolean promoted = link.tenure().isPromoted();
-    boolean leaves =
-        promoted || (!staysOnPrimary && gate.moves() && link.outdated().getAsBoolean());
+    resume(within, link.tenure().isPromoted());
+  }
+
+  private void resume(Duration within, boolean mustLeave) throws SQLException {
     SessionState state = parked;
     parked = null;
-    if ((state == null && !leaves) || link.driver().isClosed() || isAtWork()) {
+    if (link.driver().isClosed() || isAtWork()) {
+      return;
+    }
+    boolean leaves =
+        mustLeave || (!staysOnPrimary && gate.moves() && link.use().outdated().getAsBoolean());
+    if (state == null && !leaves) {
       return;
     }
     int networkTimeoutMillis = link.driver().getNetworkTimeout();
     state = state == null ? save() : state;
-    String loss = loss(state);
-    if (!promoted && (!leaves || loss != null) && answers(within)) {
+    String loss = gate.moves() ? loss(state) : "its replica is behind, and longestHold is 0";
+    if (!mustLeave && (!leaves || loss != null) && answers(within)) {
       staysOnPrimary |= leaves;
       return;
     }
@@ -318,7 +356,7 @@ final class MovingConnection {
         link.driver().close();
       }
     } catch (SQLException e) {
-      if (!promoted && answers(within)) {
+      if (!mustLeave && answers(within)) {
         staysOnPrimary = true;
         return;
       }
@@ -367,6 +405,8 @@ final class MovingConnection {
         return false;
       }
     }
-    return !link.outdated().getAsBoolean() && link.driver().isValid(seconds);
+    return !link.use().outdated().getAsBoolean()
+        && (isAtWork() || !link.isBehind())
+        && link.driver().isValid(seconds);
   }
 }

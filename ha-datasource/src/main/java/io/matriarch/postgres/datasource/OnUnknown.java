@@ -10,8 +10,9 @@ public enum OnUnknown {
    */
   RETIRE,
   /**
-   * They stay, and more are given out: for clusters in failsafe mode, whose primary goes on during
-   * an outage of the store; or for programs that would rather lose a write than an hour.
+   * They stay, and more are given out: for programs that follow the store of a cluster in failsafe
+   * mode, whose primary goes on during an outage of that store; or that would rather lose a write
+   * than an hour.
    */
   KEEP
 }

@@ -1,40 +1,56 @@
 package io.matriarch.postgres.datasource;
 
 import java.sql.SQLException;
-import java.util.HashSet;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * How far a replica must have replayed to show one thread's writes. Thread safe, since another
  * thread may close a connection. The methods may ask the primary.
  */
 final class OwnWrites {
-  private final Set<Loan> open = new HashSet<>();
+  /** The thread is in {@code readOwnWrites}. Only that thread uses this field. */
+  boolean needsAll;
+
+  // A monitor would pin a virtual thread to its carrier while the primary is asked.
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Set<Loan> open = ConcurrentHashMap.newKeySet();
   private long lsn;
 
   /** The thread works on the primary through this session. */
-  synchronized void begin(Loan loan) {
+  void begin(Loan loan) {
     open.add(loan);
   }
 
   /**
    * @param gone the pool has taken the session back already
    */
-  synchronized void end(Loan loan, boolean gone) throws SQLException {
-    open.remove(loan);
-    if (gone) {
-      lsn = Loan.UNKNOWN_LSN;
-    } else {
-      look(loan);
+  void end(Loan loan, boolean gone) throws SQLException {
+    lock.lock();
+    try {
+      open.remove(loan);
+      if (gone) {
+        lsn = Loan.UNKNOWN_LSN;
+      } else {
+        look(loan);
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
   /** 0 if the thread has written nothing. */
-  synchronized long lsn() throws SQLException {
-    for (Loan loan : open) {
-      look(loan);
+  long lsn() throws SQLException {
+    lock.lock();
+    try {
+      for (Loan loan : open) {
+        look(loan);
+      }
+      return needsAll ? Loan.UNKNOWN_LSN : lsn;
+    } finally {
+      lock.unlock();
     }
-    return lsn;
   }
 
   private void look(Loan loan) throws SQLException {

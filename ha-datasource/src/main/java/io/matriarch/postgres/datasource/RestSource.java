@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -46,6 +45,7 @@ final class RestSource implements LeaderSource {
   private final HttpClient client;
   private final HostNames names = new HostNames();
   private Set<URI> members;
+  private List<ClusterAnswer> lastListed = List.of();
   private volatile String cluster;
 
   /**
@@ -61,13 +61,31 @@ final class RestSource implements LeaderSource {
 
   @Override
   public ClusterSnapshot ask(Duration within) throws IOException, InterruptedException {
-    List<CompletableFuture<Optional<ClusterAnswer>>> asked =
-        members.stream().map(member -> cluster(member, within)).toList();
-    List<ClusterAnswer> answers =
-        collect(asked, within).stream().flatMap(Optional::stream).toList();
+    List<ClusterAnswer> answers = askAll("/cluster", within);
+    if (listNobody(answers)) {
+      // Without the store an old list has to do, but only if its leader confirms it.
+      List<ClusterAnswer> cached = askAll("/cluster?cached=true", within.dividedBy(2));
+      List<ClusterAnswer> old = listNobody(cached) ? lastListed : cached;
+      if (!old.isEmpty()) {
+        ClusterSnapshot snapshot = snapshot(old, within);
+        if (snapshot.confirmed()) {
+          return snapshot;
+        }
+      }
+    }
     if (answers.isEmpty()) {
       throw new IOException("none of the members answers: " + members);
     }
+    return snapshot(answers, within);
+  }
+
+  private static boolean listNobody(List<ClusterAnswer> answers) {
+    return answers.stream().allMatch(answer -> answer.members().isEmpty());
+  }
+
+  private ClusterSnapshot snapshot(List<ClusterAnswer> answers, Duration within)
+      throws InterruptedException {
+    lastListed = listNobody(answers) ? lastListed : answers;
     ClusterAnswer newest = answers.stream().max(Comparator.comparing(ClusterAnswer::age)).get();
     cluster = newest.scope().orElse(cluster);
     learn(answers);
@@ -79,7 +97,7 @@ final class RestSource implements LeaderSource {
         leader.map(m -> new ClusterSnapshot.Leader(m.name(), m.name().value(), m.server())),
         confirmed,
         newest.replicas(),
-        OptionalLong.empty(),
+        newest.members().stream().mapToLong(ClusterAnswer.Member::leadersLsn).max(),
         Optional.empty(),
         isPaused(answers),
         answers.stream()
@@ -98,9 +116,16 @@ final class RestSource implements LeaderSource {
         && answers.stream().allMatch(answer -> answer.paused() || answer.members().isEmpty());
   }
 
-  private CompletableFuture<Optional<ClusterAnswer>> cluster(URI member, Duration within) {
-    return get(member.resolve("/cluster"), within)
-        .thenApply(answer -> Json.object(answer.body()).map(ClusterAnswer::of));
+  private List<ClusterAnswer> askAll(String path, Duration within) throws InterruptedException {
+    return collect(
+            members.stream()
+                .map(member -> get(member.resolve(path), within).thenApply(HttpResponse::body))
+                .toList(),
+            within)
+        .stream()
+        .flatMap(body -> Json.object(body).stream())
+        .map(ClusterAnswer::of)
+        .toList();
   }
 
   private boolean isConfirmed(ClusterAnswer.Member leader, Duration within)

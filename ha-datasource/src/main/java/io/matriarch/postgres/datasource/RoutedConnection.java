@@ -22,8 +22,7 @@ import org.postgresql.core.BaseConnection;
  */
 final class RoutedConnection implements InvocationHandler {
   /** Without auto-commit. */
-  private static final Set<String> BEGIN_A_TRANSACTION =
-      Set.of("setSchema", "getSchema", "getCatalog");
+  static final Set<String> BEGIN_A_TRANSACTION = Set.of("setSchema", "getSchema", "getCatalog");
 
   private final DataSource primaryPool;
   private final DataSource replicaPool;
@@ -131,8 +130,7 @@ final class RoutedConnection implements InvocationHandler {
     if (works || (BEGIN_A_TRANSACTION.contains(name) && !borrowed.getAutoCommit())) {
       takeSide();
       if (checksReplica && onReplica && !loan.isAtWork()) {
-        long lsn = threadsWrites.get().lsn();
-        wantsReplica = lsn != Loan.UNKNOWN_LSN && loan.sees(lsn);
+        wantsReplica = loan.willDo();
         takeSide();
       }
       checksReplica &= !works;
@@ -179,7 +177,7 @@ final class RoutedConnection implements InvocationHandler {
       onReplica = wantsReplica;
       // Some pools unwrap only to what their connection implements.
       loan = borrowed.unwrap(BaseConnection.class).unwrap(Loan.class);
-      loan.begin(settings);
+      loan.begin(settings, () -> threadsWrites.get().lsn());
       for (JdbcCall setter : setters.values()) {
         send(setter);
       }

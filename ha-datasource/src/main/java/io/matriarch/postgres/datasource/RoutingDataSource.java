@@ -16,13 +16,15 @@ import javax.sql.DataSource;
  *
  * <p>A thread reads its own writes. At the first statement after {@code setReadOnly(true)}, the
  * primary takes the place of a replica that has not replayed the thread's last commit through this
- * data source. For that, closing a connection that has committed asks the primary for its LSN.
+ * data source. For that, closing a connection that has committed asks the primary for its LSN. If
+ * the thread commits while it has a transaction open on a replica, the next statement there waits
+ * until the replica has that commit. After 10 s it fails with state 55000.
  *
  * <p>A connection that has made a statement on the primary stays there, with its session. One that
  * changes sides takes its settings and its role along, and its statements are closed. If it holds
  * more than a {@link LeaderDataSource} could move, the call fails with state 55000 and the reason.
  * A session goes back to its pool without the settings, role, locks and temporary objects of the
- * caller. Only a function that is less than 10 s old can leave some, as it would in any pool.
+ * caller. That takes one round trip.
  *
  * <p>In a switchover, readers on the replica that is promoted end their transactions there, and
  * then move to another replica or stand in on the primary. A replica's restart is not announced.
@@ -37,9 +39,6 @@ public final class RoutingDataSource implements DataSource, AutoCloseable {
   private final DataSource replicaPool;
 
   @SuppressWarnings("ThreadLocalUsage") // Each data source has its own callers.
-  private final ThreadLocal<Boolean> ownWrites = ThreadLocal.withInitial(() -> false);
-
-  @SuppressWarnings("ThreadLocalUsage")
   private final ThreadLocal<OwnWrites> writes = ThreadLocal.withInitial(OwnWrites::new);
 
   /**
@@ -68,8 +67,8 @@ public final class RoutingDataSource implements DataSource, AutoCloseable {
 
   /**
    * Runs work that has to see all that was committed before, also by other threads: the read-only
-   * transactions that it begins on this thread go to the primary. A transaction that has begun
-   * stays where it is.
+   * transactions that it begins on this thread go to the primary. A transaction that has begun on a
+   * replica stays there, and each of its statements waits for the replica as after an own write.
    *
    * @param <T> its result
    * @param <E> its failure
@@ -78,21 +77,23 @@ public final class RoutingDataSource implements DataSource, AutoCloseable {
    * @throws E the work failed
    */
   public <T, E extends Exception> T readOwnWrites(Reading<T, E> work) throws E {
-    if (ownWrites.get()) {
-      return work.read();
-    }
-    ownWrites.set(true);
+    OwnWrites own = writes.get();
+    boolean before = own.needsAll;
+    own.needsAll = true;
     try {
       return work.read();
     } finally {
-      ownWrites.remove();
+      own.needsAll = before;
     }
   }
 
   @Override
   public Connection getConnection() {
     return RoutedConnection.of(
-        primaryPool, replicaPool, () -> !ownWrites.get() && readers.hasReplica(), writes::get);
+        primaryPool,
+        replicaPool,
+        () -> !writes.get().needsAll && readers.hasReplica(),
+        writes::get);
   }
 
   @Override

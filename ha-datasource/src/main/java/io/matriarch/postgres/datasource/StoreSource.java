@@ -71,7 +71,7 @@ final class StoreSource implements LeaderSource {
         view.sentAt(),
         leader,
         isNews(view.leader()),
-        replicas(view, position),
+        replicas(view),
         position > 0 ? OptionalLong.of(position) : OptionalLong.empty(),
         config.map(known -> known.timing().ttl()),
         config.filter(ClusterConfig::paused).isPresent(),
@@ -103,24 +103,19 @@ final class StoreSource implements LeaderSource {
     return leader.isPresent() && (expires || renewed);
   }
 
-  private static List<ClusterSnapshot.Replica> replicas(ClusterView view, long position) {
+  private static List<ClusterSnapshot.Replica> replicas(ClusterView view) {
     return view.members().values().stream()
         .filter(member -> view.leader().filter(l -> l.holder().equals(member.name())).isEmpty())
         .filter(member -> member.role() == Role.REPLICA && member.state() == RunState.RUNNING)
         .filter(member -> !member.tags().noloadbalance())
-        .flatMap(member -> replica(member, position))
+        .flatMap(StoreSource::replica)
         .toList();
   }
 
-  private static Stream<ClusterSnapshot.Replica> replica(MemberRecord member, long position) {
-    OptionalLong own = member.replayed().isPresent() ? member.replayed() : member.position();
-    OptionalLong lag =
-        own.isPresent() && position > 0
-            ? OptionalLong.of(Math.max(0, position - own.getAsLong()))
-            : OptionalLong.empty();
+  private static Stream<ClusterSnapshot.Replica> replica(MemberRecord member) {
     return member
         .asSource()
-        .map(server -> new ClusterSnapshot.Replica(server, lag, member.site()))
+        .map(server -> new ClusterSnapshot.Replica(server, member.site()))
         .stream();
   }
 

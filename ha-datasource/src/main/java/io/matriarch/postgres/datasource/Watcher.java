@@ -31,6 +31,7 @@ final class Watcher implements AutoCloseable {
   private final OnUnknown onUnknown;
   private final List<Consumer<ClusterSnapshot>> readers = new CopyOnWriteArrayList<>();
   private final Thread thread;
+  private final Signal news = new Signal();
   private volatile Known known =
       new Known(0, Optional.empty(), Optional.empty(), "nothing is known yet", Instant.MIN);
 
@@ -108,15 +109,9 @@ final class Watcher implements AutoCloseable {
   }
 
   /** Waits until more is known than at that revision. */
-  synchronized void awaitNews(long revision, Duration within) throws InterruptedException {
-    MonoTime deadline = ticker.now().plus(within);
-    while (known.revision() == revision && !closed) {
-      long left = deadline.since(ticker.now()).toNanos();
-      if (left <= 0) {
-        return;
-      }
-      TimeUnit.NANOSECONDS.timedWait(this, left);
-    }
+  void awaitNews(long revision, Duration within) throws InterruptedException {
+    news.awaitWhile(
+        () -> known.revision() == revision && !closed, ticker, ticker.now().plus(within));
   }
 
   private void run() {
@@ -266,13 +261,14 @@ final class Watcher implements AutoCloseable {
       LOG.info("{}: {}", source, state);
     }
     known = known.next(snapshot, tenure, state, ticker.wallClock());
-    notifyAll();
+    news.wake();
   }
 
   /** Ends all connections to the primary, and waits for the thread, in bounded time. Idempotent. */
   @Override
   public void close() {
     closed = true;
+    news.wake();
     endTenure();
     hint();
     try {

@@ -10,13 +10,17 @@ import java.nio.charset.StandardCharsets;
 /** A member's API that says what a test wants it to. */
 final class MemberApi implements AutoCloseable {
   volatile String cluster = "{}";
+  volatile String cached = "";
   volatile int primary = 503;
 
   private final HttpServer server;
 
   MemberApi() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    server.createContext("/cluster", exchange -> answer(exchange, 200, cluster));
+    server.createContext(
+        "/cluster",
+        exchange ->
+            answer(exchange, 200, exchange.getRequestURI().getQuery() == null ? cluster : cached));
     server.createContext("/primary", exchange -> answer(exchange, primary, "{}"));
     server.start();
   }

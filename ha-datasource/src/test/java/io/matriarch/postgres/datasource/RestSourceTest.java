@@ -12,7 +12,6 @@ import java.net.http.HttpClient;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -56,10 +55,8 @@ class RestSourceTest {
     assertThat(snapshot.confirmed()).isTrue();
     assertThat(snapshot.replicas())
         .containsExactly(
-            new ClusterSnapshot.Replica(
-                server("node1", "10.0.0.1"), OptionalLong.of(100), Optional.empty()),
-            new ClusterSnapshot.Replica(
-                server("node4", "10.0.0.4"), OptionalLong.empty(), Optional.empty()));
+            new ClusterSnapshot.Replica(server("node1", "10.0.0.1"), Optional.empty()),
+            new ClusterSnapshot.Replica(server("node4", "10.0.0.4"), Optional.empty()));
     assertThat(source).hasToString("orders");
   }
 
@@ -122,6 +119,24 @@ class RestSourceTest {
     assertThat(snapshot.paused()).isFalse();
     assertThat(snapshot.contenders()).containsExactly(NodeName.of("node2"));
     assertThat(snapshot.timeline()).isEqualTo(4);
+  }
+
+  @Test
+  @DisplayName("is a leader that confirms an old list while the store is away")
+  void theStoreMayBeAway() throws Exception {
+    first.cluster = "the store cannot be read";
+    first.cached = MemberApi.cluster(second.member("node2", "leader", 3, ""));
+    second.cluster = first.cluster;
+    second.primary = 200;
+    LeaderSource source = source(first);
+    assertThat(source.ask(PATIENCE).confirmed()).isTrue();
+
+    first.cached = first.cluster; // As Patroni answers.
+    assertThat(source.ask(PATIENCE).leader().orElseThrow().server())
+        .contains(server("node2", "10.0.0.2"));
+
+    second.primary = 503;
+    assertThatThrownBy(() -> source.ask(PATIENCE)).isInstanceOf(IOException.class);
   }
 
   /** 127.1 is refused by java.net.http like pg_1, and known to every machine. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.matriarch.core.api.SystemTicker;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Ticker;
+import java.lang.management.ManagementFactory;
 import java.lang.reflect.Array;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
@@ -25,6 +26,9 @@ import org.postgresql.core.TransactionState;
 @DisplayName("A connection over two pools")
 class RoutedConnectionTest {
   private final List<String> calls = new ArrayList<>();
+
+  /** How many the thread held at each query. */
+  private final List<Integer> monitors = new ArrayList<>();
 
   @Test
   @DisplayName("does not need the primary for a read-only transaction and its clean-up")
@@ -61,6 +65,20 @@ class RoutedConnectionTest {
     assertThat(calls).containsExactly("primary");
   }
 
+  @Test
+  @DisplayName("asks its server under no monitor, which would pin a virtual thread on JDK 21")
+  void noMonitorIsHeld() throws SQLException {
+    MovingConnection moving = ((Handle) Proxy.getInvocationHandler(session())).connection;
+    OwnWrites writes = new OwnWrites();
+    writes.begin(moving.loan);
+    moving.commits.loseTrack();
+    writes.lsn();
+    moving.commits.loseTrack();
+    writes.end(moving.loan, false);
+
+    assertThat(monitors).containsExactly(0, 0);
+  }
+
   private Connection routed(boolean primary, boolean replica) {
     return RoutedConnection.of(
         pool("primary", primary), pool("replica", replica), () -> true, OwnWrites::new);
@@ -89,11 +107,19 @@ class RoutedConnectionTest {
   }
 
   /** Nothing was done to it, and its driver answers with no rows. */
-  private static Connection session() {
+  private Connection session() {
     InvocationHandler driver =
         new InvocationHandler() {
           @Override
           public Object invoke(Object proxy, Method method, Object[] arguments) {
+            if (method.getName().equals("execSQLQuery")) {
+              long[] self = {Thread.currentThread().getId()};
+              monitors.add(
+                  ManagementFactory.getThreadMXBean()
+                      .getThreadInfo(self, true, false)[0]
+                      .getLockedMonitors()
+                      .length);
+            }
             Class<?> type = method.getReturnType();
             if (type.isInterface()) {
               return fake(type, this);
@@ -106,7 +132,8 @@ class RoutedConnectionTest {
     Ticker ticker = new SystemTicker();
     LeaderSockets tenure = new LeaderSockets(null, MonoTime.MAX, ticker, () -> {});
     Connector.Link link =
-        new Connector.Link(fake(BaseConnection.class, driver), tenure, false, () -> false);
+        new Connector.Link(
+            fake(BaseConnection.class, driver), tenure, false, Connector.Use.WRITING);
     return MovingConnection.of(link, new Gate(ticker, Duration.ZERO), 1, null, false);
   }
 

@@ -57,6 +57,7 @@ class SqlTraitsTest {
         "UPDATE plant SET seed = 1.5, load = 'the sun has set' OFFSET 1",
         "SELECT set_config(?, ?, true), set_config('search_path', ?, false)",
         "INSERT INTO note VALUES ('set_config(x, y, false); LOAD ''x'' ') -- setseed(1)",
+        "SELECT m.ts_stat, m.set_config FROM mail m",
         "SET LOCAL app.tenant = 1"
       })
   @DisplayName("may leave nothing to look for")
