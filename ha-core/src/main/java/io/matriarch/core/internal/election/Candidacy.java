@@ -159,7 +159,7 @@ public final class Candidacy {
     return s.position().orElse(new Position(0, 0));
   }
 
-  private static boolean couldLead(Situation s, PeerStatus peer) {
+  static boolean couldLead(Situation s, PeerStatus peer) {
     return OtherCandidates.farEnough(s, peer)
         && !peer.signals().has(Signal.ABANDONED_TIMELINE)
         && !SyncMembers.passedOver(s, peer.name())

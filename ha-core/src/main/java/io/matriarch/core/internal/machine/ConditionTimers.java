@@ -3,6 +3,7 @@ package io.matriarch.core.internal.machine;
 import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Hangs;
 import io.matriarch.core.internal.election.Identity;
+import io.matriarch.core.internal.election.LostData;
 import io.matriarch.core.internal.election.RequiredPosition;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
@@ -102,6 +103,7 @@ final class ConditionTimers {
                     .startFailingSince(since(old.startFailingSince(), down, now))
                     .hungSince(since(old.hungSince(), hung, now))
                     .hangFenced(Hangs.fenced(situation))
+                    .mayHaveCrashed(LostData.mayHaveCrashed(situation))
                     .stalledSince(since(old.stalledSince(), stalled, now))
                     .sourceAwayAt(sourceAwayAt(old.sourceAwayAt(), situation))
                     .build());

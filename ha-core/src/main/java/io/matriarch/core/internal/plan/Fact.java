@@ -107,7 +107,7 @@ public enum Fact {
   STARTED,
   /** It may be writable: seen as primary, or a task past its point of no return makes it one. */
   PRIMARY,
-  /** Stopped, and its data would start writable. */
+  /** Stopped, and its data would start writable. A leader's must show no sign of a loss. */
   DATA_OF_PRIMARY,
   /** A replica is set to follow the present leader. */
   FOLLOWS_LEADER,
@@ -240,15 +240,15 @@ public enum Fact {
 
   // Synchronous replication.
 
-  /** It must not open for writes yet: who confirms them, or who led last, is not settled. */
+  /** It must not open for writes yet: who confirms them, led last or has more is not settled. */
   SYNC_PENDING,
   /** It is to stop, and the leader's commits wait for it still. */
   SYNC_LEAVING,
-  /** It holds the lease, and by the store it may lack commits that others have acknowledged. */
+  /** It holds the lease, and by the store or a member's answer it may lack commits. */
   SYNC_EXCLUDED,
   /** By the store, or by a member's timeline, another node was the last to lead in this mode. */
   SYNC_REPLACED,
-  /** It runs as primary, has not led lately, and has yet to hear the other members' timelines. */
+  /** It would lead without an election, and has yet to hear the other members' positions. */
   SYNC_UNASKED,
 
   /** It is a primary, and an election has replaced it: it must not lead, in pause neither. */

@@ -213,9 +213,9 @@ public final class FactConstraints {
           whenever(COPY_LISTED).then(LEADER_KNOWN, REPORT_KNOWN),
           whenever(SYNC_REPLACED).then(VIEW_KNOWN),
           whenever(SYNC_REPLACED).neither(STATELESS),
-          whenever(SYNC_UNASKED).then(VIEW_KNOWN),
-          whenever(SYNC_UNASKED).neither(STATELESS, LEASE_HELD, SURVEY_DONE),
-          whenever(SYNC_EXCLUDED).then(LEASE_HELD, VIEW_KNOWN),
+          whenever(SYNC_UNASKED).oneOf(VIEW_KNOWN, LEASE_HELD),
+          whenever(SYNC_UNASKED).neither(STATELESS, SURVEY_DONE),
+          whenever(SYNC_EXCLUDED).then(LEASE_HELD),
           whenever(SYNC_EXCLUDED).neither(STATELESS));
 
   /** StandbyFacts, and the two ways to a primary that are closed in a standby cluster. */

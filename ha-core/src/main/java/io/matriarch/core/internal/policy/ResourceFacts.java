@@ -1,6 +1,7 @@
 package io.matriarch.core.internal.policy;
 
 import io.matriarch.core.internal.election.Hangs;
+import io.matriarch.core.internal.election.LostData;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.FactSet;
@@ -42,7 +43,8 @@ public final class ResourceFacts implements FactFinder {
         .with(Fact.PRIMARY, mayBeWritable(s.state()))
         .with(
             Fact.DATA_OF_PRIMARY,
-            report.filter(r -> !r.running().alive() && r.role() == Role.PRIMARY).isPresent())
+            report.filter(r -> !r.running().alive() && r.role() == Role.PRIMARY).isPresent()
+                && !LostData.isLikely(s))
         .with(Fact.FOLLOWS_LEADER, followsLeader(s))
         .with(Fact.SOURCE_RETURNED, sourceReturned(s))
         .with(Fact.STALLED, stalled(s))

@@ -1,6 +1,7 @@
 package io.matriarch.core.internal.policy;
 
 import io.matriarch.core.internal.election.Closing;
+import io.matriarch.core.internal.election.LostData;
 import io.matriarch.core.internal.election.MissedTerm;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
@@ -22,18 +23,28 @@ public final class SyncFacts implements FactFinder {
             && s.report().filter(report -> report.running() == RunPhase.RUNNING).isPresent();
     return FactSet.found()
         .with(
-            Fact.SYNC_PENDING, promotable && (MissedTerm.isUnchecked(s) || !SyncPlanner.mayOpen(s)))
+            Fact.SYNC_PENDING,
+            promotable
+                && (MissedTerm.isUnchecked(s)
+                    || !SyncPlanner.mayOpen(s)
+                    || LostData.awaited(s).isPresent()))
         .with(Fact.SYNC_LEAVING, !s.reached(SyncMembers.leavesAt(s.state())))
         .with(Fact.DETACH_DUE, TakeOverVotes.detachDue(s))
         .with(Fact.CLOSE_DUE, Closing.isDue(s) && Closing.mayElect(s))
         .with(Fact.LEADER_MAY_LIVE, Closing.leaderMayLive(s))
         .with(Fact.COPY_LISTED, SyncMembers.waitsToDiscard(s))
         .with(Fact.SYNC_SUPERSEDED, SyncMembers.superseded(s))
-        .with(Fact.SYNC_EXCLUDED, SyncMembers.excluded(s) || MissedTerm.losesCommits(s))
+        .with(
+            Fact.SYNC_EXCLUDED,
+            SyncMembers.excluded(s)
+                || MissedTerm.losesCommits(s)
+                || LostData.betterCopy(s).isPresent())
         .with(
             Fact.SYNC_REPLACED,
             !s.state().stateless() && (SyncMembers.replaced(s) || SyncMembers.outlived(s)))
-        .with(Fact.SYNC_UNASKED, SyncMembers.asksBeforeClaim(s) && !s.surveyDone())
+        .with(
+            Fact.SYNC_UNASKED,
+            (SyncMembers.asksBeforeClaim(s) && !s.surveyDone()) || LostData.isUnasked(s))
         .toSet();
   }
 }

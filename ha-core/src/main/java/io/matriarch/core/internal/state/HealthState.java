@@ -15,6 +15,8 @@ import java.util.Optional;
  * @param stalledSince a replica does not stream from its leader
  * @param sourceAwayAt the last instant at which this replica's leader could not be followed;
  *     dropped when the replica streams or has been told to follow
+ * @param mayHaveCrashed the resource was down or primary under this lease, so the election no
+ *     longer vouches for it as a replica
  */
 @RecordBuilder
 public record HealthState(
@@ -23,7 +25,8 @@ public record HealthState(
     boolean hangFenced,
     MonoTime fencedAt,
     Optional<MonoTime> stalledSince,
-    Optional<MonoTime> sourceAwayAt)
+    Optional<MonoTime> sourceAwayAt,
+    boolean mayHaveCrashed)
     implements HealthStateBuilder.With {
   static final HealthState INITIAL = HealthStateBuilder.builder().fencedAt(MonoTime.MIN).build();
 }

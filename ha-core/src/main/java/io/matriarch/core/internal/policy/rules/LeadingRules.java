@@ -8,6 +8,7 @@ import static io.matriarch.core.internal.policy.Rule.row;
 
 import io.matriarch.core.internal.election.Eligibility;
 import io.matriarch.core.internal.election.FailoverRequests;
+import io.matriarch.core.internal.election.LostData;
 import io.matriarch.core.internal.election.MissedTerm;
 import io.matriarch.core.internal.election.OtherCandidates;
 import io.matriarch.core.internal.election.Situation;
@@ -125,10 +126,16 @@ final class LeadingRules {
                   s ->
                       Plan.hold(
                           RELEASE, "released leader key: my timeline is behind the cluster's")),
-          row("700.23", "Another wrote meanwhile who may take over, and it is not this node")
+          row("700.23", "This copy may lack commits that another member has")
               .when(Fact.LEASE_HELD, Fact.SYNC_EXCLUDED)
               .then(
-                  s -> Plan.hold(RELEASE, "released leader key: I may lack acknowledged commits")),
+                  s ->
+                      Plan.hold(
+                          RELEASE,
+                          "released leader key: "
+                              + LostData.betterCopy(s)
+                                  .map(name -> name + " has data that I have lost")
+                                  .orElse("I may lack acknowledged commits"))),
           row("700.25", "Do not promote in an unsupported mode")
               .when(Fact.LEASE_HELD, Fact.MODE_NOT_BUILT)
               .then(s -> Plan.hold(RELEASE, "released leader key: " + modes(s))),
@@ -150,6 +157,10 @@ final class LeadingRules {
                           Intent.SURVEY,
                           "postgres did not start within primary_start_timeout: looking for a"
                               + " candidate")),
+          row("700.36", "The copy may have lost data since it won the lock: is anybody ahead?")
+              .when(Fact.LEASE_HELD, Fact.SYNC_UNASKED)
+              .then(
+                  s -> Plan.of(KEEP, Intent.SURVEY, "before promoting: asking the other members")),
           row("700.37", "Close the former leader's epoch first")
               .when(Fact.LEASE_HELD, Fact.CLOSE_DUE)
               .then(s -> LeaderlessRules.close(s, KEEP, "")),
@@ -214,6 +225,10 @@ final class LeadingRules {
   }
 
   static String settling(Situation s) {
+    Optional<NodeName> silent = LostData.awaited(s);
+    if (silent.isPresent()) {
+      return "before promoting: waiting for " + silent.get() + ", which had more data than I have";
+    }
     return MissedTerm.isUnchecked(s)
         ? "before promoting: checking that nobody has led since the election"
         : "before promoting: writing down who may take over in synchronous replication";
