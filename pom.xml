@@ -45,7 +45,7 @@
     <module>system-tests</module>
     <module>examples/embedded-election</module>
     <module>examples/launcher</module>
-    <module>examples/replicated-log</module>
+    <module>examples/valkey</module>
     <module>ha-bom/libraries</module>
   </modules>
 

@@ -258,7 +258,13 @@ final class Forecast {
     }
     return losesCommits().orElseThrow()
         ? ", and commits that it has not received are lost"
-            + lagBytes().map(lag -> " (" + Words.bytes(lag) + " of WAL at present)").orElse("")
+            + lagBytes()
+                .map(
+                    lag ->
+                        seen.ownResource()
+                            ? " (its offset is " + lag + " behind at present)"
+                            : " (" + Words.bytes(lag) + " of WAL at present)")
+                .orElse("")
         : ", and no acknowledged commit is lost";
   }
 }

@@ -7,6 +7,7 @@ import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.store.StoreServers;
 import io.matriarch.core.upgrade.UpgradeRun;
+import io.matriarch.core.wire.Vocabulary;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -36,6 +37,14 @@ public record Observations(
   Observations without(Predicate<MemberFacts> gone) {
     List<MemberFacts> rest = members.stream().filter(gone.negate()).toList();
     return new Observations(cluster, node, view, config, rest, missing, store, now);
+  }
+
+  boolean ownResource() {
+    return members.stream().anyMatch(m -> Vocabulary.isOwnResource(m.published().connUrl()));
+  }
+
+  String worded(String text) {
+    return ownResource() ? Vocabulary.neutral(text) : text;
   }
 
   Optional<UpgradeRun> upgrade() {

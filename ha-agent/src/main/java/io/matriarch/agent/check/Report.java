@@ -40,22 +40,22 @@ public final class Report {
         seen.cluster(),
         seen.node().value(),
         findings.isEmpty() ? Status.OK : findings.get(0).status(),
-        forecast.verdict(),
+        seen.worded(forecast.verdict()),
         seen.leaderName().map(NodeName::value),
         forecast.survives(),
         forecast.candidates().stream().map(one -> one.name().value()).toList(),
         forecast.losesCommits(),
         forecast.lagBytes().map(OptionalLong::of).orElse(OptionalLong.empty()),
-        forecast.chances().stream().map(Report::replica).toList(),
+        forecast.chances().stream().map(chance -> replica(chance, seen)).toList(),
         losses,
         findings,
         notChecked);
   }
 
-  private static Assessment.Replica replica(Forecast.Chance chance) {
+  private static Assessment.Replica replica(Forecast.Chance chance, Observations seen) {
     return new Assessment.Replica(
         chance.member().name().value(),
         chance.can(),
-        Optional.of(chance.reason()).filter(any -> !chance.is(true)));
+        Optional.of(seen.worded(chance.reason())).filter(any -> !chance.is(true)));
   }
 }

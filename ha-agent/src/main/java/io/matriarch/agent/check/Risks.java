@@ -331,9 +331,15 @@ final class Risks {
     members(
         "no-leash",
         WARNING,
-        m -> m.unguarded() && (m.mayLead() || seen.leads(m)),
+        m -> !seen.ownResource() && m.unguarded() && (m.mayLead() || seen.leads(m)),
         "No leash guards %s: if the agent dies or freezes, its primary stays writable beside the next one.",
         "Set leash to on and restart the agent; if it is on, the agent's log names the cause.");
+    members(
+        "no-leash",
+        WARNING,
+        m -> seen.ownResource() && m.unguarded() && (m.mayLead() || seen.leads(m)),
+        "No leash guards %s: a server outside the JVM stays writable beside the next primary if the JVM dies or freezes.",
+        "Call HaNodeBuilder.leash; if you do, the node's log names the cause. A resource inside the JVM must check writableUntil instead.");
     members(
         "open-api",
         WARNING,
@@ -582,6 +588,6 @@ final class Risks {
   private void add(
       String id, Status status, List<MemberFacts> members, String text, String remedy) {
     List<String> names = members.stream().map(member -> member.name().value()).sorted().toList();
-    findings.add(new Finding(id, status, names, text, remedy));
+    findings.add(new Finding(id, status, names, seen.worded(text), seen.worded(remedy)));
   }
 }

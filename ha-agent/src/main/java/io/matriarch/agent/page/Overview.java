@@ -23,6 +23,7 @@ import io.matriarch.core.wire.MemberStatusCodec;
 import io.matriarch.core.wire.RestartCodec;
 import io.matriarch.core.wire.RoleNames;
 import io.matriarch.core.wire.StateNames;
+import io.matriarch.core.wire.Vocabulary;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -288,6 +289,9 @@ public final class Overview {
     json.put("standby_of", config().standbyCluster().map(Overview::remote));
     json.put("scheduled_switchover", move().flatMap(FailoverRequest::scheduledAt));
     json.put("members", members.stream().map(this::document).toList());
+    if (members.stream().anyMatch(member -> Vocabulary.isOwnResource(member.stored().connUrl()))) {
+      json.put("own_resource", true);
+    }
     json.put("upgrade", upgrade().map(UpgradeRun::summary));
     json.put("rolling_restart", run().map(this::progress));
     json.put(

@@ -20,7 +20,7 @@ const $ = id => document.getElementById(id);
 function el(tag, classes, ...children) {
   const node = document.createElement(tag);
   if (classes) node.className = classes;
-  node.append(...children.flat().filter(Boolean));
+  node.append(...children.flat().filter(Boolean).map(worded));
   return node;
 }
 
@@ -40,7 +40,15 @@ const capital = text => text.charAt(0).toUpperCase() + text.slice(1);
 const member = name => cluster.members.find(each => each.name === name);
 const isStale = () => unreachable || askedSince > 0 && Date.now() - heardAt > STALE_MS;
 
+// Another resource than PostgreSQL has other words, and counts in a unit of its own.
+const OWN_WORDS = {PostgreSQL: 'the server', WAL: 'data', LSN: 'Offset', LSNs: 'offsets', Timeline: 'Epoch', timeline: 'epoch'};
+const worded = part => cluster?.own_resource && typeof part === 'string'
+  ? part.replace(/^PostgreSQL/, 'The server').replace(/\b(PostgreSQL|WAL|LSNs?|[Tt]imeline)\b/g, word => OWN_WORDS[word])
+  : part;
+const offset = lsn => cluster.own_resource ? `${lsn.split('/').reduce((high, low) => high * 2 ** 32 + parseInt(low, 16), 0)}` : lsn;
+
 function bytes(n) {
+  if (cluster.own_resource) return count(n, 'unit');
   const units = ['B', 'kB', 'MB', 'GB', 'TB'];
   let unit = 0;
   for (; n >= 1024 && unit < units.length - 1; unit++) n /= 1024;
@@ -202,7 +210,7 @@ function card(m) {
       m.timeline && fact('Timeline', m.timeline),
       m.lag !== null && fact(member(cluster.leader)?.lsn && member(cluster.leader).answers ? 'Lag' : 'Known lag', bytes(m.lag)),
       m.replay_lag > m.lag && fact('To replay', bytes(m.replay_lag - m.lag)),
-      m.lsn && fact(m.answers ? 'LSN' : 'Last LSN', m.lsn, 'detail'),
+      m.lsn && fact(m.answers ? 'LSN' : 'Last LSN', offset(m.lsn), 'detail'),
       version && fact('Version', version, 'detail')),
     m.listed && el('div', 'chips', m.site && chip('plain', `site ${m.site}`), takeOver(m),
       m.pending_restart && chip('warning', `restart pending${pendingChanges(m) && ': '}${pendingChanges(m)}`),

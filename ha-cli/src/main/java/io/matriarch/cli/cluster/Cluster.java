@@ -14,6 +14,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.wire.SyncCodec;
+import io.matriarch.core.wire.Vocabulary;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +40,13 @@ public record Cluster(String name, OptionalInt group, ClusterClient client, Clus
 
   public Optional<Member> leader() {
     return state.leader();
+  }
+
+  /** Whether the members manage something else than PostgreSQL. */
+  public boolean ownResource() {
+    return members().stream()
+        .flatMap(member -> member.published().stream())
+        .anyMatch(member -> Vocabulary.isOwnResource(member.connUrl()));
   }
 
   /** By name. */

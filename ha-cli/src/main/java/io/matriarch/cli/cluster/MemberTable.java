@@ -74,15 +74,17 @@ public final class MemberTable {
     }
     columns.addAll(
         List.of(
-            Column.left("Member"),
-            Column.left("Host"),
-            Column.left("Role"),
-            Column.left("State"),
-            Column.right("TL"),
-            Column.right("Receive LSN"),
-            new Column("Receive Lag", "Lag", true),
-            Column.right("Replay LSN"),
-            new Column("Replay Lag", "Lag", true)));
+            Column.left("Member"), Column.left("Host"), Column.left("Role"), Column.left("State")));
+    // Programs read the same keys for every resource.
+    columns.addAll(
+        format.isForPeople() && cluster.ownResource()
+            ? List.of(Column.right("Epoch"), Column.right("Offset"), Column.right("Behind"))
+            : List.of(
+                Column.right("TL"),
+                Column.right("Receive LSN"),
+                new Column("Receive Lag", "Lag", true),
+                Column.right("Replay LSN"),
+                new Column("Replay Lag", "Lag", true)));
     List<Line> lines =
         lines().stream()
             .filter(line -> site.isEmpty() || site.equals(line.member().site()))
@@ -116,7 +118,9 @@ public final class MemberTable {
       case "Host" -> member.server().map(this::host).orElse("");
       case "Role" -> title(cluster.role(member));
       case "State" -> state(member);
-      case "TL" -> number(member.timeline());
+      case "TL", "Epoch" -> number(member.timeline());
+      case "Offset" -> number(Cluster.published(member).position());
+      case "Behind" -> member.isLeader() ? "" : number(member.lagBytes());
       case "Receive LSN" -> lsn(member, member.receiveLsn());
       case "Receive Lag" -> lag(member.receiveLsn(), member.receiveLagBytes());
       case "Replay LSN" -> lsn(member, member.replayLsn());

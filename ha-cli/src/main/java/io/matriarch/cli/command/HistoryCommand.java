@@ -1,5 +1,6 @@
 package io.matriarch.cli.command;
 
+import io.matriarch.cli.cluster.Cluster;
 import io.matriarch.cli.format.Column;
 import io.matriarch.cli.format.Format;
 import io.matriarch.cli.format.Table;
@@ -38,18 +39,17 @@ final class HistoryCommand implements Runnable {
 
   @Override
   public void run() {
+    Cluster read = cluster.read(session);
+    List<Column> columns = new ArrayList<>(COLUMNS);
+    if (format.isForPeople() && read.ownResource()) {
+      columns.set(0, Column.right("Epoch"));
+      columns.set(1, Column.right("Offset"));
+    }
     List<List<Object>> rows =
-        cluster
-            .read(session)
-            .view()
-            .history()
-            .map(Versioned::value)
-            .flatMap(Json::array)
-            .orElse(List.of())
-            .stream()
+        read.view().history().map(Versioned::value).flatMap(Json::array).orElse(List.of()).stream()
             .map(line -> padded(Json.asArray(line).orElse(List.of())))
             .toList();
-    session.terminal().line(TableText.render(new Table(COLUMNS, rows), format, "", "\t"));
+    session.terminal().line(TableText.render(new Table(columns, rows), format, "", "\t"));
   }
 
   /** Old entries lack what was not known then. */

@@ -3,13 +3,16 @@ package io.matriarch.core.api;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.internal.runtime.NodeRuntime;
 import io.matriarch.core.internal.runtime.Plugins;
+import io.matriarch.core.internal.runtime.ProcessLeash;
 import io.matriarch.core.internal.runtime.ThreadPools;
+import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.peer.PeerGateway;
 import io.matriarch.core.resource.ReplicatedResource;
 import io.matriarch.core.resource.Suspender;
 import io.matriarch.core.resource.Watchdog;
 import io.matriarch.core.store.ClusterStore;
+import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ThreadFactory;
@@ -31,6 +34,7 @@ public final class HaNodeBuilder {
   private Optional<NodeListener> listener = Optional.empty();
   private Optional<Watchdog> watchdog = Optional.empty();
   private boolean watchdogRequired;
+  private Optional<Path> leashed = Optional.empty();
   private Optional<Suspender> suspender = Optional.empty();
 
   /**
@@ -168,6 +172,25 @@ public final class HaNodeBuilder {
   public HaNodeBuilder watchdog(Watchdog value, boolean required) {
     watchdog = Optional.of(value);
     watchdogRequired = required;
+    leashed = Optional.empty();
+    return this;
+  }
+
+  /**
+   * Guards a server that is a process of its own. A small shell process outlives this JVM, and
+   * kills the server and its descendants when the lease ends. Without it, a primary whose JVM dies
+   * or freezes stays writable beside the next one.
+   *
+   * <p>The leash takes the place of a {@link #watchdog}, and is required: the node does not lead
+   * while it cannot be used, and logs why. It needs Linux, and writes a file beside the server's
+   * directory.
+   *
+   * @param pidFile has the server's process ID in its first line. It must lie in the server's
+   *     working directory, and the server must run as this JVM's user.
+   * @return this builder
+   */
+  public HaNodeBuilder leash(Path pidFile) {
+    leashed = Optional.of(Objects.requireNonNull(pidFile, "pidFile"));
     return this;
   }
 
@@ -202,10 +225,13 @@ public final class HaNodeBuilder {
     ThreadPools pools =
         threads.map(HaThreads::pools).orElseGet(() -> ThreadPools.own(settings, threadFactory));
     peers.asksFor(settings.cluster(), settings.name());
+    Optional<ProcessLeash> leash = leashed.map(pidFile -> new ProcessLeash(pidFile, ticker));
+    leash.ifPresent(it -> watchdog(it, true));
     Plugins plugins =
         new Plugins(store, resource, peers, watchdog, watchdogRequired, suspender, ticker);
     NodeRuntime node = new NodeRuntime(settings, config, plugins, pools, listener);
     node.continueFrom(configHistory);
+    leash.ifPresent(it -> it.expectServerWhile(() -> node.status().state() == RunState.RUNNING));
     return node;
   }
 }

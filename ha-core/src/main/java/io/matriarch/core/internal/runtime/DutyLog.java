@@ -6,19 +6,18 @@ import io.matriarch.core.internal.event.TaskEvent;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.TaskSlot;
+import io.matriarch.core.internal.state.WatchdogState;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.wire.Vocabulary;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 
 /** Tells the author of a resource once of each duty that it neglects. For the node's own thread. */
 final class DutyLog {
-  /** The word, but not a part of a member's name. */
-  private static final Pattern POSTGRES = Pattern.compile("(?<![^ ])postgres(?![^ ])");
 
   private final Consumer<String> log;
   private final Set<String> told = new HashSet<>();
@@ -29,7 +28,9 @@ final class DutyLog {
 
   /** The rules have Patroni's sentences, which name its server. */
   static String worded(String reason, NodeState state) {
-    return isOwnResource(state) ? POSTGRES.matcher(reason).replaceAll("the resource") : reason;
+    return Vocabulary.isOwnResource(state.settings().connUrl())
+        ? Vocabulary.neutral(reason)
+        : reason;
   }
 
   private static boolean isOwnResource(NodeState state) {
@@ -66,6 +67,11 @@ final class DutyLog {
       tell(
           "the resource reports no position, so switchovers and failovers can fail; call"
               + " ResourceReportBuilder.position in observe (rule O03)");
+    }
+    if (state.watchdog().need() == WatchdogState.Need.NONE) {
+      tell(
+          "no leash guards this primary: if it is a process of its own and this JVM dies or freezes,"
+              + " it stays writable beside the next primary; call HaNodeBuilder.leash");
     }
     String address = state.settings().connUrl();
     if (!address.isEmpty()

@@ -289,7 +289,7 @@ final class JournalWriter {
             state.wallClock(),
             kind,
             rule,
-            text,
+            DutyLog.worded(text, state),
             facts,
             phase,
             leader,

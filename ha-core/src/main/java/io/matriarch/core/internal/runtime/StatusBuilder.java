@@ -105,13 +105,15 @@ final class StatusBuilder implements Supplier<NodeStatus> {
       NodeState state, Situation situation, MonoTime wakeAt, Optional<String> refusal) {
     Optional<Decision> decision = state.decision();
     String reason =
-        decision.map(d -> d.plan().reason()).orElse("starting")
+        decision.map(d -> DutyLog.worded(d.plan().reason(), state)).orElse("starting")
             + MemberRecordFactory.recovery(state)
                 .map(progress -> "; recovery " + progress)
                 .orElse("");
     return new Explanation(
         decision.map(d -> d.rule().id()).orElse("000.00"),
-        decision.map(d -> d.rule().title()).orElse("Nothing has been decided yet"),
+        decision
+            .map(d -> DutyLog.worded(d.rule().title(), state))
+            .orElse("Nothing has been decided yet"),
         Optional.of("writes are suspended until the voters or the store answer")
             .filter(any -> state.suspension().suspended() && situation.running(Role.PRIMARY))
             .or(() -> refusal)
@@ -129,7 +131,9 @@ final class StatusBuilder implements Supplier<NodeStatus> {
             .orElse(reason),
         decision.map(d -> d.facts().toList().stream().map(Enum::name).toList()).orElse(List.of()),
         decision.map(Decision::tried).orElse(List.of()),
-        decision.map(Decision::verdict).orElse(List.of()),
+        decision.map(Decision::verdict).orElse(List.of()).stream()
+            .map(line -> DutyLog.worded(line, state))
+            .toList(),
         state.tasks().running().map(StatusBuilder::task),
         awaiting(state),
         situation.lease().map(held -> held.times().validUntil()).orElse(MonoTime.MIN),

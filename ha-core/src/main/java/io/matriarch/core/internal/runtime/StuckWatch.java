@@ -162,6 +162,7 @@ final class StuckWatch {
 
   private String remedy(NodeState state) {
     return Remedies.of(waiting.orElseThrow().rule().id())
+        .map(text -> DutyLog.worded(text, state))
         .orElseThrow()
         .replace("CLUSTER", state.settings().cluster().scope())
         .replace("MEMBER", state.self().value());

@@ -33,6 +33,7 @@ class DutyLogTest {
             line -> assertThat(line).contains("growing pauses"),
             line -> assertThat(line).contains("TaskStage.shutdownCheckpoint"),
             line -> assertThat(line).contains("ResourceReportBuilder.position"),
+            line -> assertThat(line).contains("stays writable", "HaNodeBuilder.leash"),
             line -> assertThat(line).contains("ResourceReportBuilder.confirmations"));
     assertThat(lines("postgres://a:1")).hasSize(1);
   }
@@ -56,6 +57,8 @@ class DutyLogTest {
     assertThat(DutyLog.worded(reason, state("notes://a:1")))
         .isEqualTo("waiting for the resource on (postgres)");
     assertThat(DutyLog.worded(reason, state("postgres://a:1"))).isEqualTo(reason);
+    assertThat(DutyLog.worded("Wal position of WAL-1: 2:0/10, no WAL.", state("notes://a:1")))
+        .isEqualTo("position of WAL-1: 2:16, no data.");
   }
 
   private static List<String> lines(String address) {

@@ -1,2 +1,0 @@
-/** The small resource of the manual's guide, and its tests. */
-package io.matriarch.examples.replicatedlog.guide;

@@ -1,0 +1,2 @@
+/** Valkey, kept highly available. */
+package io.matriarch.examples.valkey;

@@ -1,0 +1,2 @@
+/** A synchronous resource inside the JVM, written against the interfaces. */
+package io.matriarch.examples.notes;
