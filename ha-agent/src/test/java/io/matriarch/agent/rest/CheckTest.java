@@ -387,6 +387,22 @@ class CheckTest {
         .containsEntry("store_servers", List.of(List.of("127.0.0.1"), List.of("0:0:0:0:0:0:0:1")));
   }
 
+  @Test
+  void anOwnResourceIsAdvisedTheLeashThatItCanHave() {
+    Assessment report =
+        changed(
+            c -> {
+              c.b.scheme = "valkey";
+              c.b.facts.put("guarded", false);
+            });
+
+    assertThat(report.findings())
+        .extracting(Finding::remedy)
+        .singleElement()
+        .asString()
+        .contains("HaNodeBuilder.leash");
+  }
+
   private static CheckedCluster withoutStreams(CheckedCluster cluster) {
     cluster.b.status.remove("replication_state");
     cluster.c.status.remove("replication_state");

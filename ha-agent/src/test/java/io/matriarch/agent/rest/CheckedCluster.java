@@ -45,6 +45,7 @@ final class CheckedCluster {
     final List<Trial> trials = new ArrayList<>();
     String host;
     String site;
+    String scheme = "postgres";
     boolean patroni;
 
     private Node(String name) {
@@ -170,7 +171,7 @@ final class CheckedCluster {
     nodes.forEach(
         (name, node) -> {
           Map<String, Object> key = new LinkedHashMap<>(Map.of("tags", node.tags));
-          key.put("conn_url", "postgres://" + node.host + ":5432/postgres");
+          key.put("conn_url", node.scheme + "://" + node.host + ":5432/postgres");
           key.put("site", node.site);
           if (!node.patroni) {
             key.put("matriarch", "0.1.0");

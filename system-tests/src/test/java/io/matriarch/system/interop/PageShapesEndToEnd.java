@@ -111,6 +111,17 @@ class PageShapesEndToEnd {
   }
 
   @Test
+  void anOwnResourceHasItsOwnWords() throws Exception {
+    replica("b", 7, Map.of(), Map.of("conn_url", "valkey://127.0.0.1:1"));
+    open("a", Role.PRIMARY, "{}", false);
+
+    browser.await("[data-member=b]", "7 units");
+    assertThat(browser.text("[data-member=b]"))
+        .containsIgnoringCase("epoch")
+        .contains("" + (LSN - 7));
+  }
+
+  @Test
   void twelveMembersCascade() throws Exception {
     for (int i = 2; i <= 12; i++) {
       Map<String, Object> tags =
@@ -273,7 +284,7 @@ class PageShapesEndToEnd {
       json.put("matriarch", "0.1.0");
     }
     json.put("api_url", "http://127.0.0.1:" + port + "/patroni");
-    json.put("conn_url", "postgres://10.0.0." + (members.size() + 11) + ":5432/postgres");
+    json.putIfAbsent("conn_url", "postgres://10.0.0." + (members.size() + 11) + ":5432/postgres");
     members.put(NodeName.of(name), MemberCodec.decode(NodeName.of(name), Json.compact(json)));
   }
 
