@@ -495,7 +495,8 @@ public final class NodeRuntime implements HaNode {
     Step step = machine.step(state, occurrence);
     // Before anybody fences because of it.
     permits.publish(step.next().lease(), step.next().bootstrap().creation());
-    step.fence().ifPresent(guard::fence); // Before the orders, which may be to fence as well.
+    // Before the orders, which may be to fence as well.
+    step.fence().ifPresent(reason -> guard.fence(DutyLog.worded(reason, step.next())));
     guard.obey(step.guard());
     log.stepped(state, event, step);
     stuck.stepped(state, event, step.next());
