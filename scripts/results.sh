@@ -96,7 +96,15 @@ summary() {
   if [ "$tests" -eq 0 ]; then listed ran 3; else say "ran:      $tests tests and $(noted ran | wc -l) other checks passed"; fi
   listed about 3
   [ -z "$(noted left)" ] || say "skipped:  $(noted left | wc -l) long tests and trials, to save time: ./verify --long runs them"
-  listed skipped 3
+  noted skipped | awk '
+    { why = substr($0, index($0, ": ") + 2); if (!count[why]++) { order[++reasons] = why; first[why] = substr($0, 1, index($0, ": ") - 1) } }
+    END {
+      for (i = 1; i <= reasons && i <= 4; i++) {
+        why = order[i]
+        print "skipped:  " first[why] (count[why] > 1 ? " and " count[why] - 1 " more" : "") ": " why
+      }
+      if (reasons > 4) print "skipped:  more, for " reasons - 4 " other reasons"
+    }' | sed -E 's/io\.matriarch\.[a-z.]*//'
   listed unsteady 3
   listed failed 6
   printf '%s\n' "details:  $details" "$time" "$count"

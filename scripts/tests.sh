@@ -107,12 +107,13 @@ simulator_tests() {
   [ ! -e "$logs/tests-simulator.log" ] || each pass < <(sed -n 's/.*SimSmokeTest - simulator: /the simulator: /p' "$logs/tests-simulator.log")
 }
 
-# Only what this kind of machine cannot offer may be skipped where everything must run, and the kit's
-# newer rules for the model stores of ha-testkit.
+# Only what this kind of machine cannot offer may be skipped where everything must run, and rules of a kit
+# that do not apply: the newer ones to the model stores of ha-testkit, and the synchronous ones to Valkey.
 skipped_test() {
   case $1 in
     *": not on this kind of machine"* | *": not in this clone"*) note skipped "$1" ;;
     io.matriarch.testkit.*": the fixture does not declare edition"*) note skipped "$1" ;;
+    *.ValkeyConformanceTest.*": the resource is no SynchronousResource") note skipped "$1" ;;
     *) skip "${1%%: *}" "${1#*: }" ;;
   esac
 }
