@@ -55,8 +55,11 @@ public abstract class ServerResource implements ReplicatedResource, Bootstrappab
   private volatile ResourceListener listener = () -> {};
   private volatile boolean fenced;
   private volatile boolean starting;
-  private volatile boolean mayWrite = true;
+  private volatile boolean promoted;
   private volatile MonoTime hungAt = MonoTime.MAX;
+
+  /** A server that an earlier JVM started counts as writable until it has answered. */
+  private volatile boolean seenWritable = true;
 
   /**
    * A running server's answer.
@@ -154,7 +157,7 @@ public abstract class ServerResource implements ReplicatedResource, Bootstrappab
   @Override
   public ResourceReport observe(Call call) {
     boolean runs = process.find().isPresent();
-    if (Files.notExists(copyFile) && !(runs && mayWrite)) {
+    if (Files.notExists(copyFile) && !(runs && mayWrite())) {
       return ResourceReport.builder(DataState.EMPTY, RunPhase.STOPPED, Role.UNINITIALIZED).build();
     }
     if (!runs) {
@@ -164,6 +167,7 @@ public abstract class ServerResource implements ReplicatedResource, Bootstrappab
     }
     try {
       State state = state(address);
+      seenWritable = state.writable();
       hungAt = MonoTime.MAX;
       starting = false;
       ResourceReportBuilder report = report(RunPhase.RUNNING, state.writable());
@@ -178,11 +182,15 @@ public abstract class ServerResource implements ReplicatedResource, Bootstrappab
               ? MonoTime.earlier(hungAt, ticker.now().plus(ResourceReport.HUNG_AFTER))
               : MonoTime.MAX;
       ResourceReport report =
-          report(starting ? RunPhase.STARTING : RunPhase.UNRESPONSIVE, mayWrite)
+          report(starting ? RunPhase.STARTING : RunPhase.UNRESPONSIVE, mayWrite())
               .problem(problem)
               .build();
       return ticker.now().hasReached(hungAt) ? report.hung(problem) : report;
     }
+  }
+
+  private boolean mayWrite() {
+    return promoted || seenWritable;
   }
 
   private static ResourceReportBuilder report(RunPhase phase, boolean primary) {
@@ -249,7 +257,8 @@ public abstract class ServerResource implements ReplicatedResource, Bootstrappab
       note("");
     }
     fenced = false;
-    mayWrite = false;
+    promoted = false;
+    seenWritable = false;
     starting = true;
     Path log = directory.resolve("server.log");
     process.start(command(), log, () -> listener.changed());
@@ -288,7 +297,7 @@ public abstract class ServerResource implements ReplicatedResource, Bootstrappab
             process.kill();
             throw new IOException("it was fenced");
           }
-          mayWrite = true;
+          promoted = true;
           acceptWrites(Math.max(term, end.epoch() + 1) + " " + end.epoch() + " " + end.offset());
         });
   }
@@ -349,7 +358,8 @@ public abstract class ServerResource implements ReplicatedResource, Bootstrappab
     try {
       replicate(Optional.empty());
       State last = state(address);
-      mayWrite = last.writable();
+      seenWritable = last.writable();
+      promoted = false;
       return last.writable() ? Optional.empty() : Optional.of(last.position());
     } catch (IOException unanswered) {
       return Optional.empty();

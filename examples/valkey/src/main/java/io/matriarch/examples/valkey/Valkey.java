@@ -42,7 +42,8 @@ final class Valkey extends ServerResource {
 
   @Override
   protected State state(Endpoint server) throws IOException {
-    String answer = send(server, "MULTI\nINFO replication\nGET matriarch:label\nEXEC");
+    String answer =
+        send(server, "MULTI\nINFO replication\nFUNCTION LIST LIBRARYNAME matriarch WITHCODE\nEXEC");
     Properties info = new Properties();
     info.load(new StringReader(answer));
     int port = Integer.parseInt(info.getProperty("master_port", "0"));
@@ -64,7 +65,9 @@ final class Valkey extends ServerResource {
         socket.getInputStream().read();
       }
     }
-    send(self, "SET matriarch:label '" + label + "'");
+    // Unlike a key, a function outlasts FLUSHALL and eviction.
+    String code = "redis.register_function('label', function() return [[\\n" + label + "\\n]] end)";
+    send(self, "FUNCTION LOAD REPLACE \"#!lua name=matriarch\\n" + code + "\"");
   }
 
   @Override

@@ -5,7 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.matriarch.core.model.Call;
 import io.matriarch.core.model.Endpoint;
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.resource.ResourceReport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -147,6 +151,28 @@ class ValkeyFailoverTest {
     assertThat(said + Files.readString(folder.resolve(primary.name + ".log")))
         .contains("Epoch", "Offset")
         .doesNotContainPattern("(?i)postgres|\\b(WAL|LSN|TL|timeline|no.leash)\\b");
+  }
+
+  @Test
+  void keepsItsLabelWhenAClientDeletesAllKeys() throws IOException {
+    Valkey.send(primary.server, "FLUSHALL\nRPUSH writes 1");
+    writes = 1;
+
+    assertThat(new Valkey(bin, folder, primary.server).state(primary.server).label()).isNotEmpty();
+  }
+
+  @Test
+  void keepsTheRoleOfABusyReplicaThatAnotherJvmStarted() throws IOException {
+    Member replica = members.get(members.indexOf(primary) == 0 ? 1 : 0);
+    Valkey found = new Valkey(bin, folder.resolve(replica.name), replica.server);
+    Call call = new Call(MonoTime.MAX, Duration.ofSeconds(10));
+    assertThat(found.observe(call).role()).isEqualTo(Role.REPLICA);
+
+    assertThat(replica.says("CLIENT PAUSE 6000", "")).as("it answers QUIT").isFalse();
+    ResourceReport busy = found.observe(call);
+
+    assertThat(busy.running()).isEqualTo(ResourceReport.RunPhase.UNRESPONSIVE);
+    assertThat(busy.role()).isEqualTo(Role.REPLICA);
   }
 
   private void awaitFailover() {
