@@ -12,6 +12,7 @@ import io.matriarch.postgres.datasource.Failovers.Outcome;
 import io.matriarch.postgres.datasource.LeaderDataSource;
 import io.matriarch.postgres.datasource.OnUnknown;
 import io.matriarch.postgres.datasource.RoutingDataSource;
+import java.sql.Array;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -474,6 +475,75 @@ class LeaderDataSourceCalmTest {
       onPrimary.execute("INSERT INTO orders VALUES (-30)");
       assertThat(ask(connection, "SHOW app.shelf")).isEqualTo("3");
     }
+  }
+
+  @Test
+  @DisplayName("takes an array along when it leaves a replica")
+  void leavesWithAnArray() throws Exception {
+    cluster.sql("node1", "CREATE TYPE mood AS ENUM ('calm')");
+    try (LeaderDataSource source = cluster.dataSource().build();
+        Connection reader = onReplica(source.replicasOrPrimary(100_000))) {
+      PreparedStatement find = reader.prepareStatement("SELECT ?::mood[]");
+      Array moods = reader.createArrayOf("mood", new String[] {"calm"});
+      fallBehind();
+
+      find.setArray(1, moods);
+      assertThat(find.executeQuery().next()).isTrue();
+    } finally {
+      replay("resume");
+    }
+  }
+
+  @Test
+  @DisplayName("measures the lag also if metadata begins the transaction")
+  void leavesBeforeMetadata() throws Exception {
+    try (LeaderDataSource source = cluster.dataSource().build();
+        Connection reader = onReplica(source.replicasOrPrimary(100_000))) {
+      reader.setAutoCommit(false);
+      fallBehind();
+
+      reader.getMetaData().getTables(null, null, "orders", null).close();
+      assertThat(cluster.server(reader)).isEqualTo("node1");
+    } finally {
+      replay("resume");
+    }
+  }
+
+  @Test
+  @DisplayName("measures the lag again when a primary that refused it is back")
+  void leavesAfterAnOldRefusal() throws Exception {
+    try (LeaderDataSource source = cluster.dataSource().onUnknown(OnUnknown.KEEP).build();
+        Connection reader = onReplica(source.replicasOrPrimary(100_000))) {
+      cluster.store().cut(NodeName.of("datasource"), true); // No published position arrives.
+      cluster.sql("node1", "ALTER ROLE app CONNECTION LIMIT 0");
+      cluster.sql(
+          "node1", "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'app'");
+      await().during(Duration.ofMillis(300)).until(() -> reader.isValid(30));
+      cluster.sql("node1", "ALTER ROLE app CONNECTION LIMIT -1");
+      fallBehind();
+
+      assertThat(cluster.server(reader)).isEqualTo("node1");
+    } finally {
+      cluster.sql("node1", "ALTER ROLE app CONNECTION LIMIT -1");
+      cluster.store().cut(NodeName.of("datasource"), false);
+      replay("resume");
+    }
+  }
+
+  private Connection onReplica(DataSource source) throws SQLException {
+    await().atMost(ThreeNodes.SOON).until(cluster::allHaveAll);
+    Connection connection = source.getConnection();
+    await().atMost(ThreeNodes.SOON).until(() -> !cluster.server(connection).equals("node1"));
+    return connection;
+  }
+
+  /** The replicas stay behind for longer than the data source keeps an answer or a failure. */
+  private void fallBehind() throws SQLException {
+    replay("pause");
+    for (int i = 0; i < 2; i++) {
+      cluster.sql("node1", "SELECT pg_logical_emit_message(true, '', repeat('x', 200000))");
+    }
+    await().during(Duration.ofSeconds(1)).until(() -> !cluster.allHaveAll());
   }
 
   private void replay(String order) throws SQLException {

@@ -1,6 +1,7 @@
 package io.matriarch.postgres.datasource;
 
 import java.lang.reflect.Method;
+import java.sql.Array;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Set;
@@ -72,6 +73,12 @@ final class ConnectionHandle extends Handle {
           connection.givenBack(true);
         }
         yield null;
+      }
+      case "createArrayOf" -> {
+        Array array = (Array) super.callLocked(call, kind, cancelled);
+        // The driver caches the name. After a move, setArray would ask a closed session for it.
+        array.getBaseTypeName();
+        yield array;
       }
       case "getCopyAPI" -> new CopyManager(proxy);
       case "getFastpathAPI" -> {

@@ -6,6 +6,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
+import java.sql.ResultSet;
 import java.sql.SQLClientInfoException;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -104,6 +105,7 @@ class Handle implements InvocationHandler {
     }
     return kind == CallKind.SENDS
         || name.equals("addBatch")
+        || (target instanceof DatabaseMetaData && call.method().getReturnType() == ResultSet.class)
         || (CallKind.isParameter(call.method()) && call.snapshot() == null);
   }
 

@@ -17,12 +17,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Asks one server for its LSN, on a connection of its own: how far a primary has written, or a
  * replica has replayed. Callers share answers. After a failure they get the last answer at once,
- * while another thread tries again. Thread safe.
+ * while another thread tries again; only an old refusal is tried again by the caller. Thread safe.
  */
 final class LsnProbe implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderDataSource.class);
   private static final Duration WITHIN = Duration.ofSeconds(2);
   private static final Duration AFTER_FAILURE = Duration.ofMillis(500);
+  private static final Duration OLD = Duration.ofSeconds(1);
   private static final String POSITION =
       "SELECT CASE WHEN pg_catalog.pg_is_in_recovery() THEN pg_catalog.pg_last_wal_replay_lsn()"
           + " ELSE pg_catalog.pg_current_wal_lsn() END - '0/0'";
@@ -39,6 +40,7 @@ final class LsnProbe implements AutoCloseable {
   private volatile MonoTime askedAt = MonoTime.MIN;
   private volatile long lsn;
   private volatile boolean failing;
+  private volatile boolean silent;
 
   LsnProbe(LeaderSockets tenure, Connector dialer, Supplier<Login> login, Ticker ticker) {
     this.tenure = tenure;
@@ -54,6 +56,8 @@ final class LsnProbe implements AutoCloseable {
       return lsn;
     } else if (!failing) {
       ask(POSITION, () -> !failing && askedAt.isBefore(since));
+    } else if (!silent && !retrying.get() && ticker.now().hasReached(askedAt.plus(OLD))) {
+      ask(POSITION, () -> askedAt.isBefore(since));
     } else if (retrying.compareAndSet(false, true)) {
       Thread retry = new Thread(this::retry, "ha-datasource-lsn");
       retry.setDaemon(true);
@@ -109,6 +113,7 @@ final class LsnProbe implements AutoCloseable {
               LOG.info("the LSN of {} cannot be read: {}", tenure.server().name(), e.getMessage());
             }
             askedAt = ticker.now();
+            silent = askedAt.hasReached(now.plus(WITHIN.dividedBy(2)));
             failing = true;
             break;
           }
