@@ -63,11 +63,19 @@ lane() {
   } &
 }
 
+descendants() {
+  local child
+  for child in $(pgrep -P "$1"); do
+    [ "$child" = "$BASHPID" ] || { say "$child" && descendants "$child"; }
+  done
+}
+
 # summed_up COMMAND...
 summed_up() {
   require_java_and_maven
   mkdir -p "$logs" && : >"$results"
   trap 'rm -f "$results"' EXIT
+  trap 'kill $(descendants $$) 2>/dev/null || true; exit 143' TERM
   processor_seconds_before=$(processor_seconds)
   "$@"
   summary

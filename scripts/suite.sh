@@ -116,8 +116,12 @@ long_part() {
   long=$1 logs=$logs/long/$1
   rm -rf "$logs" && mkdir -p "$logs"
   remove_old_reports
-  "part_${1//-/_}"
-  wait
+  # If the part breaks off, its lanes still end before the next part, and their results count.
+  (
+    trap wait EXIT
+    "part_${1//-/_}"
+  ) &
+  wait $! || fail "the part $1 broke off with $?; see $logs"
   note_test_results
 }
 

@@ -112,6 +112,8 @@ class PgBackRestEndToEnd {
     }
     awaitValue(first, ORDERS, "1,2");
     Wait.until("the end of the lease", SOON, () -> cluster.store().leader().isEmpty());
+    // The server answers before its agent has seen that. The manual waits for the LSNs in "list".
+    Wait.until("the agent's word", SOON, () -> first.rest().isOk("/health"));
     on(first).run(back.last());
     cluster.awaitHealthy(SOON);
     value(cluster.awaitPrimary(SOON), "INSERT INTO orders VALUES (3)");
