@@ -160,6 +160,7 @@ part_agents() {
 
 part_patroni() {
   set_up patroni-3.0 etcd-3.4 haproxy
+  train_class_archives
   listed_tests
   check_quickstart 3.0
 }

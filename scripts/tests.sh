@@ -63,7 +63,8 @@ build_with_tests() {
 
 # Maven's output, reduced to what shows progress.
 maven_progress() {
-  awk '
+  # Without that option, mawk waits until it has a whole block of input.
+  awk $(awk -W version 2>&1 </dev/null | sed -n '1s/^mawk.*/-W interactive/p') '
     /Running .*EndToEnd/ { sub(/^.*Running /, ""); print "    running " $0; fflush() }
     /Tests run: .* -- in / {
       line = $0
