@@ -24,6 +24,7 @@ import io.matriarch.testkit.sim.fault.Fault;
 import io.matriarch.testkit.sim.fault.FaultInjector;
 import io.matriarch.testkit.sim.fault.PlannedFault;
 import io.matriarch.testkit.sim.fault.Replication;
+import io.matriarch.testkit.sim.fault.Sites;
 import io.matriarch.testkit.sim.fault.Swarm;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.SimPostgres;
@@ -193,6 +194,8 @@ final class UpgradeTrial implements Checker {
         && faultChance == 0
         && isUndisturbed()
         && isSynchronous()
+        // With remote_only and all nodes in one site, commits wait for nobody.
+        && swarm.sites().equals(Sites.NONE)
         && swarm.nodes() > 2;
   }
 
