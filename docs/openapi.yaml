@@ -446,7 +446,7 @@ paths:
               schema:
                 type: object
                 properties:
-                  rehearsal: {type: object, description: "With id, refusals, notes, estimate_seconds, and a state: running, refused, passed, stored (the run has begun) or unknown (it may have)."}
+                  rehearsal: {type: object, description: "With id, action, cancelled, refusals, notes, estimate_seconds, and a state: running, refused (also if cancelled), passed, stored (the run has begun) or unknown (it may have)."}
                   run: {type: object, description: "With id, from, to, spare, failed, message, and a phase: stopping, converting, linking, committed, open, finished, abandoned, returning or returned."}
                   bytes_since: {type: integer, description: The WAL that going back would lose.}
                   mark: {type: string, description: How far this member's disk is; for agents.}
@@ -467,8 +467,9 @@ paths:
                 version: {type: integer, description: The new major version.}
                 spare: {type: string, description: The replica that keeps the old version.}
                 no_way_back: {type: boolean, description: No replica keeps it.}
+                allow_no_replica: {type: boolean, description: Go on even if no replica could be upgraded in place.}
       responses:
-        "200": {description: The order is stored., content: &plain {text/plain: {schema: {type: string}}}}
+        "200": {description: The order is stored or the rehearsal cancelled., content: &plain {text/plain: {schema: {type: string}}}}
         "202": {description: The id of the rehearsal and of its run., content: *plain}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}

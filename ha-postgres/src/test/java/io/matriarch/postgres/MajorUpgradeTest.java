@@ -15,6 +15,7 @@ import io.matriarch.core.resource.UpgradableResource.Steps;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.resource.UpgradeMark.Stage;
 import io.matriarch.postgres.parameters.StandbyNames;
+import io.matriarch.postgres.sql.Connections;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -22,7 +23,9 @@ import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -186,7 +189,8 @@ class MajorUpgradeTest {
     assertThat(steps(a).review(order, task()).refusals())
         .hasSize(3)
         .asString()
-        .contains("vacuum_defer_cleanup_age", "adminpack", "archive_command");
+        .contains(
+            "vacuum_defer_cleanup_age", "adminpack", "in database postgres", "archive_command");
 
     a.sql("DROP EXTENSION adminpack; CREATE TABLE procedures (p regproc)");
     assertThatThrownBy(() -> steps(a).rehearse(order, task()))
@@ -194,7 +198,7 @@ class MajorUpgradeTest {
     a.sql("DROP TABLE procedures; CREATE VIEW v AS SELECT checkpoints_timed FROM pg_stat_bgwriter");
     assertThatThrownBy(() -> steps(a).rehearse(order, task()))
         .hasMessage(
-            "pg_upgrade failed: ERROR: column pg_stat_bgwriter.checkpoints_timed does not exist (creating VIEW \"public.v\")");
+            "pg_upgrade failed: ERROR: column pg_stat_bgwriter.checkpoints_timed does not exist (creating VIEW \"public.v\"), in database postgres");
 
     steps(a).prepare(order, task());
     Lsn end = stop(a);
@@ -255,6 +259,176 @@ class MajorUpgradeTest {
     assertThat(steps(a).review(order, task()).refusals()).asString().contains(complaint);
     Lsn end = stop(a);
     assertThatThrownBy(() -> steps(a).convert(order, end, task())).hasMessageContaining(complaint);
+  }
+
+  @Test
+  void rehearsalIgnoresDefaultsAndNamesTheDatabase() throws Exception {
+    TestNode a = node("a").bootstrap();
+    a.sql("CREATE TABLESPACE space LOCATION '" + directory(a, "space") + "'");
+    a.sql("CREATE ROLE guest");
+    a.sql("CREATE DATABASE shop");
+    // This type cannot be restored, because its default is checked then.
+    inShop(
+        a,
+        "CREATE TABLE t (n serial PRIMARY KEY); CREATE DOMAIN d AS int DEFAULT 1; UPDATE pg_type SET typdefaultbin = NULL, typdefault = 'x' WHERE typname = 'd'");
+    assertThatThrownBy(() -> steps(a).rehearse(order, task()))
+        .hasMessageContainingAll("psql failed", "in database shop");
+
+    inShop(a, "DROP DOMAIN d");
+    a.sql(
+        Stream.of(
+                "default_transaction_read_only = on",
+                "role = guest",
+                "statement_timeout = 1",
+                "idle_session_timeout = 1",
+                "default_tablespace = space",
+                "temp_tablespaces = space",
+                "temp_file_limit = 0",
+                "search_path = nowhere",
+                "client_encoding = LATIN1",
+                "default_transaction_isolation = serializable")
+            .map("ALTER DATABASE shop SET %1$s; ALTER ROLE CURRENT_USER SET %1$s;"::formatted)
+            .collect(Collectors.joining()));
+    assertThat(steps(a).review(order, task()).refusals()).isEmpty();
+    assertThat(steps(a).rehearse(order, task())).isPositive();
+  }
+
+  @Test
+  void reportOnAReplicaIsEndedAndALongBacklogIsRefused() throws Exception {
+    TestNode a = node("a").bootstrap();
+    a.sql("ALTER SYSTEM SET max_standby_streaming_delay = -1");
+    a.sql("CREATE TABLE t ()");
+    TestNode b = node("b").cloneFrom(a);
+    try (Connection report = b.connect();
+        Statement statement = report.createStatement()) {
+      statement.execute("BEGIN; SELECT FROM t");
+      a.sql("TRUNCATE t");
+      assertThat(steps(b).review(order, task()).refusals()).isEmpty();
+      for (int i = 0; i < 5; i++) {
+        a.sql("TRUNCATE t; SELECT pg_switch_wal()");
+      }
+      String received =
+          "SELECT pg_last_wal_receive_lsn() >= '%s'"
+              .formatted(a.ask("SELECT pg_current_wal_flush_lsn()"));
+      await().atMost(Duration.ofSeconds(90)).until(() -> b.ask(received).equals("t"));
+      assertThat(steps(b).review(order, task()).refusals())
+          .asString()
+          .contains("behind", "end the queries");
+
+      steps(b).stopAt(order, stop(a), task());
+    }
+    assertThat(stage(b)).contains(Stage.HELD);
+  }
+
+  @Test
+  void lostSlotIsNotMadeAgainAndDebiansPurgeIsNamed() throws Exception {
+    Path etc = Files.createDirectories(harness.folder().resolve("etc/postgresql/15/main"));
+    TestNode a = withSlot(node("a"));
+    assertThat(steps(a).review(order, task()).notes())
+        .singleElement()
+        .asString()
+        .contains("feed will be lost");
+    steps(a).prepare(order, task());
+    steps(a).convert(order, stop(a), task());
+    steps(a).activate(order, Optional.empty(), task());
+    a.cluster = decoding("feed", "later");
+    a.startAsPrimary();
+    awaitSlots(a, "later");
+
+    a.with(config -> config.binDir(harness.folder().resolve("15/bin")).configDir(etc));
+    assertThat(steps(a).afterwards(order, task()))
+        .asString()
+        .contains("feed was lost", "stay in " + a.dataDir, "purging postgresql-15");
+  }
+
+  /** {@code pg_upgrade} also converts 18 to 18, which spares the tests a third version. */
+  @Test
+  void slotIsKeptOnceItIsReadToTheEndAndDroppedOnTheWayBack() throws Exception {
+    TestNode a = withSlot(newest("a"));
+    TestNode b = newest("b");
+    TestNode spare = newest("spare");
+    b.cluster = a.cluster;
+    spare.cluster = a.cluster;
+    a.sql("CREATE TABLE t AS SELECT 1 AS n");
+    a.sql("SELECT pg_switch_wal()");
+    steps(a).prepare(order, task());
+    assertThatThrownBy(() -> steps(a).convert(order, stop(a), task()))
+        .hasMessageContaining("\"feed\" has not consumed");
+    steps(a).undo(task());
+    a.startAsPrimary();
+    b.cloneFrom(a);
+    spare.cloneFrom(a);
+    steps(a).prepare(order, task());
+    assertThat(consume(a)).isEqualTo("1");
+    Lsn end = stop(a);
+    steps(b).stopAt(order, end, task());
+    steps(spare).stopAt(order, end, task());
+    Path copy = Files.createDirectory(spare.dataDir.resolve("pg_replslot/feed"));
+    Files.setOwner(copy, Files.getOwner(spare.dataDir));
+    Files.copy(a.dataDir.resolve("pg_replslot/feed/state"), copy.resolve("state"));
+    Map<Path, String> before = fingerprint(a.dataDir);
+    steps(a).convert(order, end, task());
+    assertThat(fingerprint(a.dataDir)).isEqualTo(before);
+    receive(b, sent(a));
+    steps(a).activate(order, Optional.empty(), task());
+    steps(b).activate(order, Optional.empty(), task());
+    a.startAsPrimary();
+    a.sql("INSERT INTO t VALUES (2)");
+    assertThat(consume(a)).isEqualTo("2");
+    assertThat(b.dataDir.resolve("pg_replslot")).isEmptyDirectory();
+
+    steps(spare).goBack(task());
+    assertThat(copy).doesNotExist();
+    assertThat(stage(spare)).isEmpty();
+  }
+
+  private static void inShop(TestNode node, String sql) throws SQLException {
+    try (Connection session =
+            new Connections(() -> node.config, Optional::empty)
+                .local("shop", "test", Duration.ofSeconds(30));
+        Statement statement = session.createStatement()) {
+      statement.execute("SET search_path = public; " + sql);
+    }
+  }
+
+  private TestNode withSlot(TestNode node) throws Exception {
+    order = new Order(7, 18, decoding("feed"));
+    node.bootstrap().stop(StopMode.FAST);
+    node.cluster = order.clusterConfig();
+    node.startAsPrimary();
+    awaitSlots(node, "feed");
+    return node;
+  }
+
+  private static void awaitSlots(TestNode node, String names) {
+    await()
+        .atMost(Duration.ofSeconds(90))
+        .until(
+            () -> {
+              node.retainFor();
+              return names.equals(
+                  node.ask(
+                      "SELECT string_agg(slot_name, ' ') FROM pg_replication_slots WHERE confirmed_flush_lsn IS NOT NULL"));
+            });
+  }
+
+  private static String decoding(String... slots) {
+    return Stream.of(slots)
+        .map("\"%s\": {\"database\": \"postgres\", \"plugin\": \"test_decoding\"}"::formatted)
+        .collect(
+            Collectors.joining(
+                ", ",
+                "{\"postgresql\": {\"parameters\": {\"wal_level\": \"logical\"}}, \"slots\": {",
+                "}}"));
+  }
+
+  private static String consume(TestNode node) throws SQLException {
+    return node.ask(
+        "SELECT string_agg(right(data, 1), ' ') FROM pg_logical_slot_get_changes('feed', NULL, NULL) WHERE data LIKE '%INSERT%'");
+  }
+
+  private TestNode newest(String name) {
+    return harness.node(name).with(config -> config.binDir(harness.folder().resolve("18/bin")));
   }
 
   private TestNode node(String name, String... initdb) {

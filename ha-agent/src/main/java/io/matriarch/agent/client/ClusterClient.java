@@ -430,7 +430,8 @@ public final class ClusterClient implements AutoCloseable {
   }
 
   /**
-   * {@return the last major upgrade that went beyond its rehearsal}
+   * {@return the last major upgrade, from the beginning of its rehearsal} A mere check is shown
+   * only while it runs. Only the leader knows of a rehearsal.
    *
    * @throws ClusterException the cluster cannot be read, or no member answered
    */
@@ -463,8 +464,8 @@ public final class ClusterClient implements AutoCloseable {
   }
 
   /**
-   * Returns to the old version, and <b>loses all writes on the new one</b>. Blocks as {@link
-   * #finishUpgrade} does.
+   * Returns to the old version, and <b>loses all writes on the new one</b>. Before the commit it
+   * cancels the upgrade without a loss. Blocks as {@link #finishUpgrade} does.
    *
    * @return done once the order is stored; refused without a spare that answers
    */

@@ -58,8 +58,22 @@ public record MajorUpgrade(
    * @param version the new major version, such as 18
    * @param spare the replica that keeps the old version; by default the leader chooses
    * @param noWayBack no replica keeps it, which a cluster of one or two members needs
+   * @param allowNoReplica an asynchronous cluster is upgraded even if all replicas must then be
+   *     cloned
    */
-  public record Request(int version, Optional<NodeName> spare, boolean noWayBack) {
+  public record Request(
+      int version, Optional<NodeName> spare, boolean noWayBack, boolean allowNoReplica) {
+    /**
+     * A request that is abandoned if no replica follows it.
+     *
+     * @param version as in the record
+     * @param spare as in the record
+     * @param noWayBack as in the record
+     */
+    public Request(int version, Optional<NodeName> spare, boolean noWayBack) {
+      this(version, spare, noWayBack, false);
+    }
+
     /**
      * {@return a request with a way back}
      *

@@ -38,6 +38,10 @@ record MajorUpgrades(Route route) {
                 request.version(),
                 "no_way_back",
                 request.noWayBack()));
+    if (request.allowNoReplica()) {
+      // Older agents refuse the key.
+      body.put("allow_no_replica", true);
+    }
     request.spare().ifPresent(name -> body.put("spare", name.value()));
     return route
         .read()
@@ -71,26 +75,33 @@ record MajorUpgrades(Route route) {
   }
 
   /**
-   * @param id of a run or a rehearsal; without one, the stored run is meant
+   * @param id of a run or a rehearsal; without one, the latest is meant
    */
   Optional<MajorUpgrade> read(Optional<String> id) throws ClusterException {
     List<String> failures = new ArrayList<>();
     List<Member> members = members();
+    boolean leaderSilent = false;
     for (Member member : members) {
       Outcome answer = route.rest().send(member, route.rest().request("GET", PATH));
       Optional<Map<String, Object>> json = Json.object(answer.message());
       Optional<MajorUpgrade> found = json.flatMap(progress -> decode(progress, id));
-      if (found.isPresent()) {
+      // A silent leader may be rehearsing the next upgrade.
+      if (found.isPresent() && (id.isPresent() || !leaderSilent || isUnderWay(found.get()))) {
         return found;
       }
       if (json.isEmpty()) {
+        leaderSilent |= member.isLeader();
         failures.add(member.name() + ": " + String.join("; ", answer.reasons()));
       }
     }
-    if (!members.isEmpty() && failures.size() == members.size()) {
+    if (leaderSilent || (!members.isEmpty() && failures.size() == members.size())) {
       throw new ClusterException(String.join("; ", failures));
     }
     return Optional.empty();
+  }
+
+  private static boolean isUnderWay(MajorUpgrade upgrade) {
+    return upgrade.state() == State.RUNNING || upgrade.state() == State.UPGRADED;
   }
 
   MajorUpgrade await(String id, Consumer<? super MajorUpgrade> progress)
@@ -130,7 +141,25 @@ record MajorUpgrades(Route route) {
             .toList();
   }
 
-  static Optional<MajorUpgrade> decode(Map<String, Object> json, Optional<String> id) {
+  /** The rehearsal's id, unless the stored run is as new, or has yet to end. */
+  private static Optional<String> newerRehearsal(Map<String, Object> json) {
+    long stored =
+        Json.asObject(json.get("run"))
+            .flatMap(UpgradeRun::decode)
+            .map(run -> run.phase().hasEnded() ? run.id() : Long.MAX_VALUE)
+            .orElse(0L);
+    return Json.asObject(json.get("rehearsal"))
+        .filter(
+            it ->
+                "running".equals(it.get("state"))
+                    || ("refused".equals(it.get("state")) && "start".equals(it.get("action"))))
+        .map(it -> it.get("id"))
+        .filter(id -> Values.integer(id, "").orElse(0) > stored)
+        .map(String::valueOf);
+  }
+
+  static Optional<MajorUpgrade> decode(Map<String, Object> json, Optional<String> wanted) {
+    Optional<String> id = wanted.or(() -> newerRehearsal(json));
     Map<String, Object> rehearsal =
         Json.asObject(json.get("rehearsal"))
             .filter(it -> id.equals(Optional.of(String.valueOf(it.get("id")))))
@@ -164,9 +193,16 @@ record MajorUpgrades(Route route) {
               estimate,
               Values.integer(json.get("bytes_since"), "")));
     }
+    boolean cancelled = Boolean.TRUE.equals(rehearsal.get("cancelled"));
     // In any other state the run is stored, or may be, and only the store tells more.
     return Optional.ofNullable(
-            Map.of("running", State.RUNNING, "refused", State.REFUSED, "passed", State.REHEARSED)
+            Map.of(
+                    "running",
+                    State.RUNNING,
+                    "refused",
+                    cancelled ? State.ABANDONED : State.REFUSED,
+                    "passed",
+                    State.REHEARSED)
                 .get(String.valueOf(rehearsal.get("state"))))
         .map(
             state ->
@@ -179,12 +215,14 @@ record MajorUpgrades(Route route) {
                             rehearsal.get("to"),
                             switch (state) {
                               case REFUSED -> "is refused, and nothing has stopped";
+                              case ABANDONED ->
+                                  "was abandoned: an operator cancelled it before anything stopped";
                               case REHEARSED -> "has passed its rehearsal";
                               default -> "is being rehearsed";
                             }),
                     Optional.ofNullable(rehearsal.get("spare"))
                         .map(name -> NodeName.of(name.toString())),
-                    lines(rehearsal.get("refusals")),
+                    cancelled ? List.of() : lines(rehearsal.get("refusals")),
                     notes,
                     estimate,
                     OptionalLong.empty()));

@@ -18,7 +18,8 @@ import java.util.function.Function;
 /** The routes of a major upgrade: one for operators, and two that members call on each other. */
 final class UpgradeRoutes {
 
-  private static final Set<String> KEYS = Set.of("action", "version", "spare", "no_way_back");
+  private static final Set<String> KEYS =
+      Set.of("action", "version", "spare", "no_way_back", "allow_no_replica");
   private static final int HIGHEST_VERSION = 999;
 
   private final Upgrades upgrades;
@@ -93,18 +94,21 @@ final class UpgradeRoutes {
   }
 
   private static UpgradeRequest request(Map<String, Object> body, boolean checkOnly) {
-    boolean noWayBack =
-        Values.bool(body.getOrDefault("no_way_back", false))
-            .orElseThrow(() -> refused("no_way_back: write true or false"));
     try {
       return new UpgradeRequest(
           version(body),
           checkOnly,
-          noWayBack,
-          Optional.ofNullable(body.get("spare")).map(name -> NodeName.of(name.toString())));
+          flag(body, "no_way_back"),
+          Optional.ofNullable(body.get("spare")).map(name -> NodeName.of(name.toString())),
+          flag(body, "allow_no_replica"));
     } catch (IllegalArgumentException notAName) {
       throw refused("spare: '" + body.get("spare") + "' is no name of a member");
     }
+  }
+
+  private static boolean flag(Map<String, Object> body, String key) {
+    return Values.bool(body.getOrDefault(key, false))
+        .orElseThrow(() -> refused(key + ": write true or false"));
   }
 
   private static int version(Map<String, Object> body) {

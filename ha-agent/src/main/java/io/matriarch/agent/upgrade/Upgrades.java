@@ -81,7 +81,7 @@ public final class Upgrades implements AutoCloseable {
   private volatile Map<String, Object> rehearsal = Map.of();
 
   // Guarded by this.
-  private Optional<Thread> rehearsing = Optional.empty();
+  private Optional<Attempt> rehearsing = Optional.empty();
   private Optional<Thread> analyzing = Optional.empty();
   private boolean closed;
 
@@ -130,7 +130,8 @@ public final class Upgrades implements AutoCloseable {
                 version.getAsInt() / 10_000,
                 ticker.wallClock()));
     attempt.publish("running");
-    rehearsing = Optional.of(start("upgrade-rehearsal", attempt::make));
+    rehearsing = Optional.of(attempt);
+    attempt.thread = start("upgrade-rehearsal", attempt::make);
     return CommandResult.accepted(Long.toString(attempt.id));
   }
 
@@ -164,8 +165,59 @@ public final class Upgrades implements AutoCloseable {
     return change(UpgradeChange::finish);
   }
 
-  /** Returns to the old version. Blocks for a few calls to the store and to the spare. */
+  /**
+   * Cancels a rehearsal, or returns to the old version. Blocks for a few calls to the store and to
+   * a member.
+   */
   public CommandResult back() {
+    Optional<Attempt> cancelled = lastAttempt().filter(Attempt::cancel);
+    ClusterView view = reread().orElse(null);
+    if (view == null) {
+      return CommandResult.notBegun(NO_STORE);
+    }
+    if (hasRun(view)) {
+      return takeRunBack();
+    }
+    // Only the leader knows of a run that is not stored yet.
+    Optional<MemberRecord> leader =
+        view.leader()
+            .filter(lock -> !lock.holder().equals(node.status().get().name()))
+            .flatMap(lock -> view.member(lock.holder()));
+    if (leader.isPresent()) {
+      return passBackTo(leader.get());
+    }
+    long lastStored = UpgradeRun.of(view).map(UpgradeRun::id).orElse(0L);
+    return cancelled.filter(attempt -> attempt.id > lastStored).isPresent()
+        ? CommandResult.done("The upgrade is cancelled, and nothing has stopped.")
+        : takeRunBack();
+  }
+
+  private synchronized Optional<Attempt> lastAttempt() {
+    return rehearsing;
+  }
+
+  private static boolean hasRun(ClusterView view) {
+    return UpgradeRun.of(view).filter(run -> !run.phase().hasEnded()).isPresent();
+  }
+
+  private CommandResult passBackTo(MemberRecord leader) {
+    Reply reply =
+        peers
+            .call(
+                leader,
+                Peers.Request.post(ROUTE, Json.compact(Map.of("action", "back")), MEMBER_CALL))
+            .join();
+    return switch (reply.code().orElse(0)) {
+      case 200 -> CommandResult.done(reply.body());
+      case 409 -> new CommandResult(Outcome.CONFLICT, reply.body());
+      default ->
+          new CommandResult(
+              Outcome.UNKNOWN,
+              "the leader " + leader.name() + " has not confirmed the order; try again");
+    };
+  }
+
+  private CommandResult takeRunBack() {
     return change(
         view -> {
           UpgradeChange change = UpgradeChange.back(view, markOfSpare(view));
@@ -202,13 +254,7 @@ public final class Upgrades implements AutoCloseable {
   public Map<String, Object> review(int version) {
     Review review;
     try {
-      boolean leftOver =
-          node.status()
-              .get()
-              .report()
-              .flatMap(UpgradeMark::of)
-              .filter(mark -> mark.stage() != UpgradeMark.Stage.PREPARED)
-              .isPresent();
+
       boolean goingBack =
           node.status()
               .get()
@@ -217,13 +263,22 @@ public final class Upgrades implements AutoCloseable {
               .filter(run -> run.keepsSpare(node.status().get().name()) && run.from() == version)
               .isPresent();
       review =
-          leftOver && !goingBack
+          hasLeftovers() && !goingBack
               ? refusal("it has yet to remove what the last upgrade has left; see its log")
               : steps().review(order(0, version), new SideTask(ticker, REVIEW));
     } catch (ResourceException | TaskCancelled e) {
       review = refusal(e.getMessage());
     }
     return Map.of("refusals", review.refusals(), "notes", review.notes());
+  }
+
+  private boolean hasLeftovers() {
+    return node.status()
+        .get()
+        .report()
+        .flatMap(UpgradeMark::of)
+        .filter(mark -> mark.stage() != UpgradeMark.Stage.PREPARED)
+        .isPresent();
   }
 
   private static Review refusal(String why) {
@@ -256,7 +311,7 @@ public final class Upgrades implements AutoCloseable {
   @Override
   public synchronized void close() {
     closed = true;
-    rehearsing.ifPresent(Thread::interrupt);
+    rehearsing.ifPresent(attempt -> attempt.thread.interrupt());
     analyzing.ifPresent(Thread::interrupt);
   }
 
@@ -365,7 +420,10 @@ public final class Upgrades implements AutoCloseable {
     return thread;
   }
 
-  /** Everything before the run is stored; for one thread. Nothing has stopped if it is cut off. */
+  /**
+   * Everything before the run is stored. Nothing has stopped if it is cut off. Other threads only
+   * cancel it.
+   */
   private final class Attempt {
     private final UpgradeRequest request;
     private final long id;
@@ -373,6 +431,12 @@ public final class Upgrades implements AutoCloseable {
     private final List<String> notes = new ArrayList<>();
     private UpgradeRun run;
     private Duration rehearsed = Duration.ZERO;
+    private boolean prepared;
+    private volatile Thread thread;
+
+    // Written under this attempt's lock, so cancelling and storing exclude each other.
+    private volatile boolean cancelled;
+    private boolean decided;
 
     Attempt(UpgradeRequest request, UpgradeRun run) {
       this.request = request;
@@ -380,13 +444,34 @@ public final class Upgrades implements AutoCloseable {
       this.id = run.id();
     }
 
+    /** True if the run will never be stored because of this call, or an earlier one. */
+    synchronized boolean cancel() {
+      if (!decided) {
+        decided = true;
+        cancelled = true;
+        thread.interrupt();
+      }
+      return cancelled;
+    }
+
+    /** Ends the time for cancelling. */
+    private synchronized boolean goesOn() {
+      decided = true;
+      return !cancelled;
+    }
+
     void make() {
       String state = "refused";
       try {
-        reread().ifPresentOrElse(this::reviewAll, () -> refusals.add(NO_STORE));
-        if (refusals.isEmpty()) {
+        if (passesReview()) {
           rehearsed = steps().rehearse(order(id, run.to()), new SideTask(ticker, WITHOUT_PROGRESS));
-          state = request.checkOnly() ? "passed" : store();
+          if (request.checkOnly()) {
+            state = "passed";
+          } else if (passesReview()) {
+            // The second review finds replay or an archive that fell behind during the rehearsal.
+            prepare();
+            state = store();
+          }
         }
       } catch (ResourceException | TaskCancelled e) {
         refusals.add(e.getMessage());
@@ -394,8 +479,35 @@ public final class Upgrades implements AutoCloseable {
         LOG.error("the rehearsal of a major upgrade failed unexpectedly", e);
         refusals.add(e.toString());
       } finally {
-        publish(state);
+        end(state);
       }
+    }
+
+    private void end(String state) {
+      if (goesOn()) {
+        publish(state);
+        return;
+      }
+      refusals.clear();
+      notes.clear();
+      refusals.add("an operator has cancelled it");
+      // The interruption has done its work, and would cut the removal short.
+      Thread.interrupted();
+      try {
+        if (prepared && reread().filter(view -> !hasRun(view) && !hasLeftovers()).isPresent()) {
+          steps().undo(new SideTask(ticker, WITHOUT_PROGRESS));
+        }
+      } catch (ResourceException | TaskCancelled e) {
+        LOG.warn("major upgrade: its preparation is left for the next one: {}", e.getMessage());
+      } finally {
+        publish("refused");
+      }
+    }
+
+    private boolean passesReview() {
+      notes.clear();
+      reread().ifPresentOrElse(this::reviewAll, () -> refusals.add(NO_STORE));
+      return refusals.isEmpty() && !cancelled;
     }
 
     private void reviewAll(ClusterView view) {
@@ -434,11 +546,18 @@ public final class Upgrades implements AutoCloseable {
       };
     }
 
-    private String store() throws ResourceException, TaskCancelled {
+    private void prepare() throws ResourceException, TaskCancelled {
+      prepared = true;
       publish("running");
       SideTask task = new SideTask(ticker, WITHOUT_PROGRESS);
       steps().prepare(order(id, run.to()), task);
       task.checkCancelled();
+    }
+
+    private synchronized String store() {
+      if (!goesOn()) {
+        return "refused";
+      }
       CommandResult result =
           change(
               view ->
@@ -456,6 +575,8 @@ public final class Upgrades implements AutoCloseable {
       json.keySet().retainAll(Set.of("id", "from", "to", "spare"));
       json.put("replicas", run.replicas().stream().map(NodeName::value).toList());
       json.put("state", state);
+      json.put("action", request.checkOnly() ? "check" : "start");
+      json.put("cancelled", cancelled);
       json.put("refusals", List.copyOf(refusals));
       json.put("notes", List.copyOf(notes));
       if (!rehearsed.isZero()) {

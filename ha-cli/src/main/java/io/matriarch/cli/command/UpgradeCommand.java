@@ -49,12 +49,17 @@ final class UpgradeCommand implements Runnable {
   @Option(names = "--no-way-back", description = "Upgrade every member, and keep no spare.")
   private boolean noWayBack;
 
+  @Option(
+      names = "--allow-no-replica",
+      description = "Go on even if no replica could be upgraded in place.")
+  private boolean allowNoReplica;
+
   @Option(names = "--finish", description = "Give the way back up, and clone the spare.")
   private boolean finish;
 
   @Option(
       names = "--back",
-      description = "Return to the old version, and lose all writes since the upgrade.")
+      description = "Cancel the upgrade, or return to the old version and lose all writes since.")
   private boolean back;
 
   @Option(names = "--force", description = "Do not ask.")
@@ -69,8 +74,9 @@ final class UpgradeCommand implements Runnable {
     if (Stream.of(version.isPresent(), finish, back).filter(given -> given).count() > 1) {
       throw new CtlException("give only one of --new-version, --finish and --back");
     }
-    if (version.isEmpty() && (check || noWayBack || spare.isPresent())) {
-      throw new CtlException("--check, --spare and --no-way-back need --new-version");
+    if (version.isEmpty() && (check || noWayBack || allowNoReplica || spare.isPresent())) {
+      throw new CtlException(
+          "--check, --spare, --no-way-back and --allow-no-replica need --new-version");
     }
     Cluster cluster = named.read(session);
     try {
@@ -98,7 +104,8 @@ final class UpgradeCommand implements Runnable {
                         .member(name)
                         .orElseThrow(() -> new CtlException(name + " is not a member of cluster"))
                         .name()),
-            noWayBack);
+            noWayBack,
+            allowNoReplica);
     if (check || !force) {
       follow(client, id(client.checkUpgrade(request)), Set.of(State.REHEARSED));
     }
@@ -121,6 +128,7 @@ final class UpgradeCommand implements Runnable {
             .orElseThrow(
                 () -> new CtlException("no upgrade is known; begin with --new-version N --check"));
     if (finish) {
+      last.notes().forEach(line -> once(note(line)));
       confirm("The old version's data is removed, and there is no way back. Finish the upgrade?");
       Outcome finished = client.finishUpgrade();
       Outcomes.require(finished);
@@ -134,15 +142,21 @@ final class UpgradeCommand implements Runnable {
                           Locale.ROOT, ": about %.1f MB of WAL so far", bytes / 1048576.0))
               .findFirst()
               .orElse("");
+      if (last.state() == State.RUNNING && amount.isEmpty()) {
+        session.terminal().line(last.message() + " Until its commit, nothing is lost.");
+      }
       session.terminal().line("Going back loses every write on the new version" + amount + ".");
       confirm("Go back to the old version?");
       Outcomes.require(client.takeUpgradeBack());
-      follow(client, last.id(), Set.of(State.RETURNED, State.ABANDONED));
-      once(
-          note(
-              "if you have run pgBackRest's stanza-upgrade, run it again now, or archiving fails"));
+      if (follow(client, last.id(), Set.of(State.RETURNED, State.ABANDONED)) == State.RETURNED) {
+        once(
+            note(
+                "if you have run pgBackRest's stanza-upgrade, run it again now, or archiving fails"));
+        once(note("logical slots are dropped; create them and synchronize their consumers anew"));
+      }
     } else {
       session.terminal().line(last.message());
+      last.refusals().forEach(line -> once("Refused: " + line));
       last.notes().forEach(line -> once(note(line)));
     }
   }
@@ -158,13 +172,14 @@ final class UpgradeCommand implements Runnable {
     }
   }
 
-  private void follow(ClusterClient client, String id, Set<State> wanted)
+  private State follow(ClusterClient client, String id, Set<State> wanted)
       throws ClusterException, InterruptedException {
     MajorUpgrade end = client.awaitUpgrade(id, this::show);
     if (!wanted.contains(end.state())) {
       throw new CtlException(end.message());
     }
     session.terminal().line("Success: " + end.message());
+    return end.state();
   }
 
   private void show(MajorUpgrade upgrade) {

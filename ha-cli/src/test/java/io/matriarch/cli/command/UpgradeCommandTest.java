@@ -43,6 +43,36 @@ class UpgradeCommandTest {
   }
 
   @Test
+  void a_rehearsal_is_shown_unless_a_stored_upgrade_has_yet_to_end() {
+    Map<String, Object> rehearsal = Map.of("id", 8, "state", "running");
+    for (UpgradeRun stored : List.of(OPEN, OPEN.withPhase(Phase.FINISHED))) {
+      batman
+          .api(0)
+          .answers(GET, 200, Json.compact(Map.of("rehearsal", rehearsal, "run", stored.encode())));
+    }
+
+    assertThat(run(0, "upgrade", "batman").printed()).contains("is in force");
+    assertThat(run(0, "upgrade", "batman").printed()).contains("is being rehearsed");
+  }
+
+  @Test
+  void a_start_that_was_refused_is_shown_later() {
+    Map<String, Object> rehearsal =
+        Map.of("id", 8, "action", "start", "state", "refused", "refusals", List.of("no room"));
+    batman.api(0).answers(GET, 200, Json.compact(Map.of("rehearsal", rehearsal)));
+
+    assertThat(run(0, "upgrade", "batman").printed()).contains("Refused: no room");
+  }
+
+  @Test
+  void a_silent_leader_may_be_rehearsing() {
+    batman.api(0).answers(GET, 503, "busy");
+    batman.api(1).answers(GET, 200, "{}");
+
+    assertThat(run(1, "upgrade", "batman").errors()).contains("pg0").doesNotContain("no upgrade");
+  }
+
+  @Test
   void a_release_is_no_major_version() {
     assertThat(run(2, "upgrade", "batman", "--new-version", "18.6").errors())
         .contains("'18.6' is no major version; write one such as 18");
@@ -68,8 +98,11 @@ class UpgradeCommandTest {
         .answers(POST, 202, "7")
         .answers(GET, 200, progress(OPEN.failedOn(NodeName.of("pg1"), "late")));
 
-    assertThat(run(0, "upgrade", "batman", "--new-version", "18", "--force").printed())
+    assertThat(
+            run(0, "upgrade", "batman", "--new-version", "18", "--allow-no-replica", "--force")
+                .printed())
         .contains("pg1 was not upgraded in place, and is cloned: late", "Success");
+    assertThat(batman.api(0).requests()).anyMatch(request -> request.contains("allow_no_replica"));
   }
 
   @Test

@@ -47,8 +47,8 @@ public interface UpgradableResource extends ReplicatedResource {
 
   /**
    * {@link #review}, {@link #rehearse}, {@link #prepare}, {@link #send} and {@link #afterwards} run
-   * beside the node's tasks. The others are tasks, so only one runs at a time; a long one reports
-   * {@link TaskStage#advanced}.
+   * beside the node's tasks, as does the {@link #undo} of a run that was never stored. The others
+   * are tasks, so only one runs at a time; a long one reports {@link TaskStage#advanced}.
    */
   interface Steps {
 
@@ -161,6 +161,18 @@ public interface UpgradableResource extends ReplicatedResource {
      * @throws TaskCancelled it was cancelled or interrupted
      */
     void undo(TaskContext task) throws ResourceException, TaskCancelled;
+
+    /**
+     * Replaces {@link #undo} on a {@code HELD} copy after a committed upgrade was taken back.
+     * Clients may have seen the new version's writes, which this copy lacks.
+     *
+     * @param task for progress and cancellation
+     * @throws ResourceException the step failed
+     * @throws TaskCancelled it was cancelled or interrupted
+     */
+    default void goBack(TaskContext task) throws ResourceException, TaskCancelled {
+      undo(task);
+    }
 
     /**
      * On the running new primary: makes statistics, and returns what is left to the operator.

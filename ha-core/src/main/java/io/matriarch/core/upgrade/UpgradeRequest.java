@@ -3,6 +3,7 @@ package io.matriarch.core.upgrade;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.ConfigChange;
 import io.matriarch.core.config.Json;
+import io.matriarch.core.config.SynchronousReplication.CrossSite;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
@@ -24,9 +25,14 @@ import java.util.Optional;
  * @param checkOnly it ends after the rehearsal
  * @param noWayBack no replica keeps the old version
  * @param spare the replica that keeps it; by default the one that is missed least
+ * @param allowNoReplica the upgrade is committed even if no replica has followed it
  */
 public record UpgradeRequest(
-    int version, boolean checkOnly, boolean noWayBack, Optional<NodeName> spare) {
+    int version,
+    boolean checkOnly,
+    boolean noWayBack,
+    Optional<NodeName> spare,
+    boolean allowNoReplica) {
 
   private static final Duration SHORTEST_PATIENCE = Duration.ofSeconds(30);
   private static final int REHEARSALS_OF_PATIENCE = 3;
@@ -50,10 +56,23 @@ public record UpgradeRequest(
     List<MemberRecord> others =
         view.members().values().stream().filter(member -> !member.name().equals(leader)).toList();
     Optional<SyncCodec.Sync> sync = view.sync().map(Versioned::value).flatMap(SyncCodec::decode);
+    CrossSite crossSite =
+        ClusterConfig.parse(view.config().map(Versioned::value).orElse("{}"))
+            .synchronous()
+            .crossSite();
+    Optional<String> home = view.member(leader).flatMap(MemberRecord::site);
     Comparator<MemberRecord> missedLeastLast =
         Comparator.comparing((MemberRecord member) -> !mayConfirm(member))
+            .thenComparing(member -> !crossSite.admits(home, member.site()))
             .thenComparing(member -> member.tags().nofailover())
             .thenComparing(member -> sync.filter(it -> it.lists(member.name())).isEmpty())
+
+            // A site keeps its only member.
+            .thenComparing(
+                member ->
+                    view.members().values().stream()
+                        .filter(other -> other.site().equals(member.site()))
+                        .count())
             .thenComparing(MemberRecord::name);
     Optional<NodeName> kept =
         noWayBack
@@ -62,6 +81,7 @@ public record UpgradeRequest(
     return UpgradeRun.begun(
             id, from, version, leader, view.initialize().map(Versioned::value).orElse(""))
         .withSpare(kept)
+        .withAllowNoReplica(allowNoReplica)
         .withPatience(SHORTEST_PATIENCE)
         .withReplicas(
             others.stream()

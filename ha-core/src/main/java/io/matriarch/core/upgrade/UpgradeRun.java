@@ -31,6 +31,7 @@ import java.util.stream.Stream;
  * @param leader the member that converts the data
  * @param spare the replica that keeps the old version
  * @param replicas those that are to be upgraded in place
+ * @param allowNoReplica the run is committed even if none of them is
  * @param patience how long the converted leader waits for them and for the spare
  * @param newSystemId an empty text before {@link Phase#LINKING}
  * @param end where the old primary stopped
@@ -53,6 +54,7 @@ public record UpgradeRun(
     NodeName leader,
     Optional<NodeName> spare,
     List<NodeName> replicas,
+    boolean allowNoReplica,
     Duration patience,
     String oldSystemId,
     String newSystemId,
@@ -125,6 +127,7 @@ public record UpgradeRun(
         leader,
         Optional.empty(),
         List.of(),
+        false,
         Duration.ZERO,
         systemId,
         "",
@@ -267,6 +270,9 @@ public record UpgradeRun(
     json.put("leader", leader.value());
     json.put("spare", spare.map(NodeName::value).orElse(""));
     json.put("replicas", replicas.stream().map(NodeName::value).toList());
+    if (allowNoReplica) {
+      json.put("allow_no_replica", true);
+    }
     json.put("patience_seconds", patience.toSeconds());
     json.put("old_system_id", oldSystemId);
     json.put("new_system_id", newSystemId);
@@ -300,6 +306,7 @@ public record UpgradeRun(
                   NodeName.of(text(json.get("leader"))),
                   Optional.ofNullable(json.get("spare")).map(name -> NodeName.of(text(name))),
                   names(json.get("replicas")),
+                  Boolean.TRUE.equals(json.get("allow_no_replica")),
                   Duration.ofSeconds(Integer.parseInt(text(json.get("patience_seconds")))),
                   text(json.get("old_system_id")),
                   text(json.get("new_system_id")),

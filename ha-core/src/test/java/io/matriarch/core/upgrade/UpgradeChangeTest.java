@@ -35,7 +35,7 @@ class UpgradeChangeTest {
   private static final NodeName B = NodeName.of("b");
   private static final NodeName C = NodeName.of("c");
   private static final UpgradeRequest REQUEST =
-      new UpgradeRequest(18, false, false, Optional.empty());
+      new UpgradeRequest(18, false, false, Optional.empty(), false);
   private static final UpgradeRun OPEN =
       UpgradeRun.begun(7, 15, 18, A, "1")
           .withNewSystemId("2")
@@ -58,6 +58,27 @@ class UpgradeChangeTest {
   }
 
   @Test
+  void theSpareIsNotTheOnlyMemberOfASite() {
+    NodeName far = NodeName.of("far");
+    members.replaceAll((name, member) -> member.withSite("north"));
+    members.put(far, member(far, true).withSite("south"));
+
+    assertThat(REQUEST.plan(view("{}", "1"), A, 15, Instant.EPOCH).spare()).contains(B);
+    assertThat(
+            REQUEST
+                .plan(
+                    view(
+                        "{\"synchronous_mode\":true,\"synchronous_cross_site\":\"local_only\"}",
+                        "1"),
+                    A,
+                    15,
+                    Instant.EPOCH)
+                .spare())
+        .as("unless commits may not wait for that site")
+        .contains(far);
+  }
+
+  @Test
   void whatIsNotSupportedIsRefusedByName() {
     assertThat(refusals(REQUEST, "{\"pause\":true}")).contains("paused");
     assertThat(refusals(REQUEST, "{\"standby_cluster\":{\"host\":\"h\"}}"))
@@ -66,7 +87,8 @@ class UpgradeChangeTest {
         .contains("rolling restart");
     assertThat(refusals(REQUEST, OPEN.withPhase(Phase.LINKING).into("{}")))
         .contains("another upgrade");
-    assertThat(refusals(new UpgradeRequest(15, false, false, Optional.of(A)), "{\"ttl\":30}"))
+    assertThat(
+            refusals(new UpgradeRequest(15, false, false, Optional.of(A), false), "{\"ttl\":30}"))
         .contains("runs version 15", "a is no replica");
     members.put(B, member(B, false));
     members.remove(C);
@@ -116,7 +138,7 @@ class UpgradeChangeTest {
 
   @Test
   void anEditNeitherRemovesNorChangesTheRun() {
-    UpgradeRun run = OPEN.readyOn(C).failedOn(B, "no \"room\"");
+    UpgradeRun run = OPEN.withAllowNoReplica(true).readyOn(C).failedOn(B, "no \"room\"");
     ConfigChange change = ConfigChange.of(ClusterConfig.parse(run.into("{}")));
 
     for (ConfigChange edit :

@@ -78,6 +78,7 @@ public final class WalSenders {
   }
 
   private final Ticker ticker;
+  private final Duration consumerWait;
   private final Map<Long, Client> clients = new HashMap<>();
   private final Optional<NodeName> candidate;
   private final List<NodeName> successors;
@@ -89,7 +90,15 @@ public final class WalSenders {
   private Phase phase = Phase.BEFORE_CHECKPOINT;
   private MonoTime phaseSince = MonoTime.MAX;
 
-  public WalSenders(Optional<NodeName> candidate, List<NodeName> successors, Ticker ticker) {
+  /**
+   * @param consumerWait how long logical consumers may hold up the stop, if longer than usual
+   */
+  public WalSenders(
+      Optional<NodeName> candidate,
+      List<NodeName> successors,
+      Duration consumerWait,
+      Ticker ticker) {
+    this.consumerWait = consumerWait;
     this.successors = successors;
     this.ticker = ticker;
     this.candidate = candidate;
@@ -200,7 +209,7 @@ public final class WalSenders {
   private boolean isOverdue(Sender sender) {
     Client client = sender.client;
     if (client.logical()) {
-      return lasts(phaseSince, SHORT_WAIT);
+      return lasts(phaseSince, SHORT_WAIT) && lasts(phaseSince, consumerWait);
     }
     if (client.behind() && knowsCandidate() && !isCandidate(client)) {
       return true;

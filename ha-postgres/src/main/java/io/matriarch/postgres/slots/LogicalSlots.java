@@ -247,7 +247,7 @@ public final class LogicalSlots implements AutoCloseable {
   }
 
   private void onPrimary(String name, Logical kind, Optional<LogicalSlot> slot, boolean created)
-      throws SQLException {
+      throws SQLException, IOException {
     safeFromXmin.remove(name);
     if (slot.isEmpty() && created) {
       // A new slot would let the consumer go on as if it had missed nothing.
@@ -262,6 +262,7 @@ public final class LogicalSlots implements AutoCloseable {
               + (failover ? ", failover => true)" : ")"),
           name,
           kind.plugin());
+      noteCreated(List.of(name), instance.settings().slots());
       LOG.info("logical slot {}: created", name);
       instance.hint().run();
     } else if (unproven.remove(name)) {

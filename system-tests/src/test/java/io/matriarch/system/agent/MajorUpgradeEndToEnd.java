@@ -147,6 +147,7 @@ class MajorUpgradeEndToEnd {
       }
     }
     if (!Boolean.getBoolean("upgrade.killsOnly")) {
+      cancelBeforeTheStop();
       upgradeAndFailOver();
     }
     passed = true;
@@ -181,6 +182,35 @@ class MajorUpgradeEndToEnd {
     }
     awaitWhole(cluster.file().programs());
     assertStored(beforeUpgrade);
+  }
+
+  /** The command cancels a rehearsal, and a replica passes the order on during the preparation. */
+  private void cancelBeforeTheStop() throws Exception {
+    DemoNode leader = cluster.awaitPrimary(SOON);
+    DemoNode replica =
+        cluster.nodes().stream().filter(node -> !node.equals(leader)).findFirst().orElseThrow();
+    String started = value(leader, "SELECT pg_postmaster_start_time()");
+    assertThat(order("start").code()).isEqualTo(202);
+    assertThat(ctl("--back")).contains("is being rehearsed", "cancelled it");
+
+    assertThat(order("start").code()).isEqualTo(202);
+    // Wait.until would back off, and miss the preparation.
+    for (long end = System.nanoTime() + SOON.toNanos();
+        !progress(leader, "rehearsal").orElseThrow().containsKey("estimate_seconds"); ) {
+      assertThat(end - System.nanoTime()).as("time left for the rehearsal").isPositive();
+      Wait.pause(Duration.ofMillis(40));
+    }
+    assertThat(replica.rest().send("POST", "/ha/upgrade", "{\"action\":\"back\"}").body())
+        .contains("cancelled");
+    Wait.until(
+        "the rehearsal's end",
+        SOON,
+        () ->
+            progress(leader, "rehearsal")
+                .filter(it -> it.get("state").equals("refused"))
+                .isPresent());
+    awaitWhole(cluster.file().programs());
+    assertThat(value(leader, "SELECT pg_postmaster_start_time()")).isEqualTo(started);
   }
 
   private void upgradeAndFailOver() throws Exception {

@@ -137,6 +137,7 @@ public final class UpgradeWriter implements WritePlanner {
       run = run.failedOn(late, silent);
     }
     SynchronousReplication wanted = s.state().config().synchronous();
+    Optional<String> home = s.member(s.self()).flatMap(MemberRecord::site);
     List<NodeName> standbys =
         run.replicas().stream()
             .filter(run::hasConverted)
@@ -146,17 +147,24 @@ public final class UpgradeWriter implements WritePlanner {
                 Comparator.comparing(
                         (MemberRecord member) ->
                             s.sync().filter(sync -> sync.lists(member.name())).isEmpty())
+                    .thenComparing(member -> !wanted.crossSite().prefers(home, member.site()))
                     .thenComparing(member -> member.tags().replicatefrom().isPresent())
                     .thenComparing(member -> member.tags().nofailover()))
             .limit(wanted.mode() == Mode.OFF ? 0 : wanted.standbys())
             .map(MemberRecord::name)
             .toList();
+    String reasons =
+        run.failed().entrySet().stream()
+            .map(each -> "; " + each.getKey() + ": " + each.getValue())
+            .collect(Collectors.joining());
     if (standbys.isEmpty() && run.needsStandby(s.state().config())) {
+      return run.abandoned("no synchronous standby was upgraded" + reasons);
+    }
+    if (!run.allowNoReplica()
+        && !run.replicas().isEmpty()
+        && run.replicas().stream().noneMatch(run::hasConverted)) {
       return run.abandoned(
-          "no synchronous standby was upgraded"
-              + run.failed().entrySet().stream()
-                  .map(each -> "; " + each.getKey() + ": " + each.getValue())
-                  .collect(Collectors.joining()));
+          "no replica was upgraded, and --allow-no-replica was not given" + reasons);
     }
     return run.withSynchronous(standbys).withPhase(Phase.COMMITTED);
   }

@@ -199,6 +199,7 @@ public sealed interface TaskSpec {
       RECEIVE,
       ACTIVATE,
       UNDO,
+      GO_BACK,
       FINISH;
 
       public boolean isBeforeCommit() {

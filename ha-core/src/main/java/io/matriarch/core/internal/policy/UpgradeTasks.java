@@ -199,7 +199,11 @@ public final class UpgradeTasks {
   /** A leader that cannot restore its old copy leaves the lock to the replicas. */
   private Plan removeMark() {
     boolean stuck = !mayRun() && s.lease().isPresent() && UpgradeStanding.failure(s).isPresent();
-    return stuck ? release() : work(has(Stage.ACTIVE) ? Work.FINISH : Work.UNDO);
+    Work undo =
+        stored.filter(run -> run.phase() == Phase.RETURNED && isAt(s, run, Stage.HELD)).isPresent()
+            ? Work.GO_BACK
+            : Work.UNDO;
+    return stuck ? release() : work(has(Stage.ACTIVE) ? Work.FINISH : undo);
   }
 
   private Plan work(Work work) {

@@ -20,13 +20,30 @@ import org.slf4j.LoggerFactory;
 public final class StopTask {
   private static final Logger LOG = LoggerFactory.getLogger(StopTask.class);
   private static final Duration AFTER_QUIT = Duration.ofSeconds(5);
+  private static final Duration CONSUMERS_FINISH = Duration.ofSeconds(8);
 
   private final Instance instance;
   private final StopPreparation preparation;
+  private volatile boolean awaitsConsumers;
 
   public StopTask(Instance instance, Checkpoints checkpoints) {
     this.instance = instance;
     this.preparation = new StopPreparation(instance, checkpoints);
+  }
+
+  /** Whether a graceful stop gives logical consumers some seconds to confirm the last commits. */
+  public void awaitConsumers(boolean wanted) {
+    awaitsConsumers = wanted;
+  }
+
+  private Duration consumerWait(StopMode mode) {
+    return awaitsConsumers && mode == StopMode.GRACEFUL
+        ? instance
+            .settings()
+            .stopTimeout()
+            .map(limit -> limit.dividedBy(2))
+            .orElse(CONSUMERS_FINISH)
+        : Duration.ZERO;
   }
 
   public void run(StopMode mode, TaskContext task)
@@ -76,7 +93,9 @@ public final class StopTask {
         if (isPlanned(mode, task) && instance.postmaster().acceptsConnections()) {
           announcement.makeAndWait(task);
         }
-        WalSenders senders = new WalSenders(task.candidate(), task.successors(), instance.ticker());
+        WalSenders senders =
+            new WalSenders(
+                task.candidate(), task.successors(), consumerWait(mode), instance.ticker());
         if (instance.postmaster().acceptsConnections()) {
           senders.askWhoStreams(instance.admin());
         }

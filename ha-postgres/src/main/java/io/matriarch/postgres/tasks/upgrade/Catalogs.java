@@ -33,6 +33,8 @@ record Catalogs(Instance instance) {
         }
       }
       return found;
+    } catch (SQLException e) {
+      throw new SQLException("in database " + database + ": " + e.getMessage(), e.getSQLState(), e);
     }
   }
 
@@ -48,6 +50,11 @@ record Catalogs(Instance instance) {
 
   String setting(String name) throws SQLException {
     return ask("SHOW " + name).get(0);
+  }
+
+  /** Whether {@code pg_upgrade} takes this server's logical slots along. */
+  boolean keepsSlots() throws SQLException {
+    return Integer.parseInt(setting("server_version_num")) / 10_000 >= SlotFiles.KEPT_SINCE;
   }
 
   /** Whether finished WAL files are given to an {@code archive_command}. */
@@ -101,7 +108,7 @@ record Catalogs(Instance instance) {
             OR name IN ('shared_preload_libraries', 'dynamic_library_path', 'extension_control_path',
                         'max_connections', 'max_locks_per_transaction', 'max_prepared_transactions',
                         'max_replication_slots', 'max_wal_senders', 'max_stack_depth',
-                        'track_commit_timestamp', 'wal_log_hints')
+                        'track_commit_timestamp', 'wal_log_hints', 'wal_level', 'output_plugin_libraries')
         """);
   }
 }

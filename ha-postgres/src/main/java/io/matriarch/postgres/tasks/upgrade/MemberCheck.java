@@ -3,27 +3,34 @@ package io.matriarch.postgres.tasks.upgrade;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.UpgradableResource;
 import io.matriarch.core.settings.ValueText;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.os.CommandResult;
+import io.matriarch.postgres.os.Poll;
 import io.matriarch.postgres.os.ServerPrograms;
 import io.matriarch.postgres.parameters.LibraryCheck;
 import io.matriarch.postgres.parameters.OldArchive;
 import io.matriarch.postgres.parameters.SlotNames;
 import io.matriarch.postgres.parameters.StandbyNames;
+import io.matriarch.postgres.sql.ReplayConflicts;
 import io.matriarch.postgres.tasks.data.FreeSpace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Finds what keeps this running member from an upgrade, and what would not survive. Used once. */
@@ -43,6 +50,15 @@ final class MemberCheck {
 
   /** Copying more than this makes the stop noticeably longer than the rehearsal. */
   private static final long MUCH_BYTES = 1L << 30;
+
+  /** A replica replays this much in a moment, once the stop has ended the queries in its way. */
+  private static final long SHORT_REPLAY_BYTES = 64L << 20;
+
+  private static final Duration CATCH_UP = Duration.ofSeconds(5);
+
+  /** Debian's directories of a cluster, with the version of the package that they belong to. */
+  private static final Pattern OF_A_PACKAGE =
+      Pattern.compile(".*/(?:etc|var/lib)/postgresql/(\\d+)/[^/]+");
 
   private static final long HEAP_BYTES_PER_RELATION = 2048;
   private static final long OTHER_HEAP_BYTES = 24L << 20;
@@ -79,11 +95,33 @@ final class MemberCheck {
 
   private static final String LOSSES =
       """
-      SELECT format('logical slot %s will be lost with the changes that its consumer has not read', slot_name)
+      SELECT format('logical slot %s will be lost, and its consumer must be synchronized anew', slot_name)
         FROM pg_replication_slots WHERE slot_type = 'logical'
       UNION ALL
       SELECT format('subscription %I will be disabled, and forget how far it has come', subname)
-        FROM pg_subscription WHERE current_setting('server_version_num')::int < 170000
+        FROM pg_subscription
+      """;
+
+  private static final String KEPT_SLOTS =
+      """
+      SELECT format('logical slot %s is kept; the upgrade is abandoned unless its consumer%s has confirmed every commit at the stop',
+                    slot_name, CASE WHEN NOT active THEN ', which is not connected,' END)
+        FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT temporary
+      """;
+
+  private static final String INVALID_SLOTS =
+      """
+      SELECT format('logical slot %s in database %I is invalid; drop it', slot_name, database)
+        FROM pg_replication_slots WHERE slot_type = 'logical' AND invalidation_reason IS NOT NULL
+      """;
+
+  /** Rows of a library and its database, which are parted by a line break. */
+  private static final String LIBRARIES =
+      """
+      SELECT probin || chr(10) || current_database() FROM pg_proc WHERE oid >= 16384
+      UNION
+      SELECT plugin || chr(10) || database FROM pg_replication_slots
+       WHERE current_setting('server_version_num')::int >= 170000
       """;
 
   private final Instance instance;
@@ -104,7 +142,7 @@ final class MemberCheck {
    * @param memberSlots the slot names of the members, whether or not slots are used
    */
   UpgradableResource.Review run(Set<String> memberSlots)
-      throws IOException, SQLException, InterruptedException {
+      throws IOException, SQLException, ResourceException, TaskCancelled, InterruptedException {
     try {
       ServerPrograms programs = programs();
       parameters(programs);
@@ -117,14 +155,21 @@ final class MemberCheck {
       room();
     }
     archiveSettings();
+    packageNote(instance, version).ifPresent(notes::add);
     if (instance.data().hasStandbySignal()) {
       refusals.addAll(catalogs.ask(HELD_REPLAY));
+      replay();
     } else {
       refusals.addAll(catalogs.ask(OBSTACLES));
       if (catalogs.archives()) {
         catalogs.ask(OVERDUE_WAL).forEach(file -> refusals.add(notArchived(file)));
       }
-      notes.addAll(catalogs.ask(LOSSES));
+      if (catalogs.keepsSlots()) {
+        refusals.addAll(catalogs.ask(INVALID_SLOTS));
+        notes.addAll(catalogs.ask(KEPT_SLOTS));
+      } else {
+        notes.addAll(catalogs.ask(LOSSES));
+      }
       archiveNote(instance).ifPresent(notes::add);
     }
     for (String name :
@@ -141,6 +186,52 @@ final class MemberCheck {
       }
     }
     return new UpgradableResource.Review(refusals, notes);
+  }
+
+  /** The goal is fixed first, so that new WAL is not taken for lag. */
+  private void replay()
+      throws SQLException, ResourceException, TaskCancelled, InterruptedException {
+    String received = catalogs.ask("SELECT coalesce(pg_last_wal_receive_lsn(), '0/0')").get(0);
+    if (!Poll.until(
+        () -> unreplayed(received) <= SHORT_REPLAY_BYTES,
+        instance.in(CATCH_UP),
+        instance.ticker())) {
+      refusals.add(
+          "replay is %s behind, and clients would wait for it; %s"
+              .formatted(
+                  FreeSpace.text(unreplayed(received)),
+                  ReplayConflicts.exist(instance.admin(), instance.in(CATCH_UP))
+                      ? "end the queries that hold it up"
+                      : "let it catch up first"));
+    }
+  }
+
+  private long unreplayed(String lsn) throws ResourceException {
+    try {
+      return instance
+          .admin()
+          .query(
+              instance.in(CATCH_UP),
+              "SELECT '%s'::pg_lsn - pg_last_wal_replay_lsn()".formatted(lsn),
+              row -> row.getLong(1))
+          .get(0);
+    } catch (SQLException e) {
+      throw new ResourceException("cannot see how far replay is: " + e.getMessage(), e);
+    }
+  }
+
+  /** A purge drops the clusters in the package's directories, whichever version their data have. */
+  static Optional<String> packageNote(Instance instance, int version) {
+    return Stream.of(instance.files().main().getParent(), instance.data().path())
+        .map(path -> OF_A_PACKAGE.matcher(path.toString()))
+        .filter(Matcher::matches)
+        .map(place -> place.group(1))
+        .filter(owner -> !owner.equals(Integer.toString(version)))
+        .findFirst()
+        .map(
+            owner ->
+                "the live data stay in %s, and purging postgresql-%s or running pg_dropcluster can delete them; use apt remove, never apt purge"
+                    .formatted(instance.data().path(), owner));
   }
 
   static String notArchived(String file) {
@@ -239,15 +330,20 @@ final class MemberCheck {
                             .formatted(name, fault.wrong(), version)));
       }
     }
-    for (String library :
-        catalogs.askEverywhere("SELECT DISTINCT probin FROM pg_proc WHERE oid >= 16384")) {
+    Map<String, List<String>> users = new TreeMap<>();
+    for (String row : catalogs.askEverywhere(LIBRARIES)) {
+      String[] fields = row.split("\n", 2);
+      users.computeIfAbsent(fields[0], any -> new ArrayList<>()).add(fields[1]);
+    }
+    for (String library : users.keySet()) {
       String quoted = '"' + library.replace("\"", "\"\"") + '"';
       if (!check
           .faults(Map.of("dynamic_library_path", path, "session_preload_libraries", quoted))
           .isEmpty()) {
         refusals.add(
-            "the library %s is not installed for PostgreSQL %d; install its extension, or drop it"
-                .formatted(ValueText.oneLine(library), version));
+            "the library %s is not installed for PostgreSQL %d; install its extension, or drop it in database %s"
+                .formatted(
+                    ValueText.oneLine(library), version, String.join(", ", users.get(library))));
       }
     }
   }

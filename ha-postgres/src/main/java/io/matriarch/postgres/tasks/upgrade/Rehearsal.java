@@ -66,7 +66,7 @@ final class Rehearsal {
             "--username=" + role,
             "--dbname=template1",
             "--file=schema.sql"),
-        Map.of());
+        tools.session());
     tools.run(old, "pg_ctl", List.of("stop", "--pgdata=" + source), Map.of());
     tools.initdb(
         old.of(to, instance.in(UpgradeSteps.ASKING)), target, role, catalogs.initdbOptions(to));

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
  * agent nor the leash sees a server there.
  */
 final class Shadow {
-  /** The server does without their content. Slots would need the WAL that they keep. */
+  /** The server does without their content. Only {@link #addLogicalSlots} needs some of it. */
   private static final Pattern LEFT_OUT =
       Pattern.compile("(pg_replslot|pg_stat|pg_stat_tmp|pg_logical/\\w+)/.*");
 
@@ -88,6 +88,35 @@ final class Shadow {
         trees.copy(real, shadow.resolve(path));
       }
       advanced.run();
+    }
+  }
+
+  /**
+   * Adds the logical slots with all that decoding needs, so that {@code pg_upgrade} can prove that
+   * their consumers have read everything. The server neither writes nor recycles the older WAL
+   * behind symbolic links.
+   */
+  static void addLogicalSlots(Workspace work, Path shadow, Trees trees) throws IOException {
+    List<String> entries = new ArrayList<>(SlotFiles.logical(work.data()));
+    if (entries.isEmpty()) {
+      return;
+    }
+    entries.addAll(List.of("pg_logical/snapshots", "pg_logical/mappings"));
+    for (String path : Trees.walk(work.data(), entries)) {
+      if (Files.isDirectory(work.data().resolve(path))) {
+        trees.directory(shadow.resolve(path));
+      } else {
+        trees.copy(work.data().resolve(path), shadow.resolve(path));
+      }
+    }
+    Path real = work.data().resolve(Workspace.WAL);
+    Path wal = shadow.resolve(Workspace.WAL);
+    String firstCopied = Trees.names(wal).get(0);
+    for (String name : Trees.names(real)) {
+      if (name.endsWith(".history")
+          || (Segments.isSegment(name) && name.compareTo(firstCopied) < 0)) {
+        Files.createSymbolicLink(wal.resolve(name), real.resolve(name));
+      }
     }
   }
 

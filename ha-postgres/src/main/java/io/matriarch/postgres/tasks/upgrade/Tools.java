@@ -13,7 +13,10 @@ import io.matriarch.postgres.parameters.ConnInfo;
 import io.matriarch.postgres.parameters.SessionSettings;
 import io.matriarch.postgres.process.Workers;
 import io.matriarch.postgres.tasks.data.Directories;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +29,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Runs PostgreSQL's programs in a private folder. Their servers listen only on a socket in a
@@ -40,6 +44,14 @@ final class Tools implements AutoCloseable {
 
   /** A socket's path holds 107 bytes, and {@code pg_upgrade} passes it through two shells. */
   private static final Pattern FITS_A_SOCKET = Pattern.compile("[\\w/.-]{1,85}");
+
+  /** How the programs, their logs and a dump say which database they have come to. */
+  private static final Pattern DATABASE =
+      Pattern.compile(
+          "(?:creating DATABASE|to new database|failed on database|processing of database|^-- Database) \"(.+?)\"(?:$|, exiting| failed| dump$)|^command: .* '?dbname=(.+?)'? >>");
+
+  private static final Pattern SCRIPT_LINE =
+      Pattern.compile("(?m)^psql:([\\w.]+):(\\d+): (?:ERROR|FATAL|error):");
 
   /** A background worker of an extension could write into the linked tables. */
   private static final String QUIET =
@@ -117,7 +129,7 @@ final class Tools implements AutoCloseable {
     if (major >= 15) {
       arguments.add("--no-sync");
     }
-    CommandResult result = attempt(programs.path("pg_upgrade"), arguments, Map.of());
+    CommandResult result = attempt(programs.path("pg_upgrade"), arguments, session());
     if (!result.succeeded()) {
       throw new ResourceException("pg_upgrade failed: " + cause(result));
     }
@@ -148,7 +160,7 @@ final class Tools implements AutoCloseable {
       }
       Optional<String> error = error(lines);
       if (error.isPresent()) {
-        return error.get();
+        return error.get() + inDatabase(lines.stream());
       }
     }
     return last.isBlank() ? "exit code " + result.exitCode() : oneLine(last);
@@ -161,12 +173,47 @@ final class Tools implements AutoCloseable {
     for (String line : lines) {
       if (line.startsWith("pg_restore: creating ")) {
         object = " (" + line.substring("pg_restore: ".length()) + ")";
-      } else if (line.matches(".*(ERROR|FATAL|PANIC|error): .*")) {
+      } else if (line.matches(".*(ERROR|FATAL|PANIC|error): .*")
+          && !line.contains("pg_dump failed on database")) {
         error =
             Optional.of(oneLine(line.replaceFirst(".*?(?=(ERROR|FATAL|PANIC): )", "") + object));
       }
     }
     return error;
+  }
+
+  /** Names the last database that these lines mention, if any. */
+  private static String inDatabase(Stream<String> lines) {
+    return lines
+        .map(DATABASE::matcher)
+        .filter(Matcher::find)
+        .reduce((earlier, later) -> later)
+        .map(name -> ", in database " + name.group(name.group(1) == null ? 2 : 1))
+        .orElse("");
+  }
+
+  /** {@code psql} names only the line of its script. */
+  private String inDatabase(CommandResult result) {
+    Matcher place = SCRIPT_LINE.matcher(result.output());
+    if (!place.find()) {
+      return inDatabase(result.output().lines());
+    }
+    try (BufferedReader script =
+        new BufferedReader(
+            new InputStreamReader(
+                Files.newInputStream(folder.resolve(place.group(1))), StandardCharsets.UTF_8))) {
+      return inDatabase(script.lines().limit(Long.parseLong(place.group(2))));
+    } catch (IOException | UncheckedIOException unreadable) {
+      return "";
+    }
+  }
+
+  /** The environment of a client whose sessions ignore the defaults of databases and roles. */
+  Map<String, String> session() throws ResourceException, InterruptedException {
+    return Map.of(
+        "PGOPTIONS",
+        SessionSettings.options(instance.programs().major(instance.in(ENDING)), Duration.ZERO)
+            + " -c synchronous_commit=local -c temp_file_limit=-1 -c default_tablespace=");
   }
 
   private static String oneLine(String text) {
@@ -181,9 +228,7 @@ final class Tools implements AutoCloseable {
     Path passwords = folder.resolve("pgpass");
     Map<String, String> environment = new TreeMap<>(ConnInfo.environment(instance.config()));
     environment.put("PGPASSFILE", passwords.toString());
-    environment.put(
-        "PGOPTIONS",
-        SessionSettings.options(major, Duration.ZERO) + " -c synchronous_commit=local");
+    environment.putAll(session());
     List<String> all = new ArrayList<>(arguments);
     all.addAll(
         List.of(
@@ -207,7 +252,8 @@ final class Tools implements AutoCloseable {
       throw new ResourceException(
           program
               + " failed: "
-              + error(result.output().lines().toList()).orElseGet(result::complaint));
+              + error(result.output().lines().toList()).orElseGet(result::complaint)
+              + inDatabase(result));
     }
   }
 

@@ -123,6 +123,10 @@ final class Transfer {
         out.writeUTF(control.get(field));
       }
       for (String path : content.written()) {
+        if (path.startsWith(SlotFiles.FOLDER)) {
+          // A replica copies the slots that it will advance. Others would keep its WAL for ever.
+          continue;
+        }
         Path file = work.fresh().resolve(path);
         boolean directory = Files.isDirectory(file);
         out.write(directory ? DIRECTORY : FILE);

@@ -25,6 +25,7 @@ import io.matriarch.postgres.parameters.EffectiveSettings;
 import io.matriarch.postgres.parameters.OldArchive;
 import io.matriarch.postgres.parameters.StandbyNames;
 import io.matriarch.postgres.tasks.data.Directories;
+import io.matriarch.postgres.tasks.lifecycle.Readers;
 import io.matriarch.postgres.tasks.lifecycle.StopTask;
 import java.io.IOException;
 import java.io.InputStream;
@@ -170,6 +171,7 @@ public final class UpgradeSteps implements UpgradableResource.Steps {
           work.write(SETTINGS, catalogs.settings());
           work.write(ARCHIVES, List.of(Boolean.toString(catalogs.archives())));
           initdb(work, order, task);
+          stop.awaitConsumers(catalogs.keepsSlots());
           // Last, since a table that is made after this is copied.
           work.write(TABLES, catalogs.tables());
         });
@@ -214,10 +216,16 @@ public final class UpgradeSteps implements UpgradableResource.Steps {
   private void awaitReplay(Lsn end, TaskContext task)
       throws ResourceException, TaskCancelled, InterruptedException {
     Runnable advanced = advancing(task, "replaying the primary's last WAL");
+    Readers readers = new Readers(instance);
     for (Lsn at = replayed(); at.compareTo(end) <= 0; at = replayed()) {
       Lsn last = at;
       if (!Poll.until(
-          () -> replayed().compareTo(last) > 0, instance.in(STANDSTILL), instance.ticker())) {
+          () -> {
+            readers.endThoseInTheWay();
+            return replayed().compareTo(last) > 0;
+          },
+          instance.in(STANDSTILL),
+          instance.ticker())) {
         throw new ResourceException(
             "replay stands at %s, before the primary's last checkpoint at %s".formatted(at, end));
       }
@@ -307,6 +315,9 @@ public final class UpgradeSteps implements UpgradableResource.Steps {
     Runnable advanced = advancing(task, "pg_upgrade");
     Shadow.make(
         work, shadow, Set.copyOf(work.read(TABLES)), control, new Trees(instance), advanced);
+    if (major() >= SlotFiles.KEPT_SINCE) {
+      Shadow.addLogicalSlots(work, shadow, new Trees(instance));
+    }
     try (Tools tools = new Tools(instance, work.folder(), advanced)) {
       tools.configure(shadow, major(), work.read(SETTINGS));
       tools.upgrade(shadow, work.fresh(), order.version(), work.read(ROLE).get(0));
@@ -384,6 +395,7 @@ public final class UpgradeSteps implements UpgradableResource.Steps {
             requireUntouched(work);
             marks.write(order.run(), Stage.ACTIVATING, systemId);
           }
+          stop.awaitConsumers(false);
           beforeExchange.run();
           instance.epochs().replacing(true);
           try {
@@ -436,6 +448,22 @@ public final class UpgradeSteps implements UpgradableResource.Steps {
         });
   }
 
+  /** A consumer would resume at an LSN of the new version, and miss the commits before it. */
+  @Override
+  public void goBack(TaskContext task) throws ResourceException, TaskCancelled {
+    locked(
+        workspaceLock,
+        work -> {
+          if (marks.isAt(Stage.HELD)) {
+            if (instance.postmaster().alive()) {
+              stop.run(StopMode.FAST, task);
+            }
+            SlotFiles.dropLogical(work.data());
+          }
+        });
+    undo(task);
+  }
+
   @Override
   public List<String> afterwards(Order order, TaskContext task)
       throws ResourceException, TaskCancelled {
@@ -457,7 +485,16 @@ public final class UpgradeSteps implements UpgradableResource.Steps {
           SELECT format('run ALTER EXTENSION %I UPDATE in database %I', name, current_database())
             FROM pg_available_extensions WHERE installed_version <> default_version
           """));
+          List<String> slots = catalogs.ask("SELECT slot_name FROM pg_replication_slots");
+          for (String slot : instance.settings().slots().logical().keySet()) {
+            if (!slots.contains(slot)) {
+              notes.add(
+                  "logical slot %s was lost; create it with pg_create_logical_replication_slot, and synchronize its consumer anew"
+                      .formatted(slot));
+            }
+          }
           MemberCheck.archiveNote(instance).ifPresent(notes::add);
+          MemberCheck.packageNote(instance, order.version()).ifPresent(notes::add);
           return notes;
         });
   }
@@ -500,6 +537,7 @@ public final class UpgradeSteps implements UpgradableResource.Steps {
   }
 
   private void discard(Workspace work) throws IOException, ResourceException, TaskCancelled {
+    stop.awaitConsumers(false);
     pristine = false;
     endPrograms(work.folder());
     work.discard();

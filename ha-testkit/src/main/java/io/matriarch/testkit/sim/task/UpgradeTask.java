@@ -44,7 +44,7 @@ final class UpgradeTask extends SimTask {
         server.waitFor(spec.standbys());
         complete(() -> !server.alive(), () -> folder.activate(run));
       }
-      case UNDO ->
+      case UNDO, GO_BACK ->
           complete(
               () -> !folder.isAt(Stage.ACTIVATING) && !folder.isAt(Stage.ACTIVE), folder::remove);
       case FINISH -> complete(() -> true, folder::remove);

@@ -68,6 +68,21 @@ class UpgradeSimTest {
   }
 
   @Test
+  void anUpgradeThatNoReplicaFollowsIsCommittedOnlyIfAllowed() {
+    for (boolean allowed : List.of(false, true)) {
+      UpgradeTrial trial =
+          LongStream.rangeClosed(1, HUNT)
+              .mapToObj(seed -> new UpgradeTrial(seed, HaMachine.standard(), false))
+              .filter(it -> it.isPlainAndAsynchronous() && it.allowsNoReplica() == allowed)
+              .findFirst()
+              .orElseThrow();
+
+      assertThat(trial.playWithoutReplica()).isEmpty();
+      assertThat(trial.phases()).contains(allowed ? Phase.COMMITTED : Phase.ABANDONED);
+    }
+  }
+
+  @Test
   void ordinaryRulesOnTheSpareAreFound() {
     ViewFacts honest = new ViewFacts();
     assertFound(

@@ -1,11 +1,16 @@
 package io.matriarch.testkit.sim.run;
 
+import io.matriarch.core.internal.effect.Effect;
+import io.matriarch.core.internal.effect.TaskEffect;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.machine.HaMachine;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.plan.Decision;
+import io.matriarch.core.internal.plan.TaskSpec;
+import io.matriarch.core.internal.plan.TaskSpec.Upgrade.Work;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.resource.UpgradeMark.Stage;
@@ -94,6 +99,7 @@ final class UpgradeTrial implements Checker {
   private Optional<Versioned> config = Optional.empty();
   private Optional<UpgradeRun> run = Optional.empty();
   private boolean restored;
+  private boolean losesReplica;
   private Duration calmAt = Duration.ZERO;
   private Optional<String> complaint = Optional.empty();
 
@@ -162,6 +168,21 @@ final class UpgradeTrial implements Checker {
     return complaint;
   }
 
+  /** All replicas but the spare crash before they have a new copy. */
+  Optional<String> playWithoutReplica() {
+    losesReplica = true;
+    return play();
+  }
+
+  /** No fault will come, and commits wait for neither of two replicas. */
+  boolean isPlainAndAsynchronous() {
+    return world.seed() % 2 == 0
+        && faultChance == 0
+        && isUndisturbed()
+        && !isSynchronous()
+        && swarm.nodes() == 3;
+  }
+
   private Optional<String> end() {
     boolean back = run.flatMap(UpgradeRun::spare).isPresent() && dice.chance(0.4);
     await(
@@ -211,10 +232,19 @@ final class UpgradeTrial implements Checker {
     cluster.store().takeSnapshot();
     SimNode leader = cluster.leader().orElseThrow();
     UpgradeRequest request =
-        new UpgradeRequest(18, false, swarm.nodes() == 2 || dice.chance(0.15), Optional.empty());
+        new UpgradeRequest(
+            18,
+            false,
+            swarm.nodes() == 2 || dice.chance(0.15),
+            Optional.empty(),
+            allowsNoReplica());
     UpgradeRun planned = request.plan(view(), leader.name(), 15, Instant.EPOCH);
     leader.server().upgrade().reach(planned.id(), Stage.PREPARED);
     return store(UpgradeChange.begin(view(), request, planned));
+  }
+
+  boolean allowsNoReplica() {
+    return world.seed() % 5 == 0;
   }
 
   private boolean store(UpgradeChange change) {
@@ -235,6 +265,18 @@ final class UpgradeTrial implements Checker {
   public void stepped(SimNode node, Event event, Step step) {
     readRun();
     SimPostgres server = node.server();
+    for (Effect effect : step.effects()) {
+      if (effect instanceof TaskEffect.Start start
+          && start.spec() instanceof TaskSpec.Upgrade task) {
+        boolean returned = phases.contains(Phase.RETURNED);
+        require(task.work() != Work.GO_BACK || returned, "logical slots are dropped without need");
+        require(
+            task.work() != Work.UNDO
+                || !returned
+                || !run.orElseThrow().spare().equals(Optional.of(node.name())),
+            "the spare returns with its logical slots");
+      }
+    }
     require(
         !server.alive()
             || Stream.of(Stage.HELD, Stage.CONVERTED, Stage.ACTIVATING)
@@ -259,6 +301,15 @@ final class UpgradeTrial implements Checker {
       require(
           before.filter(old -> run.orElseThrow().isEarlierThan(old)).isEmpty(),
           "the run went backwards");
+      require(
+          allowsNoReplica()
+              || run.filter(
+                      it ->
+                          it.isNewInForce()
+                              && !it.replicas().isEmpty()
+                              && it.replicas().stream().noneMatch(it::hasConverted))
+                  .isEmpty(),
+          "no replica has followed the committed upgrade");
       run.map(UpgradeRun::phase).filter(phases::add).ifPresent(this::disturb);
       require(
           !phases.containsAll(Set.of(Phase.COMMITTED, Phase.ABANDONED)),
@@ -268,6 +319,12 @@ final class UpgradeTrial implements Checker {
 
   private void disturb(Phase phase) {
     story.add(phase + " at " + world.now().toSeconds() + " s");
+    if (losesReplica && phase == Phase.CONVERTING) {
+      for (NodeName name : run.orElseThrow().replicas()) {
+        int victim = cluster.nodes().indexOf(cluster.node(name).orElseThrow());
+        strike(new PlannedFault(LOOK, LONGEST_FAULT, Fault.NODE_CRASH, victim));
+      }
+    }
     // Odd seeds take turns to kill each member in each phase.
     long turn = world.seed() / 2;
     if (world.seed() % 2 == 1 && AIMED.get((int) (turn % AIMED.size())) == phase) {
