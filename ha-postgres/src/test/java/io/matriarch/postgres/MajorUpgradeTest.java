@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -365,7 +366,10 @@ class MajorUpgradeTest {
     steps(spare).stopAt(order, end, task());
     Path copy = Files.createDirectory(spare.dataDir.resolve("pg_replslot/feed"));
     Files.setOwner(copy, Files.getOwner(spare.dataDir));
-    Files.copy(a.dataDir.resolve("pg_replslot/feed/state"), copy.resolve("state"));
+    Files.copy(
+        a.dataDir.resolve("pg_replslot/feed/state"),
+        copy.resolve("state"),
+        StandardCopyOption.COPY_ATTRIBUTES);
     Map<Path, String> before = fingerprint(a.dataDir);
     steps(a).convert(order, end, task());
     assertThat(fingerprint(a.dataDir)).isEqualTo(before);
@@ -377,9 +381,12 @@ class MajorUpgradeTest {
     assertThat(consume(a)).isEqualTo("2");
     assertThat(b.dataDir.resolve("pg_replslot")).isEmptyDirectory();
 
-    steps(spare).goBack(task());
-    assertThat(copy).doesNotExist();
-    assertThat(stage(spare)).isEmpty();
+    steps(spare).goBack(new Order(7, 18, decoding("feed", "fresh")), task());
+    a.stop(StopMode.FAST);
+    spare.cluster = decoding("feed", "fresh", "later");
+    spare.startFollowing(a);
+    spare.promote();
+    awaitSlots(spare, "later");
   }
 
   private static void inShop(TestNode node, String sql) throws SQLException {

@@ -166,11 +166,12 @@ public interface UpgradableResource extends ReplicatedResource {
      * Replaces {@link #undo} on a {@code HELD} copy after a committed upgrade was taken back.
      * Clients may have seen the new version's writes, which this copy lacks.
      *
+     * @param order which upgrade
      * @param task for progress and cancellation
      * @throws ResourceException the step failed
      * @throws TaskCancelled it was cancelled or interrupted
      */
-    default void goBack(TaskContext task) throws ResourceException, TaskCancelled {
+    default void goBack(Order order, TaskContext task) throws ResourceException, TaskCancelled {
       undo(task);
     }
 

@@ -415,6 +415,15 @@ public final class LogicalSlots implements AutoCloseable {
     }
   }
 
+  /** Notes on a stopped server that all configured slots have existed, also those it never saw. */
+  public static void neverCreate(Instance instance, SlotSettings settings) throws IOException {
+    instance
+        .data()
+        .write(
+            instance.data().path().resolve(CREATED),
+            String.join("\n", settings.logical().keySet()));
+  }
+
   /** Adds these to the slots that have existed, and forgets those that are no longer configured. */
   private Set<String> noteCreated(Collection<String> seen, SlotSettings settings)
       throws IOException {

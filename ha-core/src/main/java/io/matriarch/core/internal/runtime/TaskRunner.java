@@ -174,7 +174,7 @@ final class TaskRunner implements AutoCloseable {
       case RECEIVE -> receive(steps, spec, task);
       case ACTIVATE -> steps.activate(spec.order(), spec.standbys(), task);
       case UNDO -> steps.undo(task);
-      case GO_BACK -> steps.goBack(task);
+      case GO_BACK -> steps.goBack(spec.order(), task);
       case FINISH -> steps.finish(task);
     }
   }

@@ -24,6 +24,7 @@ import io.matriarch.postgres.os.ServerPrograms;
 import io.matriarch.postgres.parameters.EffectiveSettings;
 import io.matriarch.postgres.parameters.OldArchive;
 import io.matriarch.postgres.parameters.StandbyNames;
+import io.matriarch.postgres.slots.LogicalSlots;
 import io.matriarch.postgres.tasks.data.Directories;
 import io.matriarch.postgres.tasks.lifecycle.Readers;
 import io.matriarch.postgres.tasks.lifecycle.StopTask;
@@ -450,7 +451,7 @@ public final class UpgradeSteps implements UpgradableResource.Steps {
 
   /** A consumer would resume at an LSN of the new version, and miss the commits before it. */
   @Override
-  public void goBack(TaskContext task) throws ResourceException, TaskCancelled {
+  public void goBack(Order order, TaskContext task) throws ResourceException, TaskCancelled {
     locked(
         workspaceLock,
         work -> {
@@ -458,6 +459,7 @@ public final class UpgradeSteps implements UpgradableResource.Steps {
             if (instance.postmaster().alive()) {
               stop.run(StopMode.FAST, task);
             }
+            LogicalSlots.neverCreate(instance, instance.configure(order.clusterConfig()).slots());
             SlotFiles.dropLogical(work.data());
           }
         });
