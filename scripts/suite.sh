@@ -183,6 +183,7 @@ part_chart() {
   check_chart
   try_chart trial_of_faults
   proxy_period=1ms try_chart trial_of_hand_overs
+  two_versions=yes try_chart trial_of_major_upgrade
 }
 
 part_chart_operations() {

@@ -23,13 +23,24 @@ ensure_image_base() {
   [ -d "$image_base" ] || quietly "$1" "Putting the image's Debian packages into $cache, once" build_image_base
 }
 
+# add_newest_postgres FOLDER: stands in for apt.postgresql.org. The fetched programs work only at their own paths.
+add_newest_postgres() (
+  umask 022
+  home=$cache/postgresql-$NEWEST_POSTGRES
+  [ -x "$home/bin/postgres" ] || from_conda_forge "$home" "postgresql=$NEWEST_POSTGRES" || exit 1
+  need pgbackrest-newest
+  mkdir -p "$1"{"$cache",/usr/lib/postgresql} && cp -a "$home" "$cache/pgbackrest-newest" "$1$cache" &&
+    ln -s "$home" "$1/usr/lib/postgresql/$NEWEST_POSTGRES" && ln -s "$cache/pgbackrest-newest/bin/pgbackrest" "$1/opt/matriarch/bin"
+)
+
 # build_image NAME: takes the Dockerfile's other steps on top of the base, and gives the result to the node.
+# With two_versions set, the image has the newest PostgreSQL too.
 # shellcheck disable=SC2016
 build_image() {
   local dir variables
   mapfile -t variables < <(sed -n 's/^ENV //p' deploy/image/Dockerfile)
   dir=$(mktemp -d "$node_dir/build-XXXXXX") && mkdir -m 755 "$dir"/{layer,work,root} &&
-    deploy/image/collect "$dir/layer/opt/matriarch" &&
+    deploy/image/collect "$dir/layer/opt/matriarch" && { [ -z "${two_versions:-}" ] || add_newest_postgres "$dir/layer"; } &&
     PATH=$node_path unshare --mount --net --pid --kill-child sh -ec '
       cd "$1"
       mount -t overlay overlay -o "lowerdir=$2,upperdir=layer,workdir=work" root

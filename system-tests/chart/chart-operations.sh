@@ -7,10 +7,6 @@ switch_over_to() {
   [ "$(primary_pod)" = "$1" ]
 }
 
-shrink_without_the_primary() {
-  await 120 "a switchover" switch_over_to "$trial_release-6" && await 120 "healthy pods" is_healthy && scale_to 3
-}
-
 has_no_pods() { [ -z "$(of_pods '{.metadata.name}')" ]; }
 
 uninstall_release() { helm uninstall "$trial_release" >/dev/null && await 300 "the end of the pods" has_no_pods; }
@@ -49,9 +45,14 @@ YAML
 
 has_backup() { kubectl exec "$trial_release-0" -c backup -- pgbackrest info | grep 'full backup'; }
 
+# issue_certificate NAME: into the Secret tls.
+issue_certificate() {
+  openssl req -x509 -newkey rsa:2048 -nodes -subj "/CN=$1" -keyout "$node_dir/tls.key" -out "$node_dir/tls.crt" 2>/dev/null &&
+    kubectl create secret tls tls --key "$node_dir/tls.key" --cert "$node_dir/tls.crt" --dry-run=client -o yaml | kubectl apply -f - >/dev/null
+}
+
 switch_on_tls_and_backup() {
-  openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=db -keyout "$node_dir/tls.key" -out "$node_dir/tls.crt" 2>/dev/null &&
-    kubectl create secret tls tls --key "$node_dir/tls.key" --cert "$node_dir/tls.crt" >/dev/null && start_s3 &&
+  issue_certificate db && start_s3 &&
     upgrade_release -f "$trial_dir/repository.yaml" --set backup.enabled=true,tls.enabled=true,tls.existingSecret=tls &&
     expect TLS t "$(trial_sql 'SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()')" && await 300 "a backup" has_backup
 }
@@ -65,7 +66,8 @@ restore_to_a_time() {
     segment=$(trial_sql 'SELECT pg_walfile_name(pg_switch_wal())') && await 120 "the archive" is_archived "$segment" &&
     uninstall_release && kubectl delete pod writer >/dev/null || return 1
   trial_release=copy trial_pods=2
-  install_and_write -f "$trial_dir/repository.yaml" --set "restore.from=$source,restore.targetTime=$time" &&
+  install_and_write -f "$trial_dir/repository.yaml" --set "restore.from=$source,restore.targetTime=$time,persistence.wal.size=1Gi" &&
+    wal_has_its_volume &&
     expect "lost writes" 0 "$(count_lost)" && uninstall_release && kubectl delete pod writer >/dev/null
 }
 
@@ -146,9 +148,9 @@ trial_of_operations() {
   trial_pods=3 trial_values+=,synchronous.quorum=true
   trial_step "helm install with a quorum" install_and_write &&
     under_writes "scaling to 7" scale_to 7 &&
-    under_writes "scaling to 3 removes the primary" shrink_without_the_primary &&
-    under_writes "an upgrade right after that" upgrade_image &&
-    trial_step "writes did not wait for the removed pods" awk 'END { exit $(NF - 3) >= 5 }' "$trial_dir/table" &&
+    under_writes "a switchover to the newest pod" await 120 "a switchover" switch_over_to "$trial_release-6" && writes_hardly_stopped &&
+    under_writes "scaling to 3 removes the primary" scale_to 3 && writes_hardly_stopped &&
+    under_writes "an upgrade right after that" upgrade_image && writes_hardly_stopped 5 &&
     under_writes "the primary is drained from its node" drain_primary &&
     trial_of_pgbouncer &&
     under_writes "uninstall, and install again" reinstall --set "service.primary.spec.clusterIP=$(service_address "$trial_release")" &&
@@ -161,6 +163,6 @@ trial_of_hand_overs() {
   trial_values+=,synchronous.enabled=false,synchronous.strict=false trial_synchronous=f
   trial_step "helm install with asynchronous replication" install_and_write &&
     under_writes "asynchronous: an upgrade replaces all pods" upgrade_image &&
-    under_writes "asynchronous: the primary's pod is deleted" delete_primary &&
+    under_writes "asynchronous: the primary's pod is deleted" delete_primary && writes_hardly_stopped &&
     under_writes "asynchronous: the primary is drained" drain_primary
 }

@@ -5,14 +5,15 @@ with_stand_ins() {
   local check status=0
   for check; do
     (
-      state=$(mktemp -d) && trap 'rm -rf "$state"' EXIT && mkdir "$state/bin" &&
-        cp deploy/image/{add-packages,packages} deploy/image/bin/{roll-out,patch.jq} "$state" &&
-        sed "s|^account=.*|account=$state|" deploy/image/bin/pods.sh >"$state/pods.sh" || exit 1
+      state=$(mktemp -d) && trap 'rm -rf "$state"' EXIT && mkdir "$state"/{bin,15,18} &&
+        cp deploy/image/{add-packages,packages} deploy/image/bin/{roll-out,patch.jq,site,move-wal,*.sh} "$state" &&
+        sed -i "s|^account=.*|account=$state|; s|/usr/lib/postgresql|$state|; s|/tmp/site|$state/kept|" "$state"/{site,*.sh} || exit 1
       for name in curl pg_isready roll-out-java sleep apt-get apt-cache apt.postgresql.org.sh; do
         ln -s "$PWD/system-tests/chart/stand-in" "$state/bin/$name"
       done
-      cd "$state" && touch token namespace calls && say '{"ttl": 20}' | tee stored >applied &&
+      cd "$state" && touch token namespace calls returned && say '{"ttl": 20}' | tee stored >applied &&
         say db-0 >leader && say service-address >cluster-ip && pods_are 'new ready' 'new ready' 'new ready' &&
+        say '{}' >upgrade && say '{"members": []}' >cluster &&
         export STATE=$state PATH=$state/bin:$PATH && "$check"
     ) || { say "failed: $check" && status=1; }
   done
@@ -50,7 +51,8 @@ job_removes_only_its_own_keys() {
       "postgresql": {"parameters": {"work_mem": "1MB", "jit": false}}, "loop_wait": 2}' >stored &&
     job_does '{"ttl": 20, "loop_wait": null}' 0 \
       'patch {"postgresql":{"parameters":{"work_mem":null}},"slots":{"reports":null},"standby_cluster":null,"ttl":20}' &&
-    say '{"synchronous_mode": true}' | tee stored >applied && job_does '{}' 0 'patch {"fast_failover":null,"synchronous_mode":null}'
+    say '{"synchronous_mode": true}' >applied && say '{"synchronous_mode": true, "synchronous_cross_site": "prefer_remote"}' >stored &&
+    job_does '{}' 0 'patch {"fast_failover":null,"synchronous_cross_site":null,"synchronous_mode":null}'
 }
 
 job_corrects_a_parameter_without_the_broken_pod() {
@@ -97,6 +99,39 @@ job_outlives_a_new_password() {
     job_does '{"ttl": 30}' 0 delete db-2 'patch {"ttl":30}' delete db-1 switchover at db-1 delete db-0
 }
 
+job_upgrades_by_a_value() {
+  local same='{"ttl": 20}'
+  say '{"rehearsal": {"id": 7, "state": "refused", "refusals": ["no room"]}}' >outcome &&
+    MAJOR_VERSION=19 job_does "$same" 3 && job_said 'lacks PostgreSQL 19' &&
+    MAJOR_VERSION=18 job_does "$same" 3 upgrade && job_said 'no room' &&
+    say '{"run": {"id": 7, "phase": "open", "analyzed": true, "spare": "db-2"}}' >outcome && say 'old ready' >db-1 &&
+    MAJOR_VERSION=18 job_does "$same" 0 delete db-1 upgrade && say 'old unready' >db-2 && job_does "$same" 0 &&
+    MAJOR_VERSION=15 job_does "$same" 3 && job_said --back && say 'old ready' >db-1 && job_does "$same" 3 && job_said --finish &&
+    rmdir 18 && job_does "$same" 3 && job_said 'lacks PostgreSQL 18' &&
+    say '{"run": {"id": 7, "phase": "linking"}}' >upgrade && job_does "$same" 143
+}
+
+job_mends_sites_once() {
+  say '{"members": [{"name": "db-1", "site": "a/n1"}, {"name": "db-2", "site": "a/n2"}]}' >cluster && job_does '{"ttl": 20}' 0 &&
+    sed -i 's|a/n2|b|' cluster && job_does '{"ttl": 20}' 0 delete db-1
+}
+
+# site_is WANTED OWN-ZONE OTHER-ZONE
+site_is() {
+  rm -f kept && printf '{"items": [{"endpoints": [{"zone": %s, "targetRef": {"uid": "own"}}, {"zone": %s}]}]}' "$2" "$3" >slices &&
+    expect "the site" "$1" "$(PODS_SERVICE=db POD_UID=own POD_NODE=n1 PATRONI_POSTGRESQL_DATA_DIR=data \
+      KUBERNETES_SERVICE_HOST=api KUBERNETES_SERVICE_PORT=443 ./site)"
+}
+
+site_is_the_node_in_one_zone() { site_is n1 null null && site_is a/n1 '"a"' '"a"' && site_is a '"a"' '"b"' && site_is a '"a"' '"a"'; }
+
+# The second call finds a move that was cut off before the link.
+wal_moves_to_its_volume() {
+  mkdir -p data/pg_wal wal && say kept >data/pg_wal/1 && ./move-wal data "$PWD/wal" &&
+    rm data/pg_wal && mkdir data/pg_wal.copied && ./move-wal data "$PWD/wal" && ./move-wal data "$PWD/wal" &&
+    expect "the data, and their WAL" 'pg_wal kept' "$(ls data) $(cat data/pg_wal/1)"
+}
+
 # image_installs MAJOR WANTED: the repository that is added, and the server's package.
 image_installs() {
   : >calls && ./add-packages "$1" &&
@@ -105,6 +140,7 @@ image_installs() {
 
 image_takes_a_major_version() {
   image_installs '' postgresql && image_installs 15 postgresql-15 && image_installs 18 'apt.postgresql.org postgresql-18' &&
+    image_installs '15 18' 'apt.postgresql.org postgresql-15 postgresql-18' &&
     ! ./add-packages 18.1 2>log && grep -q "POSTGRES: '18.1'" log
 }
 
@@ -112,5 +148,6 @@ image_scripts_work() {
   with_stand_ins job_follows_the_planner job_ends_with_a_headless_service job_removes_only_its_own_keys \
     job_corrects_a_parameter_without_the_broken_pod job_replaces_broken_pods_first job_leaves_an_election_alone \
     job_stops_at_a_crashing_agent job_keeps_strict_mode_for_ready_pods job_fails_at_a_refusal job_tells_what_the_pods_ignore \
-    job_outlives_a_new_password image_takes_a_major_version
+    job_outlives_a_new_password job_upgrades_by_a_value job_mends_sites_once site_is_the_node_in_one_zone \
+    wal_moves_to_its_volume image_takes_a_major_version
 }

@@ -151,6 +151,14 @@ measure_writes() {
   expect "lost writes" 0 "$lost"
 }
 
+# writes_hardly_stopped [SECONDS]: in the last step under writes. An overloaded machine can show only that nobody has
+# waited for a lease, which takes ttl less loop_wait at least.
+# shellcheck disable=SC2016,SC2120
+writes_hardly_stopped() {
+  local limit=${1:-$(($(cut -d . -f 1 /proc/loadavg) < 4 * $(nproc) ? 5 : 15))}
+  trial_step "writes stopped for less than $limit s" awk -v limit="$limit" 'END { exit $(NF - 3) >= limit }' "$trial_dir/table"
+}
+
 install_and_write() { install_release "$@" && start_writer && await 120 "$trial_pods healthy pods" is_healthy; }
 
 objects_are_accepted() {
@@ -213,6 +221,17 @@ from_agent() { kubectl exec "$primary" -- bash -o pipefail -c 'curl -s --noproxy
 
 set_zone() { kubectl label --overwrite node node1 "topology.kubernetes.io/zone=$1" >/dev/null; }
 
+# The pods would else see that all of them are in one zone, and take the node as their site.
+show_another_zone() {
+  kubectl create -f - >/dev/null <<YAML
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: {name: elsewhere, labels: {kubernetes.io/service-name: $trial_release-pods}}
+addressType: IPv4
+endpoints: [{addresses: [10.241.0.254], zone: elsewhere, conditions: {ready: false}}]
+YAML
+}
+
 # There is one node, so it changes its zone between the starts of the pods.
 spread_over_zones() {
   local replicas
@@ -247,12 +266,13 @@ upgrade_image() {
 trial_of_faults() {
   kubectl label namespace "$chart_namespace" pod-security.kubernetes.io/enforce=restricted >/dev/null &&
     { [ -n "$chart_context" ] || trial_step "the API server accepts the optional objects" objects_are_accepted; } &&
-    { [ -n "$chart_context" ] || set_zone a; } &&
+    { [ -n "$chart_context" ] || { set_zone a && show_another_zone; }; } &&
     trial_step "helm install, five pods ready, a first write" install_and_write &&
     trial_step "the replicas' service leads to a replica" await 60 "a replica" replicas_answer &&
     { [ -n "$chart_context" ] || under_writes "pods start in three zones" spread_over_zones; } &&
     { [ -n "$chart_context" ] || under_writes "the primary's zone loses its network" cut_zone_off; } &&
     under_writes "the primary's pod is deleted" delete_primary &&
+    { [ -n "$chart_context" ] || writes_hardly_stopped; } &&
     under_writes "the primary's PostgreSQL is killed" kill_postgres &&
     under_writes "the primary's agent is frozen" freeze_agent &&
     under_writes "an upgrade replaces all pods, the primary last" upgrade_image &&

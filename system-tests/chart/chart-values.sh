@@ -4,6 +4,7 @@
 chart_options=store.useEndpoints=true,networkPolicy.enabled=true,tls.enabled=true,tls.existingSecret=tls
 chart_options+=,backup.enabled=true,backup.s3.bucket=b,backup.s3.endpoint=s3.example,backup.s3.region=r,backup.existingSecret=s3
 chart_options+=,pgbouncer.enabled=true,restore.from=old,service.primary.type=LoadBalancer,service.primary.spec.externalTrafficPolicy=Local
+chart_options+=,application.database=shop,persistence.wal.size=1Gi,majorVersion=18
 
 # chart_does ACTION WANTED-STATUS TEXT HELM-ARGUMENT...
 chart_does() {
@@ -45,6 +46,10 @@ enabeld synchronous.enabeld=true
 replicaCount replicaCount=0
 fastFailover fastFailover=sometimes
 size persistence.size=8GB
+majorVersion majorVersion=18.1
+persistence.wal persistence.wal.storageClass=fast
+application.database application.owner=shop
+application.owner application.database=postgres
 fullnameOverride fullnameOverride=My.DB
 synchronous.enabled synchronous.quorum=true
 synchronous.strict synchronous.enabled=true,synchronous.strict=true,replicaCount=1
@@ -92,7 +97,7 @@ chart_takes_empty_keys() {
   local depth options wanted
   for options in '{}' '{"backup": {"enabled": true, "s3": {"bucket": "b", "endpoint": "e", "region": "r"}}, "synchronous": {"enabled": true},
     "tls": {"enabled": true, "existingSecret": "tls"}, "networkPolicy": {"enabled": true}, "serviceMonitor": {"enabled": true},
-    "pgbouncer": {"enabled": true}}'; do
+    "pgbouncer": {"enabled": true}, "prometheusRule": {"enabled": true}}'; do
     wanted=$(render "$options") || return 1
     for depth in 1 2 3; do
       diff <(say "$wanted") <(render "$(empty_keys "$depth" "$options")") || return 1
@@ -129,6 +134,7 @@ chart_writes_pgbackrest_options() {
 chart_has_pgbouncer() {
   renders '{}' '!pgbouncer' &&
     renders 'pgbouncer: {enabled: true}' 'kind: Deployment' 'name: "db-pgbouncer"' 'targetPort: 6432' 'pool_mode = transaction' '!_tls_' &&
+    chart_does template 0 topology.kubernetes.io/zone --set pgbouncer.enabled=true -s templates/pgbouncer.yaml &&
     renders '{tls: {enabled: true, issuerRef: {name: ca}}, pgbouncer: {enabled: true, databases: {shop: {pool_size: 5}},
       settings: {max_client_conn: 1000000, log_connections: true, pool_mode: null}}}' 'client_tls_sslmode = require' \
       $'max_client_conn = 1000000\n' 'log_connections = 1' 'pool_mode = transaction' 'pool_size: 5' '- "db-pgbouncer"' &&
@@ -145,3 +151,27 @@ chart_lets_pg_hba_count() {
     renders '{localConfiguration: {postgresql: {pg_hba: [local all all md5]}}, dynamicConfiguration: {postgresql: {pg_hba: [local all all peer]}}}' \
       '- local all all md5'
 }
+
+# The backups are good for an hour, and then fail, are three days old, or are not scraped. Another cluster is paused.
+chart_alerts() (
+  cmp deploy/monitoring/alerts.yml "$chart/alerts.yml" || { say "copy the first file over the second" && exit 1; }
+  dir=$(mktemp -d) && trap 'rm -rf "$dir"' EXIT && own='{namespace="default", scope="db"}' &&
+    render '{prometheusRule: {enabled: true}, backup: {enabled: true, options: {repo1-type: posix}}}' -s templates/prometheusrule.yaml |
+    sed '1,/^spec:/d' >"$dir/rules.yml" || exit 1
+  for later in '1x60 0x60' '0x60 -259200x60' 'stale stale'; do
+    cat >"$dir/test.yml" <<YAML
+rule_files: [rules.yml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'patroni_primary$own', values: 1x120}
+      - {series: 'patroni_is_paused{namespace="default", scope="other"}', values: 1x120}
+      - {series: 'matriarch_backup_failed$own', values: 0x60 ${later% *}}
+      - {series: 'matriarch_backup_last_success_timestamp_seconds$own', values: 0x60 ${later#* }}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 59m}
+      - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 99m, exp_samples: [{labels: '{alertname="MatriarchBackupFails"}', value: 1}]}
+YAML
+    "$(program_in promtool/bin promtool)" test rules "$dir/test.yml" || exit 1
+  done
+)

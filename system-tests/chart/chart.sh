@@ -19,6 +19,8 @@
 . system-tests/chart/chart-changes.sh
 # shellcheck source=system-tests/chart/chart-pgbouncer.sh
 . system-tests/chart/chart-pgbouncer.sh
+# shellcheck source=system-tests/chart/chart-upgrade.sh
+. system-tests/chart/chart-upgrade.sh
 
 chart=deploy/helm/matriarch
 chart_namespace=trial
@@ -61,6 +63,8 @@ check_chart() {
   step "the chart: pgBackRest's options" chart_writes_pgbackrest_options || true
   step "the chart: a dynamic pg_hba replaces the image's" chart_lets_pg_hba_count || true
   step "the chart: PgBouncer" chart_has_pgbouncer || true
+  need promtool
+  if usable_promtool; then step "the chart: alerts" chart_alerts || true; else skip "the chart's alerts" "install promtool"; fi
   type jq >/dev/null 2>&1 || { skip "the chart's empty keys, and the image's scripts" "install jq"; return 0; }
   step "the chart: empty keys mean their defaults" chart_takes_empty_keys || true
   step "the image: the job and the choice of packages, against stand-ins" image_scripts_work || true

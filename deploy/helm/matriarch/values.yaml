@@ -10,12 +10,20 @@ image: # built from deploy/image
   digest: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
+# PostgreSQL's, e.g. 18. A higher one than the cluster runs starts a major upgrade, which needs an image with both.
+# By default a new cluster takes the image's newest version, and a running one keeps its own.
+majorVersion: null
 
 auth:
   existingSecret: "" # with the keys superuser-password, replication-password and restapi-password
   superuser: postgres
   replicationUser: replicator
   restapiUser: operator
+
+application: # a database and its owner, with the Secret NAME-app; neither is ever dropped
+  database: ""
+  owner: "" # by default named as the database
+  existingSecret: "" # with the key password, instead of NAME-app
 
 synchronous:
   enabled: false # true: a failover loses no acknowledged commit
@@ -56,6 +64,7 @@ persistence:
   name: data
   mountPath: /var/lib/postgresql
   dataDirectory: data # below mountPath
+  wal: {size: "", storageClass: ""} # with a size, WAL gets a volume of its own; choose it at the install
 
 service:
   primary: &service
@@ -76,7 +85,7 @@ pgbouncer:
   replicaCount: 2 # each opens up to 20 connections for a role and database; mind max_connections
   settings: {} # of pgbouncer.ini, e.g. default_pool_size: 40
   databases: {} # by default all; e.g. shop: {pool_size: 30}
-  podAnnotations: {} # change one after a new password or certificate
+  podAnnotations: {} # change one after a new password
   resources: {}
   followerResources: {} # of the container that points it at the primary; allow 192Mi
 
@@ -117,10 +126,11 @@ serviceAccount:
   rolloutName: "" # the job's account; by default NAME-rollout, or NAME itself if only rbac.create is true
   annotations: {}
 serviceMonitor: {enabled: false, interval: 30s, labels: {}}
+prometheusRule: {enabled: false, labels: {}} # alerts on the metrics of serviceMonitor
 networkPolicy:
   enabled: false
   clients: [] # peers that may reach PostgreSQL; by default all
-  operators: [] # peers that may reach the REST API and its metrics, beside the cluster's own pods
+  operators: [] # peers that may reach the REST API and the metrics, beside the cluster's own pods
 
 resources:
   requests: {cpu: 100m, memory: 1Gi}

@@ -22,7 +22,9 @@ def standbys_needed:
 | (env.DYNAMIC_CONFIGURATION | fromjson | without_empty_keys) as $new
 | (.[1] // {} | without_empty_keys | removed($stored; $new; false)) * $new
 # Fast failover ends with synchronous mode unless the chart sets it, since a needless failover would then lose commits.
-| if has("synchronous_mode") and .synchronous_mode == null then {fast_failover: null} + . else . end
+# The choice of standbys that the chart gave the new cluster ends with it too.
+| if has("synchronous_mode") and .synchronous_mode == null
+  then {fast_failover: null} + if $stored.synchronous_cross_site == "prefer_remote" then {synchronous_cross_site: null} else {} end + . else . end
 # Strict mode would hold all commits until the new pods have their copies.
 | if $pods != "ready" and ($stored * . | standbys_needed) > ($stored | standbys_needed)
   then del(.synchronous_mode, .synchronous_mode_strict, .synchronous_node_count) else . end

@@ -71,6 +71,10 @@ none. Lines that admit connections without TLS do not replace those of tls.enabl
 {{/* Over the image's defaults, and below localConfiguration. */}}
 {{- define "matriarch.localConfiguration" -}}
 scope: {{ include "matriarch.name" . | quote }}
+{{- if .Values.application.database }}
+# With --wait the job runs only once all pods are ready, and those of a parent chart may need the database for that.
+bootstrap: {post_init: create-application}
+{{- end }}
 kubernetes:
   namespace: {{ quote .Release.Namespace }}
   labels: {{ include "matriarch.storeLabels" . }}

@@ -75,6 +75,16 @@ securityContext: {{ toJson .Values.containerSecurityContext }}
   valueFrom: {secretKeyRef: {name: {{ include "matriarch.secret" . | quote }}, key: restapi-password}}
 {{- end }}
 
+{{/* For the image's create-application. */}}
+{{- define "matriarch.application" -}}
+{{- with .Values.application -}}
+- {name: APPLICATION_DATABASE, value: {{ quote .database }}}
+- {name: APPLICATION_OWNER, value: {{ .owner | default .database | quote }}}
+- name: APPLICATION_PASSWORD
+  valueFrom: {secretKeyRef: {name: {{ .existingSecret | default (print (include "matriarch.name" $) "-app") | quote }}, key: password}}
+{{- end }}
+{{- end }}
+
 {{/* Without the members' labels, or the agents would take these pods for members. */}}
 {{- define "matriarch.pgbouncerSelector" -}}
 {{ dict "app.kubernetes.io/name" "pgbouncer" "app.kubernetes.io/instance" .Release.Name "app.kubernetes.io/part-of" (include "matriarch.name" .) | toJson }}

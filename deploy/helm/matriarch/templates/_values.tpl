@@ -26,10 +26,12 @@ Settings get their default of values.yaml back, while free maps and lists stay e
 {{- define "matriarch.defaults" -}}
 replicaCount: 5
 image: {repository: matriarch, pullPolicy: IfNotPresent}
+majorVersion: ""
+application: {}
 auth: {superuser: postgres, replicationUser: replicator, restapiUser: operator}
 synchronous: {quorum: false, nodeCount: 1}
 store: {useEndpoints: false, scopeLabel: cluster-name, roleLabel: role, primaryLabelValue: primary}
-persistence: {enabled: true, size: 8Gi, name: data, mountPath: /var/lib/postgresql, dataDirectory: data}
+persistence: {enabled: true, size: 8Gi, name: data, mountPath: /var/lib/postgresql, dataDirectory: data, wal: {}}
 service:
   primary: &service {type: ClusterIP, port: 5432, annotations: {}, spec: {}}
   replica: *service
@@ -45,6 +47,7 @@ pdb: {create: true}
 rbac: {create: true}
 serviceAccount: {create: true, annotations: {}}
 serviceMonitor: {interval: 30s, labels: {}}
+prometheusRule: {labels: {}}
 networkPolicy: {clients: []}
 priorityClassName: ""
 {{- range list "dynamicConfiguration" "localConfiguration" "resources" "podSecurityContext" "containerSecurityContext" "nodeSelector" "podLabels" }}

@@ -7,6 +7,7 @@ metadata:
   name: {{ $name }}-agent
   labels: {{ include "matriarch.labels" . }}
 data:
+  major-version: {{ quote .Values.majorVersion }}
   bootstrap.yml: |
     bootstrap:
       dcs: {{ include "matriarch.firstDynamicConfiguration" . }}
@@ -14,7 +15,11 @@ data:
       {{- if .from }}
       method: restore
       restore:
-        command: pgbackrest --stanza={{ .from }} restore{{ with .targetTime }} --type=time "--target={{ . }}" --target-action=promote{{ end }}
+        command: >-
+          sh -c 'exec pgbackrest --stanza={{ .from }} restore
+          {{- with .targetTime }} --type=time "--target={{ . }}" --target-action=promote{{ end }}
+          {{- /* A failed attempt keeps its folder. */}}
+          {{- if $.Values.persistence.wal.size }} --link-map=pg_wal=$(mktemp -d $WAL_VOLUME/restored.XXX){{ end }}'
         no_params: true
         keep_existing_recovery_conf: true
       {{- else if .targetTime }}

@@ -33,6 +33,14 @@ spec:
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
               podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {{ $selector }}}}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector: {matchLabels: {{ $selector }}}
+          {{- if semverCompare ">=1.27-0" .Capabilities.KubeVersion.Version }}
+          matchLabelKeys: [pod-template-hash] # pods that are being replaced do not count
+          {{- end }}
       containers:
         - name: pgbouncer
           {{- include "matriarch.container" . | nindent 10 }}

@@ -40,5 +40,12 @@ spec:
             {{- include "matriarch.access" . | nindent 12 }}
             - {name: REPLACE_PODS, value: "{{ .Values.rollout.replacePods }}"}
             - {name: CHECK_CONFIGURATION, value: "{{ .Values.rollout.check }}"}
+            - {name: MAJOR_VERSION, value: {{ quote .Values.majorVersion }}}
+            {{- if .Values.application.database }}
+            {{- include "matriarch.application" . | nindent 12 }}
+            - {name: PGUSER, value: {{ quote .Values.auth.superuser }}}
+            - name: PGPASSWORD
+              valueFrom: {secretKeyRef: {name: {{ include "matriarch.secret" . | quote }}, key: superuser-password}}
+            {{- end }}
             - name: DYNAMIC_CONFIGURATION
               value: {{ include "matriarch.dynamicConfiguration" . | replace "$" "$$" | quote }}

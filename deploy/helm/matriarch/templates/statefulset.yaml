@@ -3,6 +3,17 @@
 {{- $selector := include "matriarch.selector" . }}
 {{- $repository := or .Values.backup.enabled .Values.restore.from }}
 {{- $volume := .Values.persistence }}
+{{- $claims := list $volume }}
+{{- if and $volume.wal.size $volume.enabled }}
+{{- $claims = append $claims (merge (dict "name" "wal") $volume.wal) }}
+{{- else if or $volume.wal.size $volume.wal.storageClass }}
+{{- fail "persistence.wal: has no effect; set persistence.wal.size and persistence.enabled" }}
+{{- end }}
+{{- with dig "spec" "volumeClaimTemplates" list (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) }}
+{{- if ne (len .) (len $claims) }}
+{{- fail "persistence.wal.size: Kubernetes cannot add or remove a volume of running pods; restore the value. To add one, helm uninstall and install again, which keeps the data" }}
+{{- end }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -41,7 +52,6 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector: {matchLabels: {{ $selector }}}
         {{- end }}
-      initContainers: {{ toJson .Values.initContainers }}
       containers:
         - name: postgresql
           {{- include "matriarch.container" . | nindent 10 }}
@@ -54,6 +64,14 @@ spec:
             - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
             - {name: POD_ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
             - {name: PODS_SERVICE, value: {{ $name }}-pods}
+            {{- /* With nodes as sites, no standby might be local. */}}
+            {{- if not (contains "local" (toString .Values.dynamicConfiguration.synchronous_cross_site)) }}
+            - {name: POD_NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            {{- end }}
+            {{- if $volume.wal.size }}
+            - {name: WAL_VOLUME, value: /wal}
+            {{- end }}
+            {{- if .Values.application.database }}{{ include "matriarch.application" . | nindent 12 }}{{ end }}
             - {name: PGUSER, value: {{ quote .Values.auth.superuser }}}
             {{- range list "superuser" "replication" }}
             - name: PATRONI_{{ upper . }}_PASSWORD
@@ -76,6 +94,9 @@ spec:
           lifecycle: {preStop: {exec: {command: [pre-stop]}}}
           volumeMounts: &mounts
             - {name: {{ quote $volume.name }}, mountPath: {{ quote $volume.mountPath }}}
+            {{- if $volume.wal.size }}
+            - {name: wal, mountPath: /wal}
+            {{- end }}
             - {name: configuration, mountPath: /etc/matriarch}
             - {name: tmp, mountPath: /tmp}
             - {name: shm, mountPath: /dev/shm}
@@ -91,15 +112,26 @@ spec:
           {{- include "matriarch.container" . | nindent 10 }}
           args: [back-up, "{{ int .Values.backup.fullEveryHours }}", "{{ int .Values.backup.incrementalEveryHours }}"]
           resources: {{ toJson .Values.backup.resources }}
+          ports: [{name: backup, containerPort: 9854}]
           env: {{ append .Values.extraEnvVars (dict "name" "PGBACKREST_STANZA" "value" $name) | toJson }}
           volumeMounts: *mounts
         {{- end }}
         {{- with .Values.sidecars }}{{ toYaml . | nindent 8 }}{{ end }}
+      initContainers:{{ if not (or .Values.initContainers $volume.wal.size) }} []{{ end }}
+        {{- with .Values.initContainers }}{{ toYaml . | nindent 8 }}{{ end }}
+        {{- if $volume.wal.size }}
+        - name: move-wal
+          {{- include "matriarch.container" . | nindent 10 }}
+          command: [move-wal, {{ include "matriarch.dataDirectory" . | quote }}, /wal]
+          resources: {{ toJson .Values.resources }}
+          volumeMounts: *mounts
+        {{- end }}
       volumes:
         - name: configuration
           projected:
             sources:
               - configMap: {name: {{ $name }}-agent, items: [{key: bootstrap.yml, path: bootstrap.yml}]}
+              - configMap: {name: {{ $name }}-agent, items: [{key: major-version, path: major-version}], optional: true}
               - downwardAPI: {items: [{path: matriarch.yml, fieldRef: {fieldPath: "metadata.annotations['matriarch.yml']"}}]}
         - {name: tmp, emptyDir: {}}
         - {name: shm, emptyDir: {medium: Memory}} # parallel queries need more than a container's 64 MB
@@ -121,11 +153,13 @@ spec:
         - {name: {{ quote $volume.name }}, emptyDir: {}}
   {{- else }}
   volumeClaimTemplates:
-    - metadata: {name: {{ quote $volume.name }}}
+    {{- range $claims }}
+    - metadata: {name: {{ quote .name }}}
       spec:
         accessModes: [ReadWriteOnce]
-        resources: {requests: {storage: {{ $volume.size }}}}
-        {{- with $volume.storageClass }}
+        resources: {requests: {storage: {{ .size }}}}
+        {{- with .storageClass }}
         storageClassName: {{ quote . }}
         {{- end }}
+    {{- end }}
   {{- end }}

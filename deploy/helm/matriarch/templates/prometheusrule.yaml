@@ -1,0 +1,28 @@
+{{- include "matriarch.completeValues" . -}}
+{{- if .Values.prometheusRule.enabled }}
+{{- /* Each release alerts for its own cluster alone. alerts.yml is a copy of the one in deploy/monitoring. */}}
+{{- $own := printf "{namespace=%q, scope=%q}" .Release.Namespace (include "matriarch.name" .) }}
+{{- $rules := regexReplaceAll `patroni_\w+` (.Files.Get "alerts.yml") (print "${0}" $own) | replace `"}{` `", ` | fromYaml }}
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ include "matriarch.name" . | quote }}
+  labels: {{ merge (include "matriarch.labels" . | fromJson) .Values.prometheusRule.labels | toJson }}
+spec:
+  groups:
+    {{- toYaml $rules.groups | nindent 4 }}
+    {{- if .Values.backup.enabled }}
+    - name: matriarch-backup
+      rules:
+        - alert: MatriarchBackupFails
+          expr: >-
+            count by (namespace, scope) (patroni_primary{{ $own }} == 1)
+            unless on (namespace, scope) (matriarch_backup_failed == 0
+            and time() - matriarch_backup_last_success_timestamp_seconds < {{ mul 2 (min .Values.backup.incrementalEveryHours .Values.backup.fullEveryHours) }} * 3600)
+          for: 30m
+          labels: {severity: warning}
+          annotations:
+            summary: "The backups of {{ include "matriarch.name" . }} fail, are overdue or are not scraped."
+            runbook: docs/kubernetes.md#back-up-and-restore
+    {{- end }}
+{{- end }}
