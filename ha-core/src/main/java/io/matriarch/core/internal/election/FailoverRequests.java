@@ -249,15 +249,16 @@ public final class FailoverRequests {
 
   /**
    * The leader makes its successor a synchronous standby first. It does so where the request names
-   * a site, or where its site may keep the candidate out of the set.
+   * a site, or where its site may keep the candidate out of the set. {@code prefer_local} may keep
+   * all candidates out.
    */
   public static boolean widensSet(
       ClusterConfig config, Optional<String> leaderSite, FailoverRequest move) {
+    CrossSite rule = config.synchronous().crossSite();
+    boolean keptOut =
+        move.candidate().isPresent() ? rule != CrossSite.ANY : rule == CrossSite.PREFER_LOCAL;
     return move.leader().isPresent()
-        && (move.site().isPresent()
-            || (move.candidate().isPresent()
-                && leaderSite.isPresent()
-                && config.synchronous().crossSite() != CrossSite.ANY));
+        && (move.site().isPresent() || (leaderSite.isPresent() && keptOut));
   }
 
   /**

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -33,7 +34,7 @@ import java.util.stream.Stream;
  * Which replicas commits could wait for.
  *
  * @param active all of them
- * @param chosen those that suit best, as many as are wanted
+ * @param chosen those that suit best, as many as a commit waits for
  * @param misplaced awaited or listed members that must not confirm commits alone, because of their
  *     site
  */
@@ -117,14 +118,16 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
             active(heedsSites(s) ? bySite(s, candidates) : candidates, wanted.standbys()));
     List<String> chosen =
         new ArrayList<>(active.subList(0, Math.min(active.size(), wanted.standbys())));
+    Consumer<String> add =
+        name -> {
+          active.add(name);
+          chosen.add(name);
+        };
     // Commits wait for one more, so that a successor in any site weakens no promise.
+    localCandidate(s, candidates, chosen).ifPresent(add);
     successor(s, candidates, wanted.mode() == Mode.QUORUM ? active : chosen)
         .filter(any -> !chosen.isEmpty() || !wanted.strict())
-        .ifPresent(
-            name -> {
-              active.add(name);
-              chosen.add(name);
-            });
+        .ifPresent(add);
     return new Standbys(
         SyncStandbys.names(active), SyncStandbys.names(chosen), misplaced(s, awaited, active));
   }
@@ -147,10 +150,7 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
    * for a remote replica although a local one connects sooner.
    */
   private static List<Candidate> bySite(Situation s, List<Candidate> bestFirst) {
-    long near =
-        s.position().map(Position::offset).orElse(0L) - s.state().config().failover().maximumLag();
-    // After an outage between the sites, commits are not to wait for all that has piled up.
-    Predicate<Candidate> holdsUp = c -> c.silent() || (c.suspect() && c.confirmed() < near);
+    Predicate<Candidate> holdsUp = c -> holdsUp(s, c);
     List<Candidate> sound = bestFirst.stream().filter(holdsUp.negate()).toList();
     List<Candidate> ordered =
         bestFirst.stream()
@@ -170,6 +170,32 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
                 ordered.stream().limit(wanted),
                 ordered.stream().skip(wanted).filter(c -> isPreferred(s, c.member())))
             .toList();
+  }
+
+  /** After an outage between the sites, commits are not to wait for all that has piled up. */
+  private static boolean holdsUp(Situation s, Candidate replica) {
+    long near =
+        s.position().map(Position::offset).orElse(0L) - s.state().config().failover().maximumLag();
+    return replica.silent() || (replica.suspect() && replica.confirmed() < near);
+  }
+
+  /**
+   * The local replica that joins standbys of which none may lead. Only a listed member takes over
+   * without delay, and a local one adds no distance to a commit.
+   */
+  private static Optional<String> localCandidate(
+      Situation s, List<Candidate> bestFirst, List<String> chosen) {
+    if (!heedsSites(s)
+        || !s.running(Role.PRIMARY)
+        || chosen.isEmpty()
+        || bestFirst.stream().anyMatch(c -> c.mayLead() && chosen.contains(c.name()))) {
+      return Optional.empty();
+    }
+    return bestFirst.stream()
+        .filter(
+            c -> c.mayLead() && c.streams() && !holdsUp(s, c) && c.member().site().equals(s.site()))
+        .map(Candidate::name)
+        .findFirst();
   }
 
   /** How many replicas of its site are better. Those without a site come last. */

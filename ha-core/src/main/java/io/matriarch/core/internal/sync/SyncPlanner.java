@@ -231,10 +231,11 @@ public final class SyncPlanner {
             .isPresent();
   }
 
-  /** {@return when to look again at stuck standbys that hold commits up and could be replaced} */
+  /** {@return when to look again at stuck standbys that hold commits up and could be spared} */
   public static MonoTime stuckLookDue(Situation s) {
     Confirmations seen = confirmations(s).filter(any -> s.lease().isPresent()).orElse(null);
-    if (seen == null || seen.confirmed().size() <= awaited(seen).count()) {
+    int wanted = s.state().config().synchronous().standbys();
+    if (seen == null || seen.confirmed().size() <= Math.min(wanted, awaited(seen).count())) {
       return MonoTime.MAX;
     }
     StandbyProgress progress = s.state().sync().progress();

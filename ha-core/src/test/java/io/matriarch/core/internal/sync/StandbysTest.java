@@ -12,6 +12,7 @@ import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.resource.Confirmations;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -20,7 +21,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class StandbysTest {
-  /** The columns: sites, rule, count, silent replicas; the standbys in modes on and quorum. */
+  /**
+   * The columns: sites, rule, count, silent replicas; the standbys in modes on and quorum. The
+   * replicas in a site in lower case may not lead.
+   */
   @ParameterizedTest
   @CsvSource({
     "NNSSW, any,           1, -,  b,   bcde",
@@ -42,6 +46,16 @@ class StandbysTest {
     "NNSSW, balanced,      3, -,  bce, bcde",
     "NNNSS, balanced,      2, -,  bd,  bde",
     "N-SS,  balanced,      2, -,  cd,  cd",
+    "NNs,   prefer_remote, 1, -,  bc,  bc",
+    "NNNss, prefer_remote, 1, -,  bd,  bd",
+    "NNss,  prefer_remote, 2, -,  bcd, bcd",
+    "NNsS,  prefer_remote, 1, -,  d,   d",
+    "NNs,   prefer_remote, 1, b,  c,   c",
+    "NNs,   prefer_remote, 1, c,  b,   b",
+    "NNs,   remote_only,   1, -,  bc,  bc",
+    "NNs,   remote_only,   1, c,  bc,  bc",
+    "NNs,   balanced,      1, -,  bc,  bc",
+    "NnS,   prefer_local,  1, -,  b,   b",
   })
   void standbysAreChosenBySite(
       String sites, String rule, int count, String silent, String chosen, String active) {
@@ -88,7 +102,12 @@ class StandbysTest {
   }
 
   private static Layout layout(String sites, String rule, int count) {
-    Layout layout = new Layout(sites).listing("0 -");
+    Layout layout = new Layout(sites.toUpperCase(Locale.ROOT)).listing("0 -");
+    for (int i = 0; i < sites.length(); i++) {
+      if (Character.isLowerCase(sites.charAt(i))) {
+        layout.tags.put(Character.toString('a' + i), Map.of("nofailover", true));
+      }
+    }
     layout.config.putAll(Map.of("synchronous_cross_site", rule, "synchronous_node_count", count));
     return layout;
   }
