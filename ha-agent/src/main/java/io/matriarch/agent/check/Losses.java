@@ -4,14 +4,16 @@ import io.matriarch.agent.client.Assessment.Loss;
 import io.matriarch.core.api.Succession;
 import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.store.StoreServers;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /** Rehearses the loss of each site, or without sites of any members together. */
 record Losses(Observations seen, ClusterView view, List<PeerStatus> answers) {
@@ -25,12 +27,11 @@ record Losses(Observations seen, ClusterView view, List<PeerStatus> answers) {
     }
     ClusterView view = seen.view().orElseThrow();
     Losses losses = new Losses(seen, view, seen.members().stream().map(MemberFacts::peer).toList());
-    Map<String, Succession.Loss> sites = Succession.ofSites(view, seen.config(), losses.answers);
+    // Names that are alike most likely mean one place, so their members are lost together.
+    List<List<String>> sites = seen.siteNames();
     return sites.size() < 2
-        ? List.of(losses.ofAny(forecast, sites.keySet().stream().findAny()))
-        : sites.entrySet().stream()
-            .map(one -> losses.ofSite(one.getKey(), one.getValue()))
-            .toList();
+        ? List.of(losses.ofAny(forecast, sites.stream().flatMap(List::stream).findFirst()))
+        : sites.stream().map(losses::ofSite).toList();
   }
 
   private Loss ofAny(Forecast forecast, Optional<String> onlySite) {
@@ -71,8 +72,12 @@ record Losses(Observations seen, ClusterView view, List<PeerStatus> answers) {
         text);
   }
 
-  private Loss ofSite(String site, Succession.Loss loss) {
-    Predicate<MemberFacts> lost = member -> loss.members().contains(member.name());
+  private Loss ofSite(List<String> names) {
+    String site = String.join("/", names);
+    Predicate<MemberFacts> lost = m -> m.published().site().filter(names::contains).isPresent();
+    Set<NodeName> members =
+        seen.members().stream().filter(lost).map(MemberFacts::name).collect(Collectors.toSet());
+    Succession.Loss loss = Succession.ifLost(view, seen.config(), answers, members);
     Optional<Boolean> store = storeKeepsMajority(lost);
     Optional<Boolean> survives;
     Optional<Boolean> losesCommits = Optional.of(false);

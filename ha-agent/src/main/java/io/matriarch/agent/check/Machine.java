@@ -31,8 +31,12 @@ public final class Machine {
     // The store may use another network than the members do.
     Stream<InetAddress> others = servers.stream().flatMap(List::stream).filter(Machine::isOwn);
     return Map.of(
-        "machine", texts(Stream.concat(published, others)),
-        "store_servers", servers.stream().map(server -> texts(server.stream())).toList());
+        "in_pod",
+        System.getenv("KUBERNETES_SERVICE_HOST") != null,
+        "machine",
+        texts(Stream.concat(published, others)),
+        "store_servers",
+        servers.stream().map(server -> texts(server.stream())).toList());
   }
 
   private static List<String> texts(Stream<InetAddress> addresses) {

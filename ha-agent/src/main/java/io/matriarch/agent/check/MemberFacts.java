@@ -226,6 +226,10 @@ public record MemberFacts(
     return Boolean.TRUE.equals(facts.get("api_open"));
   }
 
+  boolean inPod() {
+    return Boolean.TRUE.equals(facts.get("in_pod"));
+  }
+
   boolean archivingFails() {
     return Boolean.TRUE.equals(server().get("archiving_fails"));
   }

@@ -9,9 +9,12 @@ import io.matriarch.core.store.StoreServers;
 import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.wire.Vocabulary;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Everything that a check is judged by.
@@ -93,6 +96,25 @@ public record Observations(
 
   boolean standbyCluster() {
     return config.standbyCluster().isPresent();
+  }
+
+  /** The sites' names. Those that differ only in case or punctuation are in one group. */
+  List<List<String>> siteNames() {
+    return List.copyOf(
+        members.stream()
+            .flatMap(m -> m.published().site().stream())
+            .distinct()
+            .sorted()
+            .collect(
+                Collectors.groupingBy(Observations::plain, LinkedHashMap::new, Collectors.toList()))
+            .values());
+  }
+
+  /** Punctuation between digits stays: node-1-11 is not node-11-1. */
+  private static String plain(String site) {
+    return site.toLowerCase(Locale.ROOT)
+        .replaceAll("[\\p{P}\\p{Z}]+", "-")
+        .replaceAll("(?<!\\d)-|-(?!\\d)", "");
   }
 
   boolean storeFull() {

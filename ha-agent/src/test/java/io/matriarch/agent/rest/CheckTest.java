@@ -246,6 +246,62 @@ class CheckTest {
                     "{\"synchronous_mode\": \"quorum\", \"synchronous_node_count\": 2}"));
   }
 
+  @TestFactory
+  Stream<DynamicTest> siteSettings() {
+    return Stream.of(
+        row("", c -> c.sites("ip-1-11", "ip-11-1", "ip-111").crossSite("prefer_remote", "b")),
+        row(
+            "",
+            c ->
+                c.sites("n", "n", "n").crossSite("prefer_remote", "b").a.facts.put("in_pod", true)),
+        row("WARNING site-missing [a, b, c]", c -> c.crossSite("prefer_remote", "b")),
+        row(
+            "WARNING site-not-covered [], WARNING site-names-alike []",
+            c -> c.sites("north", "s", "w", "North").crossSite("prefer_remote", "d")),
+        says("The names DC_1 and dc1 count as different", c -> c.sites("dc1", "DC_1", "dc2")),
+        says(
+            "all members are in the site n",
+            c -> c.sites("n", "n", "n").crossSite("prefer_remote", "b")),
+        says(
+            "synchronous_mode is off",
+            c -> c.sites("n", "s", "w").keys.config = "{\"synchronous_cross_site\": \"balanced\"}"),
+        says(
+            "its value is not valid",
+            c -> c.a.tags.put("kept_settings", Map.of("synchronous_cross_site", "any"))),
+        says(
+            "no replica is in a site that prefer_local",
+            c -> c.sites("n", "s", "w").crossSite("prefer_local", "b")),
+        says(
+            "rules out c",
+            c -> c.sites("n", "n", "s").crossSite("prefer_remote", "b").c.tags.put("nosync", true)),
+        says(
+            "rules out c",
+            c ->
+                c.sites("n", "n", "s")
+                    .crossSite("prefer_remote", "b")
+                    .c
+                    .tags
+                    .put("replicatefrom", "b")),
+        says(
+            "Remove the tag nofailover from a member in another site",
+            c -> {
+              c.sites("n", "n", "s")
+                  .crossSite("prefer_remote", "b,c")
+                  .c
+                  .tags
+                  .put("nofailover", true);
+              c.store = Optional.of(StoreServers.UNTOLD);
+            }));
+  }
+
+  private static DynamicTest says(String words, Consumer<CheckedCluster> change) {
+    return dynamicTest(
+        words,
+        () ->
+            assertThat(changed(change).findings())
+                .anyMatch(one -> (one.text() + one.remedy()).contains(words)));
+  }
+
   private static DynamicTest loss(String text, Consumer<CheckedCluster> change) {
     return dynamicTest(
         text,

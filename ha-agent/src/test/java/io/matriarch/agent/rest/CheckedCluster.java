@@ -154,6 +154,12 @@ final class CheckedCluster {
     return this;
   }
 
+  CheckedCluster crossSite(String rule, String standbys) {
+    synchronous("on", 0, standbys).keys.config =
+        Json.compact(Map.of("synchronous_mode", true, "synchronous_cross_site", rule));
+    return this;
+  }
+
   CheckedCluster strict() {
     synchronous("on", 0, "b").keys.config =
         "{\"synchronous_mode\": true, \"synchronous_mode_strict\": true}";
