@@ -16,6 +16,7 @@ import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Role;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.settings.LastGoodConfig;
 import io.matriarch.core.store.WriteResult;
@@ -152,6 +153,15 @@ final class StoreFold {
     // An expired record stays in some stores, and must not make an election forget members.
     if (draft.situation().leader().isPresent()) {
       draft.leadership = draft.leadership.withLastViewWithLeader(Optional.of(view));
+      Optional<NodeName> primary =
+          view.leader()
+              .flatMap(leader -> view.member(leader.holder()))
+              .filter(member -> member.role() == Role.PRIMARY)
+              .map(MemberRecord::name);
+      if (primary.isPresent()
+          && view.sentAt().hasReached(draft.promises.bornAt().plus(StoreState.LONGEST_LAG))) {
+        draft.promises = draft.promises.withLastPrimary(primary);
+      }
     }
   }
 

@@ -7,9 +7,11 @@ import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.FactSet;
 import io.matriarch.core.internal.state.FailsafePromises;
 import io.matriarch.core.internal.state.NodeState;
+import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -65,7 +67,21 @@ public final class FailsafeFacts implements FactFinder {
     }
     SortedMap<NodeName, String> listed = listed(s);
     boolean member = listed.remove(s.self()) != null;
-    return member && !allDeny(s, listed);
+    return member && !allDeny(s, listed) && !hasSteppedAside(s);
+  }
+
+  /**
+   * The leader of a switchover says that it leads no more. It was primary with the lock after this
+   * process began, even by a read that lags, so no other member can still count on an earlier
+   * promise.
+   */
+  private static boolean hasSteppedAside(Situation s) {
+    NodeName leader = s.move().flatMap(FailoverRequest::leader).orElse(null);
+    return leader != null
+        && (s.survey().running() || s.surveyDone())
+        && denies(s, leader)
+        && !s.survey().tellsOfPrimary()
+        && s.state().promises().lastPrimary().equals(Optional.of(leader));
   }
 
   /** A leader that does not publish its mode, such as Patroni, gets a ttl after the mode's end. */

@@ -5,6 +5,7 @@ import io.matriarch.core.model.NodeName;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.Optional;
 import java.util.SortedMap;
 
 /**
@@ -21,6 +22,8 @@ import java.util.SortedMap;
  * @param pingedSlots the LSNs of that leader's slots, as it last sent them
  * @param othersStandUntil the members that this leader has asked may keep their promise until then
  * @param missingSince members of the failsafe topology that have had no record since then
+ * @param lastPrimary the last member that the store has shown as primary with the lock, by a read
+ *     too late to show the time before this process
  */
 @RecordBuilder
 public record FailsafePromises(
@@ -30,7 +33,8 @@ public record FailsafePromises(
     MonoTime failsafeUntil,
     SortedMap<String, Long> pingedSlots,
     MonoTime othersStandUntil,
-    SortedMap<NodeName, MonoTime> missingSince)
+    SortedMap<NodeName, MonoTime> missingSince,
+    Optional<NodeName> lastPrimary)
     implements FailsafePromisesBuilder.With {
 
   static FailsafePromises initial(MonoTime bornAt) {
@@ -42,6 +46,7 @@ public record FailsafePromises(
         .pingedSlots(Collections.emptySortedMap())
         .othersStandUntil(MonoTime.MIN)
         .missingSince(Collections.emptySortedMap())
+        .lastPrimary(Optional.empty())
         .build();
   }
 
