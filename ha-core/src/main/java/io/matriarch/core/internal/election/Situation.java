@@ -523,18 +523,18 @@ public final class Situation {
   /** When the answers of the survey that has ended are to be asked for again. */
   private MonoTime surveyWorthUntil() {
     MonoTime doneAt = survey().doneAt();
+    // Only the first look counts: health checks and the members' questions cause further ones.
+    MonoTime lookedAt = MonoTime.earlier(survey().lookedAt(), state.resource().endedAt());
     Optional<Duration> sooner = Closing.askAgainIn(this).filter(any -> hasOwnPosition());
     if (lacksDenial() || awaitsVotesOfSwitchover()) {
       MonoTime usual = doneAt.plus(UNTIL_ASKED_AGAIN);
-      return sooner
-          .map(life -> MonoTime.earlier(usual, state.resource().endedAt().plus(life)))
-          .orElse(usual);
+      return sooner.map(life -> MonoTime.earlier(usual, lookedAt.plus(life))).orElse(usual);
     }
     MonoTime longest = doneAt.plus(LONGEST_SURVEY_LIFE);
     if (!hasOwnPosition()) {
       return longest;
     }
-    MonoTime complete = MonoTime.later(doneAt, state.resource().endedAt());
+    MonoTime complete = MonoTime.later(doneAt, lookedAt);
     Duration life = LeaseTimes.shorter(SURVEY_LIFE, sooner.orElse(SURVEY_LIFE));
     return MonoTime.earlier(longest, complete.plus(life));
   }

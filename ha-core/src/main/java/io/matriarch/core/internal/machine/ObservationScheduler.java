@@ -142,9 +142,7 @@ final class ObservationScheduler {
     return (draft.store.view().isEmpty() || followsNobody) && s.running(Role.REPLICA);
   }
 
-  /**
-   * Such a promotion may also end while nobody leads. A look each second would prolong the surveys.
-   */
+  /** Such a promotion may also end while nobody leads. */
   private static Duration usualLook(Draft draft) {
     Situation s = draft.situation();
     boolean detached =

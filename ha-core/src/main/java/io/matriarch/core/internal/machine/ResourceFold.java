@@ -24,6 +24,7 @@ final class ResourceFold {
         Set<String> known = followers(draft);
         UpgradeFold.reported(draft, reported.report());
         draft.resource = draft.resource.reported(reported.report(), reported.askedAt(), draft.now);
+        draft.survey = draft.survey.looked(reported.askedAt(), draft.now);
         if (draft.capabilities.epochs()
             && draft.config.synchronous().mode() != SynchronousReplication.Mode.OFF
             && !known.containsAll(followers(draft))) {

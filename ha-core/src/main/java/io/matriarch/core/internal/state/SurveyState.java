@@ -22,6 +22,8 @@ import java.util.TreeSet;
  *     which nobody said that it is primary; this one, if that is not among them
  * @param deadline the round ends then at the latest
  * @param doneAt when it ended; {@link MonoTime#MAX} while it runs
+ * @param lookedAt when the first look at the own resource after that ended; {@link MonoTime#MAX}
+ *     until then
  */
 public record SurveyState(
     long id,
@@ -30,7 +32,8 @@ public record SurveyState(
     Optional<MonoTime> handingOverSince,
     MonoTime noPrimarySince,
     MonoTime deadline,
-    MonoTime doneAt) {
+    MonoTime doneAt,
+    MonoTime lookedAt) {
   public static final SurveyState NONE =
       new SurveyState(
           0,
@@ -39,7 +42,8 @@ public record SurveyState(
           Optional.empty(),
           MonoTime.MIN,
           MonoTime.MIN,
-          MonoTime.MIN);
+          MonoTime.MIN,
+          MonoTime.MAX);
 
   /** A process that runs looks at its deadlines in time. */
   private static final Duration LATE = Duration.ofSeconds(1);
@@ -61,13 +65,14 @@ public record SurveyState(
         Optional.empty(),
         now,
         deadline,
-        asked.isEmpty() ? now : MonoTime.MAX);
+        asked.isEmpty() ? now : MonoTime.MAX,
+        MonoTime.MAX);
   }
 
   /** A round of the hand-over to which the former one may belong already. */
   public SurveyState handingOverAfter(SurveyState former, MonoTime now) {
     Optional<MonoTime> since = former.handingOverSince.or(() -> Optional.of(now));
-    return new SurveyState(id, asked, answers, since, noPrimarySince, deadline, doneAt);
+    return new SurveyState(id, asked, answers, since, noPrimarySince, deadline, doneAt, lookedAt);
   }
 
   /** A round that begins after another one. */
@@ -76,8 +81,16 @@ public record SurveyState(
         former.id != 0 && !former.running() && noPrimarySince.isBefore(former.doneAt.plus(CLOSE));
     return close && !former.tellsOfPrimary()
         ? new SurveyState(
-            id, asked, answers, handingOverSince, former.noPrimarySince, deadline, doneAt)
+            id, asked, answers, handingOverSince, former.noPrimarySince, deadline, doneAt, lookedAt)
         : this;
+  }
+
+  /** Takes in a look at the own resource that began at {@code askedAt} and ended {@code now}. */
+  public SurveyState looked(MonoTime askedAt, MonoTime now) {
+    return id == 0 || lookedAt.isFinite() || askedAt.isBefore(doneAt)
+        ? this
+        : new SurveyState(
+            id, asked, answers, handingOverSince, noPrimarySince, deadline, doneAt, now);
   }
 
   /** Somebody says that it is primary. */
@@ -111,7 +124,14 @@ public record SurveyState(
     all.put(status.name(), status);
     boolean complete = running() && all.size() >= asked.size();
     return new SurveyState(
-        id, asked, all, handingOverSince, noPrimarySince, deadline, complete ? now : doneAt);
+        id,
+        asked,
+        all,
+        handingOverSince,
+        noPrimarySince,
+        deadline,
+        complete ? now : doneAt,
+        lookedAt);
   }
 
   /**
@@ -125,7 +145,8 @@ public record SurveyState(
   /** Closes the round at its deadline: who has not answered is unreachable, until it does. */
   public SurveyState at(MonoTime now) {
     return running() && now.hasReached(deadline)
-        ? new SurveyState(id, asked, answers, handingOverSince, noPrimarySince, deadline, now)
+        ? new SurveyState(
+            id, asked, answers, handingOverSince, noPrimarySince, deadline, now, lookedAt)
         : this;
   }
 }
