@@ -113,13 +113,14 @@ job_upgrades_by_a_value() {
 
 job_mends_sites_once() {
   say '{"members": [{"name": "db-1", "site": "a/n1"}, {"name": "db-2", "site": "a/n2"}]}' >cluster && job_does '{"ttl": 20}' 0 &&
-    sed -i 's|a/n2|b|' cluster && job_does '{"ttl": 20}' 0 delete db-1
+    sed -i 's|a/n2|b|' cluster && job_does '{"ttl": 20}' 0 delete db-1 &&
+    sed -i 's|"b"|"a"|' cluster && job_does '{"ttl": 20}' 0 delete db-1
 }
 
 # site_is WANTED OWN-ZONE OTHER-ZONE
 site_is() {
   rm -f kept && printf '{"items": [{"endpoints": [{"zone": %s, "targetRef": {"uid": "own"}}, {"zone": %s}]}]}' "$2" "$3" >slices &&
-    expect "the site" "$1" "$(PODS_SERVICE=db POD_UID=own POD_NODE=n1 PATRONI_POSTGRESQL_DATA_DIR=data \
+    expect "the site" "$1" "$(PODS_SERVICE=db POD_SELECTOR=a=b POD_UID=own POD_NODE=n1 PATRONI_POSTGRESQL_DATA_DIR=data \
       KUBERNETES_SERVICE_HOST=api KUBERNETES_SERVICE_PORT=443 ./site)"
 }
 
