@@ -64,7 +64,7 @@ persistence:
   name: data
   mountPath: /var/lib/postgresql
   dataDirectory: data # below mountPath
-  wal: {size: "", storageClass: ""} # with a size, WAL gets a volume of its own; choose it at the install
+  wal: {size: "", storageClass: ""} # a volume for WAL, chosen at the install; e.g. 8Gi, well above max_slot_wal_keep_size
 
 service:
   primary: &service
