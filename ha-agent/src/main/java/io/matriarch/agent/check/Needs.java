@@ -311,7 +311,9 @@ final class Needs {
           candidate,
           seen.config().synchronous().strict() ? 1 : 0,
           left.stream().filter(one -> !one.published().tags().nosync()).toList(),
-          "Strict mode needs a third member that can follow it, without the tag nosync.");
+          seen.upgrade().isPresent()
+              ? "Run matriarchctl upgrade --finish, so that the spare can follow it."
+              : "Strict mode needs a third member that can follow it, without the tag nosync.");
       return;
     }
     SyncStandbys named = candidate.standbysAsPrimary();
