@@ -69,7 +69,8 @@ class CancelTest {
               },
               "rebuild");
       task.start();
-      await().until(() -> baseBackups(b) == 1);
+      // Each question to the silent source times out before the copy begins.
+      await().atMost(Duration.ofMinutes(1)).until(() -> baseBackups(b) == 1);
 
       task.interrupt();
 
