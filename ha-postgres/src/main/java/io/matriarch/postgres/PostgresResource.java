@@ -155,6 +155,7 @@ public final class PostgresResource
             () -> {
               archive.rest();
               gate.open();
+              slots.logical().forgetCopies();
             });
     reviewer =
         new ChangeReviewer(
@@ -476,6 +477,7 @@ public final class PostgresResource
   }
 
   private void replacing(Task task) throws ResourceException, TaskCancelled {
+    slots.logical().forgetCopies();
     upgradeMark.refuseIfHeld();
     instance.epochs().replacing(true);
     archive.rest();

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.Follower;
 import io.matriarch.core.resource.Retention;
 import io.matriarch.core.resource.StartRequest;
@@ -67,6 +68,28 @@ class PermanentSlotsTest {
     a.startFollowing(b);
     switchOver(b, a, 4);
     assertThat(consume(a)).isEqualTo("4");
+  }
+
+  @Test
+  void newDataGetANewCopyAtOnce() throws Exception {
+    configure(FEED, a, b);
+    keepUntil(a, b, () -> b.look().restartNeeded());
+    b.resource.restart(
+        new StartRequest(Optional.empty(), Optional.of(a.asSource()), b.cluster), new TestTask());
+    b.stop(StopMode.FAST);
+    b.resource.rebuild(new FollowRequest(a.asSource(), b.cluster), new TestTask());
+    b.startFollowing(a);
+
+    keepUntil(
+        a,
+        b,
+        () -> {
+          // The slot must leave the WAL from before the clone.
+          a.sql("INSERT INTO t VALUES (1)");
+          a.sql("CHECKPOINT");
+          consume(a);
+          return b.look().restartNeeded();
+        });
   }
 
   @Test

@@ -61,6 +61,7 @@ public final class LogicalSlots implements AutoCloseable {
 
   private final Instance instance;
   private final Map<String, MonoTime> copiedAt = new ConcurrentHashMap<>();
+  private final Map<String, Copy> fetched = new ConcurrentHashMap<>();
   private volatile Map<String, Copy> toInstall = Map.of();
   private volatile Connection busy;
   private volatile boolean besidePatroni;
@@ -69,7 +70,6 @@ public final class LogicalSlots implements AutoCloseable {
   private Thread worker;
 
   // Used by one worker at a time.
-  private final Map<String, Copy> fetched = new HashMap<>();
   private final Map<String, Integer> safeFromXmin = new HashMap<>();
   private final Set<String> unproven = new TreeSet<>();
   private Set<String> undecodable = Set.of();
@@ -115,6 +115,13 @@ public final class LogicalSlots implements AutoCloseable {
   /** Whether copies wait for {@link #installCopies}. */
   public boolean needsRestart() {
     return !toInstall.isEmpty();
+  }
+
+  /** An upgrade, a rewind or a clone removes the copies, so the next ones are due at once. */
+  public void forgetCopies() {
+    copiedAt.clear();
+    fetched.clear();
+    toInstall = Map.of();
   }
 
   /** Writes the fetched copies into the data directory of a stopped replica. Failure is logged. */
