@@ -61,9 +61,15 @@ public record UpgradeRequest(
             .synchronous()
             .crossSite();
     Optional<String> home = view.member(leader).flatMap(MemberRecord::site);
+    List<MemberRecord> preferred =
+        others.stream()
+            .filter(member -> mayConfirm(member) && crossSite.prefers(home, member.site()))
+            .toList();
     Comparator<MemberRecord> missedLeastLast =
         Comparator.comparing((MemberRecord member) -> !mayConfirm(member))
             .thenComparing(member -> !crossSite.admits(home, member.site()))
+            // Without its only remote standby, no commit would leave the primary's site.
+            .thenComparing(member -> !preferred.equals(List.of(member)))
             .thenComparing(member -> member.tags().nofailover())
             .thenComparing(member -> sync.filter(it -> it.lists(member.name())).isEmpty())
 

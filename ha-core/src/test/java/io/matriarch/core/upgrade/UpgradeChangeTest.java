@@ -79,6 +79,19 @@ class UpgradeChangeTest {
   }
 
   @Test
+  void theSpareIsNotTheOnlyRemoteStandbyThoughThatMayNotLead() {
+    String config = "{\"synchronous_mode\":true,\"synchronous_cross_site\":\"prefer_remote\"}";
+    Tags nofailover = new Tags(Map.of("nofailover", true));
+    members.replaceAll((name, member) -> member.withSite("north"));
+    members.put(C, member(C, true, nofailover).withSite("south"));
+    assertThat(REQUEST.plan(view(config, "1"), A, 15, Instant.EPOCH).spare()).contains(B);
+
+    NodeName second = NodeName.of("d");
+    members.put(second, member(second, true, nofailover).withSite("south"));
+    assertThat(REQUEST.plan(view(config, "1"), A, 15, Instant.EPOCH).spare()).contains(second);
+  }
+
+  @Test
   void whatIsNotSupportedIsRefusedByName() {
     assertThat(refusals(REQUEST, "{\"pause\":true}")).contains("paused");
     assertThat(refusals(REQUEST, "{\"standby_cluster\":{\"host\":\"h\"}}"))
@@ -180,6 +193,10 @@ class UpgradeChangeTest {
   }
 
   private static MemberRecord member(NodeName name, boolean matriarch) {
+    return member(name, matriarch, Tags.NONE);
+  }
+
+  private static MemberRecord member(NodeName name, boolean matriarch, Tags tags) {
     OptionalLong none = OptionalLong.empty();
     return new MemberRecord(
         name,
@@ -188,7 +205,7 @@ class UpgradeChangeTest {
         RunState.RUNNING,
         name.equals(A) ? Role.PRIMARY : Role.REPLICA,
         "",
-        Tags.NONE,
+        tags,
         none,
         none,
         none,
