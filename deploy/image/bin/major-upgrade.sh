@@ -6,7 +6,7 @@ upgrade_command="kubectl exec -it $name-0 -- matriarchctl upgrade $name"
 
 in_image() { [[ -z $1 || -d /usr/lib/postgresql/$1 ]]; }
 
-# Sets progress, run, phase, spare and the leader's version. Fails while an upgrade is under way.
+# Sets progress, run, phase, spare, taken_back and the leader's version. Fails while an upgrade is under way.
 read_upgrade() {
   local pod
   version=''
@@ -20,6 +20,8 @@ read_upgrade() {
   done
   read -r run phase spare < <(jq -r '"\(.run.id) " + if .rehearsal.state == "running" then "rehearsing"
     elif .run.phase != "open" then .run.phase elif .run.analyzed then "open " + .run.spare else "analyzing" end' <<<"$progress")
+  taken_back=$(jq -r 'first((.rehearsal | select(.cancelled and .action == "start")),
+    (.run | select(.phase == "returned" or .message == "an operator took it back"))).id' <<<"$progress")
   [[ $phase =~ ^(|open|finished|returned|abandoned)$ ]] || { tell "the major upgrade is $phase"; return 1; }
   [ -z "$leader" ] || version=$(agent "${address_of[$leader]}" patroni -m 10 | jq '(.server_version // empty) / 10000 | floor')
 }
@@ -39,16 +41,16 @@ reach_version() {
   local answer
   [[ -n $version || -z $wanted ]] || return 1
   if [ "${wanted:-$version}" = "$version" ]; then
-    [ "$phase" != returned ] || annotate returned "$run"
+    [ -z "$taken_back" ] || annotate returned "$taken_back"
     return
   fi
   if [ -n "$begun" ]; then
     [[ $run != "$begun" || ! $phase =~ open|finished ]] || return 1
     give_up "the cluster stays on PostgreSQL $version; see $upgrade_command"$'\n'"$(of_attempt '.refusals[]?, (.message // empty)')"
   fi
-  if [ "$phase" = returned ]; then
+  if [ -n "$taken_back" ]; then
     answer=$(annotation returned) || return 1
-    [ "$answer" = "$run" ] || give_up "majorVersion: is $wanted, but the last upgrade was taken back; set $version first, also before another attempt"
+    [ "$answer" = "$taken_back" ] || give_up "majorVersion: is $wanted, but the last upgrade was taken back; set $version first, also before another attempt"
   fi
   # The upgrade judges by the store, which hears of a stream some seconds after the readiness probe.
   agent "${address_of[$leader]}" cluster -m 10 | jq -e --arg spare "$spare" \
