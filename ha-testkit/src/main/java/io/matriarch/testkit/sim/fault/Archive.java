@@ -10,8 +10,7 @@ import java.util.Map;
 
 /**
  * A WAL archive that all members share for a while. A replica without a stream takes the newest
- * timeline there that continues its WAL, and its agent is not asked. That is worse than what
- * PostgreSQL is allowed on a real node, where a member is kept from a stranger's timeline.
+ * timeline there that continues its WAL, as far as its agent lets it see that timeline.
  */
 final class Archive {
   private static final Duration EVERY = Duration.ofSeconds(2);
@@ -48,7 +47,7 @@ final class Archive {
         put(server.wal().orElseThrow());
       } else if (server.readsArchive() && field.listsCopies()) {
         branches.values().stream()
-            .filter(server.wal().orElseThrow()::isPrefixOf)
+            .filter(wal -> server.mayRestore(wal, node.tags().nostream()))
             .max(Comparator.comparing(Wal::position))
             .ifPresent(server::restore);
       }

@@ -589,6 +589,19 @@ public final class SimPostgres {
         && !replay.behind();
   }
 
+  /**
+   * Whether recovery may go on to that log. A copy that has joined an epoch gets history files only
+   * from its source.
+   */
+  public boolean mayRestore(Wal archived, boolean nostream) {
+    Wal own = wal().orElseThrow();
+    return own.isPrefixOf(archived)
+        && (nostream
+            || epochs().joined().isEmpty()
+            || own.position().epoch() == archived.position().epoch()
+            || receiver.sourceHas(archived));
+  }
+
   /** It has restored this log from an archive. */
   public void restore(Wal archived) {
     flushed(archived);

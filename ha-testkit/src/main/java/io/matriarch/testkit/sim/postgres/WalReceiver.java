@@ -72,6 +72,15 @@ final class WalReceiver {
         && network.connected(replica.host(), from.host());
   }
 
+  boolean sourceHas(Wal wal) {
+    return source
+        .flatMap(neighbours::at)
+        .filter(this::willServe)
+        .flatMap(SimPostgres::wal)
+        .filter(wal::isPrefixOf)
+        .isPresent();
+  }
+
   boolean connected() {
     return stream.isPresent();
   }
