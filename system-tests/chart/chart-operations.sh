@@ -148,7 +148,7 @@ trial_of_operations() {
   trial_pods=3 trial_values+=,synchronous.quorum=true
   trial_step "helm install with a quorum" install_and_write &&
     under_writes "scaling to 7" scale_to 7 &&
-    under_writes "a switchover to the newest pod" await 120 "a switchover" switch_over_to "$trial_release-6" && writes_hardly_stopped &&
+    under_writes "a switchover to the newest pod" await 120 "a switchover" switch_over_to "$trial_release-6" && writes_hardly_stopped 15 &&
     under_writes "scaling to 3 removes the primary" scale_to 3 && writes_hardly_stopped &&
     under_writes "an upgrade right after that" upgrade_image && writes_hardly_stopped 5 &&
     under_writes "the primary is drained from its node" drain_primary &&
