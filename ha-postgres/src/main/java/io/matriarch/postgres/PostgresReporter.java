@@ -82,7 +82,7 @@ final class PostgresReporter {
   private final CertificateWatch certificates;
   private final UnconfirmedCommits unconfirmed;
   private final WaitsInForce waits;
-  private final KindOfSource kindOfSource;
+
   private final ArchiveKeeper keeper;
   private final ArchiveGate gate;
   private final Reconnector reconnector;
@@ -122,12 +122,12 @@ final class PostgresReporter {
     this.recovery = new RecoveryProgress(instance);
     this.pendingRestarts = new PendingRestarts(instance.admin());
     this.unconfirmed = new UnconfirmedCommits(instance);
-    this.kindOfSource = new KindOfSource(instance);
+
     this.waits = new WaitsInForce(instance);
     this.certificates = new CertificateWatch(instance.admin());
   }
 
-  ResourceReport look(Call call, boolean withSource) {
+  ResourceReport look(Call call) {
     instance.postmaster().boundLog();
     Optional<String> blind = ProcessFiles.problem();
     if (blind.isPresent()) {
@@ -141,7 +141,7 @@ final class PostgresReporter {
       Finding found = instance.data().inspect(instance.programs().major(call.deadline()));
       if (found.state() == DataState.PRESENT) {
         Epochs epochs = instance.epochs().read();
-        ResourceReport report = present(call, withSource);
+        ResourceReport report = present(call);
         // A task may have put another copy in place during the look.
         return epochs.copy().equals(instance.epochs().read().copy())
             ? report.withEpochs(epochs)
@@ -162,10 +162,6 @@ final class PostgresReporter {
     }
   }
 
-  KindOfSource kindOfSource() {
-    return kindOfSource;
-  }
-
   /** What cannot be looked at may run and write all the same: it is not taken for stopped. */
   private ResourceReport failed(String problem) {
     return serves()
@@ -177,8 +173,7 @@ final class PostgresReporter {
     return instance.postmaster().alive() && !instance.postmaster().isStandAlone();
   }
 
-  private ResourceReport present(Call call, boolean withSource)
-      throws ResourceException, InterruptedException {
+  private ResourceReport present(Call call) throws ResourceException, InterruptedException {
     OptionalLong pid = instance.postmaster().pid();
     if (pid.isEmpty() || instance.postmaster().isStandAlone()) {
       return fromControl(RunPhase.STOPPED, Optional.empty(), call.deadline());
@@ -195,7 +190,7 @@ final class PostgresReporter {
       WaitsInForce.Answer answer = waits.ask(call.deadline().minus(CONTROL_RESERVE));
       hasAnswered = true;
       complain("");
-      return running(answer.status(), answer.confirmations(), call, withSource);
+      return running(answer.status(), answer.confirmations(), call);
     } catch (SQLException e) {
       return unanswered(e, call);
     }
@@ -230,7 +225,7 @@ final class PostgresReporter {
   }
 
   private ResourceReport running(
-      ServerStatus status, Optional<Confirmations> confirmations, Call call, boolean withSource)
+      ServerStatus status, Optional<Confirmations> confirmations, Call call)
       throws InterruptedException {
     boolean primary = !status.inRecovery();
     long epoch = timeline.of(status, call.remaining(instance.ticker().now()));
@@ -286,9 +281,7 @@ final class PostgresReporter {
     if (needsClone) {
       attributes.put(ResourceReport.NEEDS_CLONE, true);
     }
-    if (kindOfSource.isNoLeader(status, withSource, deadline)) {
-      attributes.put(ResourceReport.SOURCE_IS_NO_LEADER, true);
-    }
+
     return new ResourceReport(
         DataState.PRESENT,
         unconfirmed.hindrance().or(streamWatch::problem),
@@ -451,13 +444,14 @@ final class PostgresReporter {
     if (!control.isInProduction() && promotion.isSet()) {
       attributes.put(ResourceReport.PROMOTING, true);
     }
+    Optional<Position> end = localPosition.ofFiles(control);
     return new ResourceReport(
         DataState.PRESENT,
         problem,
         Optional.of(control.systemId()),
         phase,
         role(control, phase),
-        localPosition.ofFiles(control),
+        end,
         OptionalLong.empty(),
         OptionalLong.empty(),
         phase == RunPhase.STOPPED && control.isShutDown(),
@@ -470,7 +464,7 @@ final class PostgresReporter {
         rewindPossible(control.hintsLogged()),
         instance.workMark().forbidsUse(),
         new TreeMap<>(),
-        List.of(),
+        end.map(at -> history.upTo(at.epoch())).orElse(List.of()),
         new TreeMap<>(),
         OptionalInt.empty(),
         Optional.empty(),

@@ -165,17 +165,8 @@ public final class PostgresResource
 
   @Override
   public ResourceReport observe(Call call) {
-    return observe(call, false);
-  }
 
-  @Override
-  public ResourceReport observeWithSource(Call call) {
-    return reporter.kindOfSource().withStreamOfSilentServer(observe(call, true), call.deadline());
-  }
-
-  private ResourceReport observe(Call call, boolean withSource) {
-    ResourceReport report =
-        upgradeMark.report(() -> hangWatch.report(() -> reporter.look(call, withSource)));
+    ResourceReport report = upgradeMark.report(() -> hangWatch.report(() -> reporter.look(call)));
     upgrade.tidy();
     reconnector.seen(report);
     afterLook.run();
@@ -231,10 +222,16 @@ public final class PostgresResource
 
   @Override
   public void promote(Permit permit, TaskContext task) throws ResourceException, TaskCancelled {
+    promote(permit, "", task);
+  }
+
+  @Override
+  public void promote(Permit permit, String stamp, TaskContext task)
+      throws ResourceException, TaskCancelled {
     interruptible(
         () -> {
           new FollowTask(instance).endAbandonedFetch();
-          promote.run(permit, task);
+          promote.run(permit, stamp, task);
         });
   }
 

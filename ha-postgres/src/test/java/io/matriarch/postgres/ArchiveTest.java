@@ -381,6 +381,26 @@ class ArchiveTest {
   }
 
   @Test
+  void aNumberInASlowArchiveIsSkippedAndItsPlaceStaysFilled() throws Exception {
+    TestNode b = replicaOf(a, "b");
+    configure(b, "\"synchronous_mode\": true");
+    b.join(1);
+    hears(b, a);
+    Files.createFile(slow);
+    Path strangers =
+        Files.writeString(archive.resolve("00000002.history"), "1\t0/1000000\ttrial\n");
+    b.resource.promote(TestNode.permit(), "s 2 b", new TestTask());
+    Files.delete(slow);
+    Files.delete(strangers);
+
+    assertThat(b.look().position().orElseThrow().epoch()).isEqualTo(3);
+    assertThat(b.look().history())
+        .extracting(ResourceReport.HistoryEntry::stamp)
+        .containsExactly("s 2 b");
+    until(() -> b.look() != null && Files.exists(strangers));
+  }
+
+  @Test
   void aSilentArchiveKeepsNoServerDownAndItsTimelineNumbersStayTaken() throws Exception {
     TestNode b = replicaOf(a, "b");
     String fork = a.ask("SELECT pg_current_wal_flush_lsn()");

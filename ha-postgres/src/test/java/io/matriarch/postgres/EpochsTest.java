@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.matriarch.core.model.Epochs;
+import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.TaskStage;
 import java.nio.file.Files;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -18,6 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A copy remembers its epochs, and no other copy does. */
 class EpochsTest {
+  private static final String SECOND = "pg_wal/00000002.history";
   private static final String FILE = "pgsql_tmp.matriarch.epochs";
 
   @RegisterExtension final PostgresHarness harness = new PostgresHarness();
@@ -48,6 +52,64 @@ class EpochsTest {
       assertThat(b.look().epochs()).isEqualTo(Epochs.NONE);
     }
     assertThat(b.join(7).copy()).isNotEqualTo(known.copy());
+  }
+
+  @Test
+  void aStampTravelsWithItsTimelineAndWithNoOther() throws Exception {
+    TestNode a = harness.node("a").primary();
+    TestNode b = harness.node("b").cloneFrom(a);
+    b.resource.promote(TestNode.permit(), "s 4 b", new TestTask());
+    assertThat(stamps(b)).containsExactly("s 4 b");
+    assertThat(b.dataDir.resolve("pg_wal/00000001.history")).doesNotExist();
+
+    a.sql("CREATE TABLE t ()");
+    b.sql("CHECKPOINT");
+    b.retainFor("a");
+    a.resource.realign(new FollowRequest(b.asSource(), a.cluster), new TestTask());
+    a.startFollowing(b);
+    b.sql("CREATE TABLE u ()");
+    a.awaitWalOf(b);
+    TestNode c = harness.node("c").cloneFrom(b);
+    assertThat(stamps(c)).as("a clone").containsExactly("s 4 b");
+
+    a.resource.promote(TestNode.permit(), "s 6 a", new TestTask());
+    assertThat(stamps(a)).containsExactly("s 4 b", "s 6 a");
+    assertThat(a.dataDir.resolve(SECOND)).hasSameBinaryContentAs(b.dataDir.resolve(SECOND));
+
+    c.stop(StopMode.FAST);
+    Files.writeString(c.dataDir.resolve(SECOND), "# matriarch s 5 c\n", StandardOpenOption.APPEND);
+    c.startFollowing(b);
+    c.sql("SELECT pg_promote()");
+    assertThat(stamps(c))
+        .as("by hand, after a promotion that was cut off")
+        .containsExactly("s 4 b", "");
+  }
+
+  /** Without the comparison, it would stream one twin and tell the other's rank. */
+  @Test
+  void aReplicaWithTheHistoryFileOfATwinGetsThatOfItsSource() throws Exception {
+    TestNode a = harness.node("a").primary();
+    TestNode b = harness.node("b").cloneFrom(a);
+    TestNode c = harness.node("c").cloneFrom(a);
+    await().until(() -> b.streams() && c.streams());
+    a.stop(StopMode.FAST);
+    c.stop(StopMode.FAST);
+    b.resource.promote(TestNode.permit(), "s 6 b", new TestTask());
+    b.sql("CHECKPOINT");
+    b.retainFor("c");
+    c.leaveLockFile(
+        c.dataDir.resolve(SECOND),
+        Files.readString(b.dataDir.resolve(SECOND)).replace("s 6 b", "s 4 x"));
+
+    assertThat(c.resource.compare(b.asSource(), TestNode.call())).isEqualTo(Divergence.DIVERGED);
+    c.resource.realign(new FollowRequest(b.asSource(), c.cluster), new TestTask());
+    c.startFollowing(b);
+    c.awaitWalOf(b);
+    assertThat(stamps(c)).containsExactly("s 6 b");
+  }
+
+  private static List<String> stamps(TestNode node) {
+    return node.look().history().stream().map(ResourceReport.HistoryEntry::stamp).toList();
   }
 
   @Test

@@ -38,6 +38,19 @@ record PauseSwitch(Session session, boolean pause) {
       await(cluster);
     }
     session.terminal().line("Success: cluster management is " + word() + "d");
+    cluster
+        .view()
+        .unguardedPrimary()
+        .filter(
+            name -> !pause && (cluster.leaderName().isEmpty() || cluster.member(name).isEmpty()))
+        .ifPresent(
+            name ->
+                session
+                    .terminal()
+                    .line(
+                        ("Nobody is elected until the agent of %s is back, because its primary may still run."
+                                + " If it is lost, make sure that it is down, and run: matriarchctl failover %s")
+                            .formatted(name, cluster.name())));
   }
 
   private void await(Cluster before) {

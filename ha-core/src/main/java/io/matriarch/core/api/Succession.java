@@ -6,6 +6,7 @@ import io.matriarch.core.internal.election.Copy;
 import io.matriarch.core.internal.election.Rehearsal;
 import io.matriarch.core.internal.peerlease.PeerLeases;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
@@ -15,6 +16,7 @@ import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.wire.SyncCodec;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -251,13 +253,10 @@ public record Succession(List<NodeName> winners, SortedMap<NodeName, String> obj
   private static boolean reachConfirmed(ClusterView view, List<PeerStatus> answers) {
     Position confirmed = view.status().required().orElse(new Position(0, 0));
     long inherited =
-        sync(view)
-            .flatMap(SyncCodec.Sync::epoch)
-            .flatMap(
-                epoch ->
-                    epoch.open()
-                        ? epoch.opening().map(at -> at.start().offset() - 1)
-                        : epoch.elected().map(Position::offset))
+        view.members().values().stream()
+            .flatMap(member -> member.epochs().flatMap(Epochs::joined).stream())
+            .max(Comparator.comparingLong(Epochs.Opening::epoch))
+            .map(at -> at.start().offset() - 1)
             .orElse(0L);
     return answers.stream()
         .filter(peer -> !peer.signals().has(Signal.SPOILED))

@@ -129,4 +129,22 @@ public record ClusterView(
   public Optional<MemberRecord> member(NodeName name) {
     return Optional.ofNullable(members.get(name));
   }
+
+  /**
+   * {@return the member that has led during a pause, and is not seen to have stopped its primary}
+   * No other is elected meanwhile.
+   */
+  public Optional<String> unguardedPrimary() {
+    return status.slots().keySet().stream()
+        .filter(name -> name.startsWith(LeaderBeacon.UNGUARDED))
+        .map(name -> name.substring(LeaderBeacon.UNGUARDED.length()))
+        .filter(
+            name ->
+                members.values().stream()
+                    .noneMatch(
+                        it ->
+                            it.name().value().equals(name)
+                                && (it.role() == Role.REPLICA || it.role() == Role.DEMOTED)))
+        .findFirst();
+  }
 }

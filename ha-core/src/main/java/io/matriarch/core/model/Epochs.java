@@ -13,7 +13,8 @@ import java.util.Optional;
  *     anything
  * @param seen the highest epoch that it has heard of. A document below that is an old one.
  * @param closed it never again confirms commits to a leader of this epoch or an older one
- * @param joined the last leader's opening that the copy is known to contain
+ * @param joined the last leader's branch that the copy has written or streamed. It is noted late,
+ *     and orders copies only while the document is gone
  */
 public record Epochs(String copy, long seen, long closed, Optional<Opening> joined) {
   /** Of a copy that has remembered nothing yet. */

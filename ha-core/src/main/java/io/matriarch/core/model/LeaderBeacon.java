@@ -34,6 +34,13 @@ public record LeaderBeacon(
     List<String> streaming,
     Optional<String> site,
     boolean failsafeMode) {
+  /**
+   * Among the {@link #slots}, this precedes the name of a member whose primary runs without a leash
+   * since a pause. No slot can have such a name. Every store keeps the slots, and every later
+   * leader replaces them.
+   */
+  public static final String UNGUARDED = "unguarded.";
+
   /** Nothing known and nothing to say. */
   public static final LeaderBeacon EMPTY = new LeaderBeacon(0, Map.of(), List.of());
 

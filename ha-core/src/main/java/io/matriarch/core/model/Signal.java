@@ -25,9 +25,11 @@ public enum Signal {
    * Flag: another promotion than the leader's began the replica's timeline, under the same number.
    */
   TWIN_TIMELINE(Boolean.class),
-  /** Flag: the replica streams from a primary that does not hold the leader lock. */
+  /**
+   * Flag of older agents: the replica streams from a primary that does not hold the leader lock.
+   */
   STREAMS_FROM_PRIMARY(Boolean.class),
-  /** Object: the epochs that the copy remembers, and its rank. */
+  /** Object: the epochs that the copy remembers, and its timeline. */
   EPOCHS(Map.class),
   /** Flag: the server makes no progress. */
   HUNG(Boolean.class),
@@ -53,7 +55,10 @@ public enum Signal {
   KEPT_SETTINGS(Map.class),
   /** Text: the name of the replica that this one streams from. */
   CASCADES_FROM(String.class),
-  /** Text: name or address of the primary that feeds this replica, if no leash may guard it. */
+  /**
+   * Text of older agents: name or address of the primary that feeds this replica, if no leash may
+   * guard it.
+   */
   UNGUARDED_SOURCE(String.class),
   /** Flag: only a new copy lets the replica catch up, and none is being made. */
   NEEDS_CLONE(Boolean.class),

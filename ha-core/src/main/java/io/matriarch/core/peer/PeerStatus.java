@@ -3,7 +3,6 @@ package io.matriarch.core.peer;
 import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
-import io.matriarch.core.model.Signal;
 import io.matriarch.core.model.Signals;
 import io.matriarch.core.model.Tags;
 import java.util.Optional;
@@ -45,7 +44,7 @@ public record PeerStatus(
    */
   public static PeerStatus of(MemberStatus status) {
     return status.wal().isEmpty()
-        ? withSilentServer(status)
+        ? unreachable(status.name())
         : new PeerStatus(
             status.name(),
             true,
@@ -54,16 +53,6 @@ public record PeerStatus(
             status.signals().addTo(status.tags()),
             status.watchdogFailed(),
             status.streaming());
-  }
-
-  /** The member neither leads nor votes, but its agent may know of a primary that still runs. */
-  private static PeerStatus withSilentServer(MemberStatus status) {
-    Tags tags =
-        status.signals().has(Signal.STREAMS_FROM_PRIMARY)
-            ? Signals.NONE.with(Signal.STREAMS_FROM_PRIMARY).addTo(Tags.NONE)
-            : Tags.NONE;
-    return new PeerStatus(
-        status.name(), false, false, Optional.empty(), tags, false, Optional.empty());
   }
 
   /** {@return the signals among its tags} */

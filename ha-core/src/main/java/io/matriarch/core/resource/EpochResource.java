@@ -2,6 +2,7 @@ package io.matriarch.core.resource;
 
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.Epochs;
+import io.matriarch.core.model.Permit;
 import io.matriarch.core.model.Position;
 
 /**
@@ -29,6 +30,24 @@ public interface EpochResource extends SynchronousResource {
   void remember(Epochs epochs, Call call) throws ResourceException;
 
   /**
+   * Promotes as {@link #promote(Permit, TaskContext)} does, and keeps the stamp with the new branch
+   * of history before that has any data. Each copy that gets the branch reports the stamp in its
+   * {@link ResourceReport#history}. By default the stamp is dropped. The node then notes the branch
+   * in the store after the promotion, and a leader that falls in between may have to be named in a
+   * failover.
+   *
+   * @param permit as there
+   * @param stamp one line of text
+   * @param task as there
+   * @throws ResourceException as there
+   * @throws TaskCancelled as there
+   */
+  default void promote(Permit permit, String stamp, TaskContext task)
+      throws ResourceException, TaskCancelled {
+    promote(permit, task);
+  }
+
+  /**
    * Gets the history that another replica has and this one lacks. Task lane; asked of a running
    * replica that follows nobody. It confirms no commit meanwhile, even if the source has become a
    * primary, and its reports name no source. It follows nobody afterwards.
@@ -37,9 +56,8 @@ public interface EpochResource extends SynchronousResource {
    * without any.
    *
    * @param request from whom
-   * @param upTo the position that the source has told, where one of the two copies has left a
-   *     timeline, or the start of an opening; it may be behind either copy, and within a record.
-   *     Records that begin after it must not count as a difference
+   * @param upTo the position that the source has told; it may be behind either copy, and within a
+   *     record. Records that begin after it must not count as a difference
    * @param task where to report, and whether to go on
    * @return {@link Divergence#IN_LINE} if this copy now contains the source's history up to there;
    *     {@link Divergence#DIVERGED} if each has something that the other lacks, and this copy is as

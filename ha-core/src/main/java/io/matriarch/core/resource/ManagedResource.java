@@ -28,9 +28,7 @@ public interface ManagedResource extends AutoCloseable {
   ResourceReport observe(Call call);
 
   /**
-   * As {@link #observe}, and may ask a replica's source in order to report {@link
-   * ResourceReport#SOURCE_IS_NO_LEADER}. The node calls it instead while an election waits for
-   * that.
+   * As {@link #observe}. The node does not call it.
    *
    * @param call until when
    * @return what was found

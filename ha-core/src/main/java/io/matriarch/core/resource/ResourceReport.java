@@ -101,11 +101,7 @@ public record ResourceReport(
    */
   public static final String NEEDS_CLONE = "needs_clone";
 
-  /**
-   * Name of the attribute of a replica whose source is known to be a replica without a stream, or
-   * the remote primary of a standby cluster. Any other source that the store does not list may be
-   * this cluster's primary, and its stream can hold up an election.
-   */
+  /** Name of an attribute that the node does not read. */
   public static final String SOURCE_IS_NO_LEADER = "source_is_no_leader";
 
   /**
@@ -531,6 +527,19 @@ public record ResourceReport(
    * @param offset where it ended
    * @param reason in the resource's words
    * @param at when, ISO-8601 with offset
+   * @param stamp what the promotion that began the newer branch was given to keep; or empty
    */
-  public record HistoryEntry(long epoch, long offset, String reason, String at) {}
+  public record HistoryEntry(long epoch, long offset, String reason, String at, String stamp) {
+    /**
+     * A switch without a stamp.
+     *
+     * @param epoch the branch that ended
+     * @param offset where it ended
+     * @param reason in the resource's words
+     * @param at when, ISO-8601 with offset
+     */
+    public HistoryEntry(long epoch, long offset, String reason, String at) {
+      this(epoch, offset, reason, at, "");
+    }
+  }
 }

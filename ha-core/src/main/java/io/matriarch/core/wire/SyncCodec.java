@@ -43,7 +43,7 @@ public final class SyncCodec {
       return epoch.map(Epoch::number).orElse(0L);
     }
 
-    /** {@return where the last leader that was promoted began to write, if that is known} */
+    /** {@return where the last leader began to write, if an older agent has noted that} */
     public Optional<Opening> opening() {
       return epoch.flatMap(Epoch::opening);
     }
@@ -87,15 +87,15 @@ public final class SyncCodec {
    * What a leader that knows of epochs adds to the state.
    *
    * @param number rises with each change of the state
-   * @param opening where the last leader that has published it began to write
-   * @param open that is the present leader; false until it has been promoted
+   * @param opening only older agents write it
+   * @param open only older agents write it
    * @param copies the copy of the leader and of each standby, by the member's name; an empty text
    *     for a member that knows nothing of epochs
-   * @param elected the rank with which the leader has won its election; empty once it has opened
-   * @param forced timeline and LSN of the leader when an operator named it; empty once it has
-   *     opened
-   * @param led timeline and LSN of the leader when it won, if it had led on that timeline before
-   *     without opening; empty once it has opened
+   * @param elected only older agents write it
+   * @param forced only older agents write it
+   * @param led only older agents write it
+   * @param series what the stamps of this cluster's timelines begin with; empty from an older agent
+   * @param adopted the cluster's timelines that have no such stamp, each with its epoch
    */
   public record Epoch(
       long number,
@@ -104,7 +104,54 @@ public final class SyncCodec {
       SortedMap<String, String> copies,
       Optional<Position> elected,
       Optional<Position> forced,
-      Optional<Position> led) {
+      Optional<Position> led,
+      String series,
+      Map<String, Long> adopted) {
+
+    /**
+     * An epoch as this version writes it.
+     *
+     * @param number as in the record
+     * @param copies as in the record
+     * @param series as in the record
+     * @param adopted as in the record
+     */
+    public Epoch(
+        long number, SortedMap<String, String> copies, String series, Map<String, Long> adopted) {
+      this(
+          number,
+          Optional.empty(),
+          false,
+          copies,
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          series,
+          adopted);
+    }
+
+    /**
+     * An epoch without a series.
+     *
+     * @param number as in the record
+     * @param opening as in the record
+     * @param open as in the record
+     * @param copies as in the record
+     * @param elected as in the record
+     * @param forced as in the record
+     * @param led as in the record
+     */
+    public Epoch(
+        long number,
+        Optional<Opening> opening,
+        boolean open,
+        SortedMap<String, String> copies,
+        Optional<Position> elected,
+        Optional<Position> forced,
+        Optional<Position> led) {
+      this(number, opening, open, copies, elected, forced, led, "", Map.of());
+    }
+
     /**
      * An epoch that tells of no election.
      *
@@ -123,6 +170,7 @@ public final class SyncCodec {
       SortedMap<String, String> byName = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
       byName.putAll(copies);
       copies = Collections.unmodifiableSortedMap(byName);
+      adopted = Collections.unmodifiableMap(new TreeMap<>(adopted));
     }
   }
 
@@ -160,7 +208,12 @@ public final class SyncCodec {
     fields.put("leader", leader);
     fields.put("number", epoch.number());
     fields.put("copies", epoch.copies());
-    fields.put("open", epoch.open());
+    if (epoch.series().isEmpty()) {
+      fields.put("open", epoch.open());
+    } else {
+      fields.put("series", epoch.series());
+      fields.put("adopted", epoch.adopted());
+    }
     epoch.elected().ifPresent(rank -> fields.put("elected", List.of(rank.epoch(), rank.offset())));
     epoch.forced().ifPresent(end -> fields.put("forced", List.of(end.epoch(), end.offset())));
     epoch.led().ifPresent(end -> fields.put("led", List.of(end.epoch(), end.offset())));
@@ -198,6 +251,10 @@ public final class SyncCodec {
     Json.asObject(fields.get("copies"))
         .orElse(Map.of())
         .forEach((name, copy) -> copies.put(name, Fields.text(copy)));
+    Map<String, Long> adopted = new TreeMap<>();
+    Json.asObject(fields.get("adopted"))
+        .orElse(Map.of())
+        .forEach((timeline, number) -> adopted.put(timeline, Fields.number(number, 0).orElse(0)));
     Epoch epoch =
         new Epoch(
             Fields.number(fields.get("number"), 0).orElse(0),
@@ -206,7 +263,9 @@ public final class SyncCodec {
             copies,
             EpochsCodec.rank(fields.get("elected")),
             EpochsCodec.rank(fields.get("forced")),
-            EpochsCodec.rank(fields.get("led")));
+            EpochsCodec.rank(fields.get("led")),
+            Fields.text(fields.get("series")),
+            adopted);
     boolean belongs =
         leader.equals(fields.get("leader"))
             && copies.size() == standbys.size() + 1

@@ -40,15 +40,6 @@ class MemberStatusCodecTest {
   }
 
   @Test
-  void anAgentWithASilentServerStillTellsOfAPrimary() {
-    String answer = "{'state':'unknown','tags':{'streams_from_primary':true,'voting':true}}";
-    PeerStatus peer = PeerStatus.of(decode(OURS.formatted("{}"), answer).orElseThrow());
-
-    assertThat(peer.reachable()).isFalse();
-    assertThat(peer.signals()).isEqualTo(Signals.NONE.with(Signal.STREAMS_FROM_PRIMARY));
-  }
-
-  @Test
   void otherDocumentsAndOtherMembersGiveNoStatus() {
     assertThat(decode("{}", "{'error':'busy'}")).isEmpty();
     assertThat(decode("{}", "{'state':'running','patroni':{'name':'c'}}")).isEmpty();

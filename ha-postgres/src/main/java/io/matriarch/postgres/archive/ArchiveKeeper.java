@@ -1,6 +1,7 @@
 package io.matriarch.postgres.archive;
 
 import io.matriarch.core.model.Lsn;
+import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.resource.Retention;
 import io.matriarch.postgres.control.Disk;
@@ -36,6 +37,7 @@ public final class ArchiveKeeper implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveKeeper.class);
   private static final Duration ASKING = Duration.ofSeconds(2);
+  private static final Duration BETWEEN_BRIDGES = Duration.ofSeconds(10);
 
   /** {@code pg_basebackup} writes this without {@code --label}, so also for every clone. */
   private static final String LABEL_OF_A_CLONE = "LABEL: pg_basebackup base backup";
@@ -56,6 +58,7 @@ public final class ArchiveKeeper implements AutoCloseable {
   private volatile boolean mayLead = true;
   private volatile long leaderLsn;
   private volatile long servedTimeline;
+  private MonoTime bridgeAt = MonoTime.MIN;
 
   public ArchiveKeeper(Instance instance) {
     this.instance = instance;
@@ -122,6 +125,9 @@ public final class ArchiveKeeper implements AutoCloseable {
       }
       if (status.archiver().failing() || state.hasGap()) {
         background.run(() -> repair.onPrimary(now));
+      } else if (timeline > 2 && instance.ticker().now().hasReached(bridgeAt)) {
+        bridgeAt = instance.in(BETWEEN_BRIDGES);
+        background.run(() -> repair.bridgeSkippedTimelines(now));
       }
       return state.hasGap()
           ? Map.of(
@@ -227,7 +233,8 @@ public final class ArchiveKeeper implements AutoCloseable {
     Server replica = server.get();
     try {
       for (Segments.File file : replica.files(from, replica.end())) {
-        if (Files.exists(replica.wal(file.name()))) {
+        // No checkpoint removes a history file, and the promotion writes its stamp into one.
+        if (Segments.isSegment(file.name()) && Files.exists(replica.wal(file.name()))) {
           ArchiveCommand.markReady(instance, replica.wal(file.name()));
           marked.add(file.name());
         }

@@ -80,6 +80,20 @@ public final class ArchivedTimelines implements AutoCloseable {
             instance.settings().archive().patience()));
   }
 
+  /**
+   * How long a promotion waits to learn the numbers. With one that is taken, archiving fails for
+   * good.
+   */
+  public Duration waitAtPromotion() {
+    boolean away = answerTime.equals(Optional.of(Duration.ZERO));
+    return away
+        ? usualWait()
+        : Collections.min(
+            List.of(
+                Collections.max(List.of(usualWait(), UNTIL_TAKEN_FOR_AWAY)),
+                instance.settings().archive().patience()));
+  }
+
   /** The highest number that the archive is known to have, also from before a restart; or 0. */
   public long highest() throws IOException {
     return instance.data().lines(FILE).stream()

@@ -6,15 +6,18 @@ import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.os.Signals.Signal;
+import io.matriarch.postgres.wal.Lineage;
 import io.matriarch.postgres.wal.Segments;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.LongStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +36,7 @@ final class Repair {
   private String blockedBy = "";
   private MonoTime blockedSince = MonoTime.MAX;
   private long toldGap;
+  private final Set<Path> bridged = new HashSet<>();
   private MonoTime nextLookAtGap = MonoTime.MIN;
 
   Repair(Instance instance, StateFile state, SpareWal ofGap) {
@@ -75,6 +79,41 @@ final class Repair {
     if (isGapDue()) {
       lookAtGap(primary, ArchiveCommand.of(instance));
     }
+  }
+
+  /**
+   * A restore follows history files only while their numbers are in a row. If the archive loses a
+   * timeline that a promotion has skipped, it gets the placeholder from {@code pg_wal}.
+   */
+  void bridgeSkippedTimelines(Server primary)
+      throws IOException, ResourceException, InterruptedException {
+    SpareWal spare = new SpareWal(instance, "skipped");
+    for (Path file : skipped(primary)) {
+      ArchiveCommand command = ArchiveCommand.of(instance);
+      if (command.reader().isEmpty()) {
+        return;
+      }
+      try (Fetch fetch =
+          new Fetch(instance, command.reader().get(), file.getFileName().toString(), "copy")) {
+        if (fetch.await(patience()) == Fetch.Answer.ABSENT
+            && spare.keep(file)
+            && spare.push(file.getFileName().toString(), command)) {
+          LOG.info(
+              "archived {} in the place of a skipped timeline, so that a restore gets beyond it",
+              file.getFileName());
+          bridged.add(file);
+        }
+      }
+    }
+  }
+
+  private List<Path> skipped(Server primary) throws IOException {
+    List<Long> own = primary.lineage().spans().stream().map(Lineage.Span::timeline).toList();
+    return LongStream.range(own.get(0), primary.timeline())
+        .filter(number -> !own.contains(number))
+        .mapToObj(number -> primary.wal(Segments.history(number)))
+        .filter(file -> !bridged.contains(file) && Files.exists(file))
+        .toList();
   }
 
   /** A replica may have files that the leader lacks, the former primary above all. */

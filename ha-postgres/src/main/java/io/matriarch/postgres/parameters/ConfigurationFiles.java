@@ -58,9 +58,6 @@ public final class ConfigurationFiles {
   /** Has the {@code restore_command} that a replica method brought along. */
   private static final String METHODS_RESTORE_COMMAND = "pgsql_tmp.matriarch.restore_command";
 
-  /** This line stays after {@code standby_cluster} is removed, until the source changes. */
-  private static final String FOLLOWS_REMOTE = "# The source is a remote primary.";
-
   private static final String STANDBY_NAMES = "synchronous_standby_names";
   private static final String BY_PATRONI = "# It will be overwritten by Patroni!";
   private static final String SETTING = "\\s*%s\\s*=?\\s*'([^']*+(?:''[^']*+)*+)'.*";
@@ -285,7 +282,6 @@ public final class ConfigurationFiles {
         settings,
         role == ServerRole.PRIMARY ? role : ServerRole.following(source),
         source,
-        isRemote(source),
         major,
         false,
         firstStandbyNames(settings));
@@ -331,30 +327,14 @@ public final class ConfigurationFiles {
       throws ResourceException, InterruptedException {
     Optional<ReplicationSource> source =
         role == ServerRole.PRIMARY ? Optional.empty() : writtenSource(settings);
-    boolean remote = isRemote(source) || (source.isPresent() && followsRemote());
-    return write(settings, role, source, remote, major, always, standbyNames);
-  }
 
-  private static boolean isRemote(Optional<ReplicationSource> source) {
-    return source.filter(each -> each.kind() == ReplicationSource.Kind.REMOTE).isPresent();
-  }
-
-  /**
-   * Whether the server was given its source as a standby leader; false if the files do not tell.
-   */
-  public synchronized boolean followsRemote() {
-    try {
-      return mainWithSource().contains(FOLLOWS_REMOTE);
-    } catch (ResourceException notReadable) {
-      return false;
-    }
+    return write(settings, role, source, major, always, standbyNames);
   }
 
   private boolean write(
       EffectiveSettings settings,
       ServerRole role,
       Optional<ReplicationSource> source,
-      boolean remote,
       int major,
       boolean always,
       Optional<String> standbyNames)
@@ -374,7 +354,7 @@ public final class ConfigurationFiles {
       restoreMissing();
       keepBase(settings);
       boolean changed = false;
-      String stream = (remote ? FOLLOWS_REMOTE + "\n" : "") + conf.stream(major);
+      String stream = conf.stream(major);
       for (Map.Entry<Path, String> file : sourceFiles.files(stream).entrySet()) {
         changed |= replace(file.getKey(), file.getValue(), always);
       }

@@ -49,7 +49,7 @@ final class ArchiveAtPromotion {
   /** For a copy whose WAL comes from the archive in any case. */
   void askForTimelines()
       throws IOException, ResourceException, TaskCancelled, InterruptedException {
-    timelines.ask(timelines.usualWait(), this::waiting);
+    timelines.ask(timelines.waitAtPromotion(), this::waiting);
   }
 
   /**
@@ -74,7 +74,7 @@ final class ArchiveAtPromotion {
     Answer answer;
     boolean partial;
     try (Fetch fetch = new Fetch(instance, command, name, "segment")) {
-      Optional<Lineage> newest = timelines.ask(usual, this::waiting);
+      Optional<Lineage> newest = timelines.ask(timelines.waitAtPromotion(), this::waiting);
       Optional<Lineage> local = new LocalHistory(instance.data().path()).newest(end.epoch());
       if (!guarded && newest.or(() -> local).filter(l -> l.continues(end)).isPresent()) {
         return true;

@@ -18,7 +18,7 @@ public record Lineage(long timeline, TimelineHistory history) {
    *
    * @param end empty for the newest timeline
    */
-  public record Span(long timeline, Lsn begin, Optional<Lsn> end) {
+  public record Span(long timeline, Lsn begin, Optional<Lsn> end, String stamp) {
 
     boolean reaches(Lsn lsn) {
       return end.filter(last -> last.compareTo(lsn) < 0).isEmpty();
@@ -65,11 +65,13 @@ public record Lineage(long timeline, TimelineHistory history) {
   public List<Span> spans() {
     List<Span> spans = new ArrayList<>();
     Lsn begin = new Lsn(0);
+    String stamp = "";
     for (Branch branch : upTo(timeline).history().branches()) {
-      spans.add(new Span(branch.timeline(), begin, Optional.of(branch.end())));
+      spans.add(new Span(branch.timeline(), begin, Optional.of(branch.end()), stamp));
       begin = branch.end();
+      stamp = branch.stamp();
     }
-    spans.add(new Span(timeline, begin, Optional.empty()));
+    spans.add(new Span(timeline, begin, Optional.empty(), stamp));
     return spans;
   }
 
@@ -81,7 +83,9 @@ public record Lineage(long timeline, TimelineHistory history) {
     for (int i = 0; i < Math.min(ours.size(), theirs.size()); i++) {
       Span one = ours.get(i);
       Span two = theirs.get(i);
-      if (one.timeline() != two.timeline() || !one.begin().equals(two.begin())) {
+      if (one.timeline() != two.timeline()
+          || !one.begin().equals(two.begin())
+          || !one.stamp().equals(two.stamp())) {
         break;
       }
       shared.add(one.end().filter(two::reaches).isPresent() ? one : two);

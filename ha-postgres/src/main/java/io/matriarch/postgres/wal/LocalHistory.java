@@ -62,7 +62,10 @@ public final class LocalHistory {
   private List<HistoryEntry> read(long newest) {
     try {
       return TimelineHistory.parse(Files.readString(file(newest))).branches().stream()
-          .map(b -> new HistoryEntry(b.timeline(), b.end().bytes(), b.reason(), endedAt(b)))
+          .map(
+              b ->
+                  new HistoryEntry(
+                      b.timeline(), b.end().bytes(), b.reason(), endedAt(b), b.stamp()))
           .toList();
     } catch (IOException notThereYet) {
       return List.of();

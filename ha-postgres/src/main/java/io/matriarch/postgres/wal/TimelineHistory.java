@@ -1,6 +1,7 @@
 package io.matriarch.postgres.wal;
 
 import io.matriarch.core.model.Lsn;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -12,6 +13,9 @@ import java.util.regex.Pattern;
  * @param branches oldest first
  */
 public record TimelineHistory(List<Branch> branches) {
+  /** Begins the comment that stamps the timeline of the next line. */
+  public static final String STAMP = "# matriarch ";
+
   private static final Pattern LINE =
       Pattern.compile("\\s*(\\d+)\\s+([0-9A-Fa-f]+/[0-9A-Fa-f]+)\\s*(.*)");
 
@@ -25,17 +29,25 @@ public record TimelineHistory(List<Branch> branches) {
    * @param timeline its number
    * @param end where the next one branched off
    * @param reason in the server's words
+   * @param stamp of the timeline that began there; or empty
    */
-  public record Branch(long timeline, Lsn end, String reason) {}
+  public record Branch(long timeline, Lsn end, String reason, String stamp) {}
 
-  /** Reads a history file; comments and empty lines are skipped. */
+  /** Reads a history file; other comments than stamps and empty lines are skipped. */
   public static TimelineHistory parse(String text) {
-    return new TimelineHistory(
-        text.lines()
-            .map(LINE::matcher)
-            .filter(Matcher::matches)
-            .map(m -> new Branch(Long.parseLong(m.group(1)), Lsn.parse(m.group(2)), m.group(3)))
-            .toList());
+    List<Branch> branches = new ArrayList<>();
+    String stamp = "";
+    for (String line : text.lines().toList()) {
+      Matcher m = LINE.matcher(line);
+      if (m.matches()) {
+        branches.add(
+            new Branch(Long.parseLong(m.group(1)), Lsn.parse(m.group(2)), m.group(3), stamp));
+        stamp = "";
+      } else if (line.startsWith(STAMP)) {
+        stamp = line.substring(STAMP.length());
+      }
+    }
+    return new TimelineHistory(branches);
   }
 
   /** Where the timeline ended, if it belongs to this history. */

@@ -11,6 +11,7 @@ import io.matriarch.core.model.Term;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.store.DocumentKind;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -123,7 +124,12 @@ final class Commands {
   }
 
   private static LeaderBeacon status(Words words) {
-    return LeaderBeacon.EMPTY
+    Map<String, Long> note =
+        words
+            .after("unguarded")
+            .map(name -> Map.of(LeaderBeacon.UNGUARDED + name, 1L))
+            .orElse(Map.of());
+    return new LeaderBeacon(0, note, List.of())
         .withSite(words.after("site"))
         .withPosition(Lsn.parse(words.get(1)).bytes())
         .withRequired(

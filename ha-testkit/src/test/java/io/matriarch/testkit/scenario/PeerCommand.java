@@ -6,7 +6,6 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Signal;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.peer.PeerStatus;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -47,21 +46,15 @@ final class PeerCommand implements Command {
           Copy.of(
               words.name(1),
               words.position().orElseThrow(),
-              List.of(),
-              epochs.get(),
-              Optional.empty());
+              EpochCommand.history(words),
+              epochs.get());
       Map<String, Object> told = copy.tag();
-      for (String field : List.of("left", "rank")) {
-        words
-            .after(field)
-            .map(Words::position)
-            .ifPresent(at -> told.put(field, List.of(at.epoch(), at.offset())));
+      if (words.has("older")) {
+        told.remove("timeline");
       }
       return new Tags(Map.of(Signal.EPOCHS.tag(), told, "nofailover", words.has("nofailover")));
     }
-    if (words.has("streams_from_primary")) {
-      return new Tags(Map.of("streams_from_primary", true));
-    }
+
     if (words.has("disk_full")) {
       return new Tags(Map.of("disk_full", true));
     }

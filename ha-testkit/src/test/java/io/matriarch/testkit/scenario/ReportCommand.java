@@ -16,9 +16,9 @@ import java.util.TreeMap;
 /**
  * What the resource is from now on, with a hint: {@code report replica 1:0/5000000 follows a
  * streaming}, {@code report primary 1:0/5000000}; further words: {@code stopped clean starting
- * unresponsive hung realignable spoiled checkpoint-pending source-is-no-leader stopping silently},
- * {@code system 7…}, {@code ended 1 [at 0/100]}; or {@code report empty [restorable]}, {@code
- * report inaccessible the reason}.
+ * unresponsive hung realignable spoiled checkpoint-pending stopping silently}, {@code system 7…},
+ * {@code ended 1 [at 0/100]}; or {@code report empty [restorable]}, {@code report inaccessible the
+ * reason}.
  */
 final class ReportCommand implements Command {
   static final String SYSTEM_ID = "7000000000000000001";
@@ -63,26 +63,11 @@ final class ReportCommand implements Command {
         words.has("realignable"),
         words.has("spoiled"),
         new TreeMap<>(),
-        words
-            .after("ended")
-            .map(
-                timeline ->
-                    new ResourceReport.HistoryEntry(
-                        Long.parseLong(timeline),
-                        words
-                            .after("at")
-                            .map(lsn -> Words.position(timeline + ":" + lsn).offset())
-                            .orElse(offset.orElse(0)),
-                        "promoted",
-                        "today"))
-            .stream()
-            .toList(),
+        EpochCommand.history(words),
         new TreeMap<>(),
         OptionalInt.empty(),
         Optional.empty(),
-        words.has("source-is-no-leader")
-            ? Map.of(ResourceReport.SOURCE_IS_NO_LEADER, true)
-            : words.has("stopping") ? Map.of(ResourceReport.STOPPING, true) : Map.of(),
+        words.has("stopping") ? Map.of(ResourceReport.STOPPING, true) : Map.of(),
         words.has("stuck"),
         words.has("restorable"),
         phase(words, stopped) == RunPhase.RUNNING ? confirmations : Optional.empty());

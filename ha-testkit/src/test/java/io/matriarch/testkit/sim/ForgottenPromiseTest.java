@@ -2,15 +2,10 @@ package io.matriarch.testkit.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.matriarch.core.internal.event.Occurrence;
 import io.matriarch.core.internal.machine.HaMachine;
-import io.matriarch.core.internal.machine.LeaseManager;
-import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.FactSet;
 import io.matriarch.core.internal.policy.FailsafeFacts;
-import io.matriarch.core.internal.policy.rules.HaPolicy;
-import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.testkit.sim.check.Violation;
 import io.matriarch.testkit.sim.fault.Fault;
 import io.matriarch.testkit.sim.fault.PlannedFault;
@@ -50,21 +45,9 @@ class ForgottenPromiseTest {
             FailsafeFacts.class,
             s -> honest.find(s).has(Fact.PROMISE_FORGOTTEN) ? FactSet.EMPTY : honest.find(s));
 
-    Optional<Violation> found = run(flavour, ignoringStreams(forgetful)).violation();
+    Optional<Violation> found = run(flavour, forgetful).violation();
 
     assertThat(found.map(Violation::invariant)).contains("S10");
-  }
-
-  /** A restarted replica that still streams would hold back for that reason alone. */
-  private static HaMachine ignoringStreams(HaMachine machine) {
-    return new HaMachine(HaPolicy.standard(), new LeaseManager()) {
-      @Override
-      public Step step(NodeState before, Occurrence occurrence) {
-        return machine.step(
-            before.with().leadership(before.leadership().withLeaderGuarded(true)).build(),
-            occurrence);
-      }
-    };
   }
 
   private static RunResult run(StoreFlavour flavour, HaMachine machine) {

@@ -69,7 +69,7 @@ class EpochsEndToEnd {
 
   @Test
   @Order(1)
-  void afterAPauseNoReplicaIsPromotedWhileItStreamsFromAPrimaryWithoutAgent() throws Exception {
+  void afterAPauseNoReplicaIsPromotedBesideAPrimaryWithoutAgent() throws Exception {
     configure("false", false, "", "");
     mixed.pause(primary, true);
     stopAgent(primary);
@@ -79,7 +79,7 @@ class EpochsEndToEnd {
     MixedCluster.patch(standby, "{\"pause\": null}");
 
     for (DemoNode replica : List.of(standby, third)) {
-      awaitLog(replica, resumed, "not taking over: I still stream from a primary");
+      awaitLog(replica, resumed, "led during a pause, and its primary may still run");
     }
     commit();
     for (DemoNode replica : List.of(standby, third)) {

@@ -10,7 +10,7 @@ import java.util.Optional;
 /** For probe lane, maintenance lane and guard. */
 public sealed interface ResourceEffect extends Effect {
 
-  record Observe(long id, boolean withSource, Call call) implements ResourceEffect {}
+  record Observe(long id, Call call) implements ResourceEffect {}
 
   record Compare(long id, ReplicationSource source, Call call) implements ResourceEffect {}
 

@@ -78,9 +78,7 @@ public final class Candidacy {
     return FailoverRequests.namesMe(s)
         && s.state().config().unbuiltModes().isEmpty()
         && !(SyncMembers.inForce(s)
-            ? SyncMembers.proven(s)
-                && !UnledPrimary.mayHaveMissedSwitchover(s)
-                && s.candidacy().yes()
+            ? SyncMembers.proven(s) && s.candidacy().yes()
             : RequiredPosition.hasEndOfPlannedStop(s))
         && !(surveyed && s.eligibility().yes() && s.candidacy().yes());
   }
@@ -107,21 +105,16 @@ public final class Candidacy {
         && !s.leaderlessFor(READING_WAL);
   }
 
-  /** The member's copy, if epochs order it and this one. */
-  static Optional<Copy> ranked(Situation s, PeerStatus peer) {
+  static boolean isForeign(Situation s, PeerStatus peer) {
     return s.epoch()
-        .flatMap(
-            sync ->
-                s.copy()
-                    .flatMap(
-                        own ->
-                            Copy.of(peer, own.position())
-                                .filter(copy -> own.ranksWith(copy, sync))));
+        .flatMap(sync -> Copy.timelineOf(peer).filter(it -> it.isForeign(sync)))
+        .isPresent();
   }
 
   static boolean outranksMe(Situation s, PeerStatus peer) {
-    return ranked(s, peer)
-        .map(copy -> copy.outranks(s.copy().orElseThrow(), s.epoch().orElseThrow()))
+    return Copy.of(peer, own(s))
+        .filter(any -> s.epoch().isPresent() && s.copy().isPresent())
+        .map(copy -> s.copy().get().isBehind(copy, s.epoch().get()))
         .orElseGet(() -> ahead(peer, own(s)));
   }
 
@@ -144,7 +137,7 @@ public final class Candidacy {
   }
 
   private static String whyNot(Situation s, PeerStatus peer) {
-    if (peer.signals().has(Signal.ABANDONED_TIMELINE)) {
+    if (peer.signals().has(Signal.ABANDONED_TIMELINE) || isForeign(s, peer)) {
       return "is on an abandoned timeline";
     }
     if (SyncMembers.passedOver(s, peer.name())) {
@@ -161,6 +154,7 @@ public final class Candidacy {
 
   static boolean couldLead(Situation s, PeerStatus peer) {
     return OtherCandidates.farEnough(s, peer)
+        && !isForeign(s, peer)
         && !peer.signals().has(Signal.ABANDONED_TIMELINE)
         && !SyncMembers.passedOver(s, peer.name())
         && !Eligibility.excludedByFailsafe(s, peer.name());
@@ -175,9 +169,7 @@ public final class Candidacy {
     if (peer.reachable() && peer.primary()) {
       return Optional.of(peer.name() + " is still alive as primary");
     }
-    if (UnledPrimary.feeds(s, peer)) {
-      return Optional.of(peer.name() + " still streams from a primary");
-    }
+
     if (!counts(peer) || !couldLead(s, peer)) {
       return Optional.empty();
     }

@@ -25,6 +25,7 @@ public final class Eligibility {
   public static boolean holdsAfterFetching(Situation s) {
     return s.epoch().isPresent()
         && s.copy().isPresent()
+        && !s.isForeign()
         && s.position().filter(own -> own.epoch() >= s.clusterTimeline()).isPresent()
         && bars(s).isEmpty();
   }
@@ -73,6 +74,9 @@ public final class Eligibility {
       Situation s, ClusterView view, Position own, List<String> objections) {
     ClusterConfig config = s.state().config();
     long lag = view.status().position() - own.offset();
+    if (s.isForeign()) {
+      objections.add("no leader of this cluster began my timeline " + own.epoch());
+    }
     RequiredPosition.objection(s).ifPresent(objections::add);
     if (lag > config.failover().maximumLag() && !RequiredPosition.replacesLagLimit(s)) {
       objections.add(

@@ -2,9 +2,7 @@ package io.matriarch.core.internal.election;
 
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.Fetched;
-import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.MemberRecord;
-import io.matriarch.core.model.Position;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.Signal;
@@ -34,8 +32,10 @@ public final class Fetching {
     return s.survey().answers().values().stream()
         .filter(peer -> !peer.primary() && source(s, peer).isPresent())
         .flatMap(peer -> Copy.of(peer, own.position()).filter(c -> isDue(s, peer, c)).stream())
-        .max(Comparator.comparing(Copy::rank).thenComparing(Copy::position))
-        .map(copy -> fetch(s, own, copy));
+        .max(
+            Comparator.comparing((Copy copy) -> s.epoch().flatMap(copy::rank).orElse(0L))
+                .thenComparing(Copy::position))
+        .map(copy -> fetch(s, copy));
   }
 
   /** Nobody leads, and nothing but its LSN keeps this replica from leading. */
@@ -51,66 +51,33 @@ public final class Fetching {
   }
 
   private static boolean isDue(Situation s, PeerStatus peer, Copy copy) {
+    if (Candidacy.isForeign(s, peer) && (Candidacy.outranksMe(s, peer) || s.isForeign())) {
+      // A foreign copy is never fetched from. One that is behind may only lack the last promotion.
+      return false;
+    }
     Optional<Fetched> last = result(s, peer);
-    boolean awaited = awaitsVote(s, copy) || Evidence.mayHaveTheTwin(s, peer);
+    boolean awaited = awaitsVote(s, copy);
     if (last.isEmpty()) {
       return awaited
           || Evidence.mayHaveFirstVersion(s, peer)
-          || (Evidence.isAhead(s, peer) && isWanted(s, peer, copy))
-          || forkToCompare(s, peer, copy).isPresent();
+          || (Evidence.isAhead(s, peer) && isWanted(s, peer, copy));
     }
     // A member that still receives may grow without end, so only a voter is fetched from twice.
     return switch (last.get().outcome()) {
       case IN_LINE -> awaited && !last.get().reached(copy.position());
       case UNKNOWN -> (awaited || isNeeded(s, peer)) && s.reached(last.get().at().plus(AGAIN));
-      case DIVERGED ->
-          forkToCompare(s, peer, copy).filter(at -> !at.equals(last.get().upTo())).isPresent();
+      case DIVERGED -> false;
     };
   }
 
   private static boolean isNeeded(Situation s, PeerStatus peer) {
-    return Evidence.isEvidence(s, peer)
-        || Evidence.mayHaveWhatILeft(s, peer)
-        || !s.eligibility().yes();
+    return Evidence.isEvidence(s, peer) || !s.eligibility().yes();
   }
 
-  /**
-   * Where the last leader's timeline was opened or left, if one of the two copies has its number
-   * without a note of that leader. Only the WAL up to there tells whether that one is on a twin.
-   */
-  private static Optional<Position> forkToCompare(Situation s, PeerStatus peer, Copy copy) {
-    Copy own = s.copy().orElseThrow();
-    Optional<Position> opening = Evidence.openingToCompare(s, peer);
-    if (Evidence.mayHaveWhatILeft(s, peer)) {
-      return opening;
-    }
-    if (Evidence.hasDiverged(s, peer) && Evidence.mayHaveTheTwin(s, peer)) {
-      // Only the last result is kept, so the order is fixed: the whole, the fork, the opening.
-      Position compared = result(s, peer).orElseThrow().upTo();
-      return Evidence.passedForkOf(s, peer)
-          .filter(fork -> !fork.equals(compared) && !opening.equals(Optional.of(compared)))
-          .or(() -> opening);
-    }
-    return s.epoch()
-        .flatMap(sync -> own.uncomparedForkOf(peer, sync))
-        .filter(any -> Evidence.hasDiverged(s, peer) && !mayBeRestoredVoter(s, peer, copy))
-        .filter(any -> awaitsVote(s, copy) || Evidence.isEvidence(s, peer));
-  }
-
-  /**
-   * This listed member has no note of the leader, and lacks WAL that standbys had confirmed. WAL
-   * that agrees with its own may be a twin that both have.
-   */
-  private static boolean mayBeRestoredVoter(Situation s, PeerStatus peer, Copy copy) {
-    return s.epoch().filter(copy::isListedIn).isPresent()
-        && Copy.unnotedForkOf(peer).isPresent()
-        && RequiredPosition.rulesOutFork(s, peer);
-  }
-
-  /** Without epochs only the store's history says that a newer timeline is the cluster's. */
+  /** Without a rank only the store's history says that a newer timeline is the cluster's. */
   private static boolean isWanted(Situation s, PeerStatus peer, Copy copy) {
     long timeline = Math.max(s.clusterTimeline(), s.position().orElseThrow().epoch());
-    return (s.epoch().isPresent() && copy.epochs().isPresent())
+    return s.epoch().flatMap(copy::rank).isPresent()
         || (copy.position().epoch() <= timeline && !peer.signals().has(Signal.ABANDONED_TIMELINE));
   }
 
@@ -132,8 +99,11 @@ public final class Fetching {
    */
   static boolean doubtsLeadOver(Situation s, PeerStatus peer) {
     return SyncMembers.heedsEverybody(s)
-        && Candidacy.ranked(s, peer)
-            .filter(copy -> s.copy().orElseThrow().extendsByLsn(copy))
+        && s.epoch().isPresent()
+        && peer.signals().has(Signal.EPOCHS)
+        && Candidacy.isBehindMe(s, peer)
+        && Copy.of(peer, Candidacy.own(s))
+            .filter(copy -> s.copy().orElseThrow().mayShareTimeline(copy))
             .isPresent()
         && result(s, peer)
             .map(last -> last.outcome() == Divergence.DIVERGED)
@@ -149,25 +119,11 @@ public final class Fetching {
     return result(s, peer).filter(last -> last.outcome() == Divergence.IN_LINE).isPresent();
   }
 
-  private static TaskSpec.Fetch fetch(Situation s, Copy own, Copy copy) {
+  private static TaskSpec.Fetch fetch(Situation s, Copy copy) {
     PeerStatus peer = s.survey().answers().get(copy.name());
-    Epochs mine = own.epochs().orElseThrow();
-    long joined = mine.joined().map(Epochs.Opening::epoch).orElse(0L);
-    Optional<Epochs> learned =
-        copy.epochs()
-            .filter(any -> s.epoch().isPresent())
-            .flatMap(Epochs::joined)
-            .filter(opening -> opening.epoch() > joined && copy.rank().epoch() >= opening.epoch())
-            .map(opening -> new Epochs(mine.copy(), opening.epoch(), 0, Optional.of(opening)));
-    Optional<Position> fork = forkToCompare(s, peer, copy);
-    Position upTo = fork.orElse(copy.position());
-    // A note ranks all WAL of its timeline for good, so the comparison must reach this copy's end.
-    boolean comparesAll = fork.isEmpty() && upTo.compareTo(own.position()) >= 0;
     return new TaskSpec.Fetch(
         new FollowRequest(source(s, peer).orElseThrow(), s.state().config().text()),
-        upTo,
-        fork.isEmpty(),
-        learned.filter(any -> comparesAll),
+        copy.position(),
         // A restarted voter sends only what it has replayed, and may need hours for that.
         !doubtsLeadOver(s, peer) && (awaitsVote(s, copy) || isNeeded(s, peer)));
   }

@@ -31,6 +31,7 @@ import io.matriarch.core.wire.SyncCodec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -133,12 +134,12 @@ public final class Rehearsal {
     Situation s = situation(member);
     return SwitchoverPreflight.objection(s, member, false)
         .or(() -> when(member.primary(), "runs as a primary without the leader lock"))
+        .or(() -> when(config.paused(), "is paused"))
         .or(
             () ->
-                when(
-                    member.signals().has(Signal.STREAMS_FROM_PRIMARY),
-                    "still streams from a primary"))
-        .or(() -> when(config.paused(), "is paused"))
+                view.unguardedPrimary()
+                    .filter(any -> UnledPrimary.holdsThisNodeBack(s))
+                    .map(name -> "waits for " + name + ", whose primary may have outlived a pause"))
         .or(
             () ->
                 when(
@@ -199,20 +200,17 @@ public final class Rehearsal {
             .or(() -> view.member(self.name()).flatMap(MemberRecord::epochs));
     NodeState empty =
         NodeState.initial(settings, ANY_STORE, config, now)
-            .capableOf(new Capabilities(true, true, epochs.isPresent()));
+            .capableOf(new Capabilities(true, true, Copy.timelineOf(self).isPresent()));
     ResourceReportBuilder report =
         ResourceReport.builder(
             ResourceReport.DataState.PRESENT, ResourceReport.RunPhase.RUNNING, Role.REPLICA);
-    self.position()
-        .map(own -> epochs.isPresent() && !mayBeTwin(self) ? afterFetching(own) : own)
-        .ifPresent(report::position);
-    // An answer has no history, but its rank tells where a twin begins.
-    self.position()
-        .filter(any -> mayBeTwin(self))
-        .flatMap(own -> Copy.of(self, own))
-        .flatMap(Copy::fork)
+    PeerStatus furthest = epochs.isPresent() ? afterFetching(self) : self;
+    furthest.position().ifPresent(report::position);
+
+    Copy.timelineOf(furthest)
+        .or(() -> Copy.timelineOf(self))
         .ifPresent(
-            fork -> report.history(List.of(new HistoryEntry(fork.epoch(), fork.offset(), "", ""))));
+            it -> report.history(List.of(new HistoryEntry(0, it.fork(), "", "", it.stamp()))));
     report.identity(view.initialize().map(Versioned::value));
     SurveyState survey = SurveyState.begun(1, new TreeSet<>(), now, now);
     Map<NodeName, Fetched> fetched = new TreeMap<>();
@@ -221,21 +219,12 @@ public final class Rehearsal {
       peer.position()
           .filter(any -> epochs.isPresent())
           .ifPresent(
-              end ->
-                  fetched.put(
-                      peer.name(), new Fetched(end, fetching(self, peer, end), false, now)));
+              end -> fetched.put(peer.name(), new Fetched(end, fetching(self, peer, end), now)));
     }
     boolean intact = !self.signals().has(Signal.RESTARTED);
     Continuity continuity =
         new Continuity(
-            intact,
-            intact,
-            writtenTimeline(self),
-            0,
-            false,
-            view.sync(),
-            Optional.empty(),
-            Optional.empty());
+            intact, writtenTimeline(self), false, view.sync(), Optional.empty(), Optional.empty());
     return new Situation(
         empty
             .with()
@@ -257,9 +246,7 @@ public final class Rehearsal {
     if (s.running(Role.REPLICA) && SyncMembers.wasLastPrimary(s)) {
       fields.put(LAST_PRIMARY, true);
     }
-    s.epoch()
-        .ifPresent(
-            sync -> fields.putAll(own.unnotedFork(s.report().orElseThrow().history(), sync)));
+
     return fields;
   }
 
@@ -283,98 +270,56 @@ public final class Rehearsal {
         .orElse(0);
   }
 
+  /** The member whose WAL a candidate has, once it has fetched from those that do not take over. */
+  private PeerStatus afterFetching(PeerStatus self) {
+    if (leaderless.isZero() || config.standbyCluster().isPresent() || self.position().isEmpty()) {
+      return self;
+    }
+    return members.stream()
+        .filter(peer -> !peer.primary() && Candidacy.tellsItsCopy(peer) && !isForeign(peer))
+        .filter(
+            peer ->
+                peer.position().filter(end -> end.compareTo(self.position().get()) > 0).isPresent()
+                    && continues(peer, self))
+        .max(Comparator.comparing(peer -> peer.position().orElseThrow()))
+        .orElse(self);
+  }
+
+  private boolean isForeign(PeerStatus member) {
+    return view.sync()
+        .map(Versioned::value)
+        .flatMap(SyncCodec::decode)
+        .flatMap(sync -> Copy.timelineOf(member).filter(it -> it.isForeign(sync)))
+        .isPresent();
+  }
+
   /**
-   * A candidate fetches from members that are ahead and do not take over. A later timeline
-   * continues its WAL if the store's history shows no fork before its end.
+   * A later timeline continues a member's WAL if the store's history shows no fork before its end.
    */
-  private Position afterFetching(Position own) {
-    if (leaderless.isZero() || config.standbyCluster().isPresent()) {
-      return own;
+  private boolean continues(PeerStatus longer, PeerStatus shorter) {
+    Position end = shorter.position().orElseThrow();
+    Position further = longer.position().orElseThrow();
+    Optional<Timeline> theirs = Copy.timelineOf(longer);
+    boolean twins =
+        shorter.signals().has(Signal.TWIN_TIMELINE) != longer.signals().has(Signal.TWIN_TIMELINE);
+    if (further.epoch() == end.epoch()) {
+      return theirs.flatMap(one -> Copy.timelineOf(shorter).map(one::equals)).orElse(!twins);
     }
-    boolean beforeFork =
-        StoredHistory.fork(view, own).filter(lsn -> lsn >= own.offset()).isPresent();
-    long latest =
-        beforeFork
-            ? HistoryCodec.clusterTimeline(view.history().map(Versioned::value))
-            : own.epoch();
-    List<Position> ahead =
-        members.stream()
-            .filter(
-                peer -> !peer.primary() && Candidacy.tellsItsCopy(peer) && !forksBefore(peer, own))
-            .filter(
-                peer ->
-                    !peer.signals().has(Signal.TWIN_TIMELINE)
-                        || peer.position().filter(end -> end.epoch() == own.epoch()).isEmpty())
-            .flatMap(peer -> peer.position().stream())
-            .filter(end -> end.compareTo(own) > 0)
-            .sorted()
-            .toList();
-    Position fetched = own;
-    for (Position end : ahead) {
-      boolean between = beforeFork && StoredHistory.fork(view, end).isPresent();
-      fetched = end.epoch() == own.epoch() || between || end.epoch() == latest ? end : fetched;
-    }
-    return fetched;
+    return !shorter.signals().has(Signal.TWIN_TIMELINE)
+        && theirs.filter(it -> it.fork() < end.offset()).isEmpty()
+        && StoredHistory.fork(view, end).filter(lsn -> lsn >= end.offset()).isPresent()
+        && further.epoch() <= HistoryCodec.clusterTimeline(view.history().map(Versioned::value));
   }
 
-  private static boolean forksBefore(PeerStatus member, Position end) {
-    return Copy.of(member, end).filter(copy -> copy.forksBefore(end)).isPresent();
-  }
-
-  /** A copy that has gone past a fork cannot fetch a later timeline. */
   private Divergence fetching(PeerStatus self, PeerStatus peer, Position end) {
-    long timeline = self.position().map(Position::epoch).orElse(0L);
-    if ((mayBeTwin(self) && end.epoch() == timeline)
-        || (self.signals().has(Signal.TWIN_TIMELINE) && end.epoch() > timeline)
-        || self.position().filter(own -> forksBefore(peer, own)).isPresent()) {
-      return Divergence.DIVERGED;
-    }
-    return self.position()
-            .filter(own -> own.epoch() < end.epoch())
-            .flatMap(own -> StoredHistory.fork(view, own).filter(lsn -> lsn < own.offset()))
-            .isPresent()
-        ? Divergence.DIVERGED
-        : Divergence.IN_LINE;
-  }
-
-  private boolean hasYoungerTwin(PeerStatus member) {
-    return !member.streaming().orElse(true)
-        && member
-            .position()
-            .flatMap(end -> Copy.of(member, end))
-            .filter(copy -> copy.epochs().isPresent())
-            .flatMap(
-                copy ->
-                    view.sync()
-                        .map(Versioned::value)
-                        .flatMap(SyncCodec::decode)
-                        .filter(copy::hasYoungerTwin))
+    boolean related =
+        self.position()
+            .filter(
+                own ->
+                    own.compareTo(end) < 0
+                        ? continues(peer, self) && !isForeign(peer)
+                        : continues(self, peer))
             .isPresent();
-  }
-
-  /**
-   * A member notes the leader's timeline as soon as it streams it from the leader. This one has
-   * that number from elsewhere, unless a later leader has begun exactly at its end.
-   */
-  private boolean mayBeTwin(PeerStatus member) {
-    if (member.signals().has(Signal.TWIN_TIMELINE) || hasYoungerTwin(member)) {
-      return true;
-    }
-    long timeline = member.position().map(Position::epoch).orElse(0L);
-    boolean direct = member.tags().replicatefrom().isEmpty() && !member.tags().nostream();
-    return !member.streaming().orElse(true)
-        && member
-            .position()
-            .filter(end -> StoredHistory.fork(view, end).equals(Optional.of(end.offset())))
-            .isEmpty()
-        && EpochsCodec.decode(member.signals().values().get(Signal.EPOCHS))
-            .flatMap(Epochs::joined)
-            .filter(noted -> noted.start().epoch() < timeline)
-            .isPresent()
-        && view.sync()
-            .map(Versioned::value)
-            .flatMap(SyncCodec::decode)
-            .filter(sync -> direct || sync.lists(member.name()))
-            .isPresent();
+    return related ? Divergence.IN_LINE : Divergence.DIVERGED;
   }
 }

@@ -1,12 +1,9 @@
 package io.matriarch.core.internal.election;
 
 import io.matriarch.core.model.ClusterView;
-import io.matriarch.core.model.Epochs.Opening;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
-import io.matriarch.core.peer.PeerStatus;
-import io.matriarch.core.wire.SyncCodec.Sync;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -29,110 +26,8 @@ public final class RequiredPosition {
         .isPresent();
   }
 
-  /** The same of the own copy. A timeline that no leader has opened leaves nothing behind. */
   static boolean lacksOwn(Situation s) {
-    Optional<Position> required = required(s);
-    Optional<Opening> opening =
-        s.epoch()
-            .flatMap(Sync::opening)
-            .filter(at -> required.map(Position::epoch).equals(Optional.of(at.start().epoch())));
-    Position rank = s.copy().map(Copy::rank).orElse(new Position(0, 0));
-    long timeline = s.position().map(Position::epoch).orElse(0L);
-    boolean leftEarly =
-        opening.isPresent()
-            && timeline > opening.get().start().epoch()
-            && rank.epoch() > 0
-            && rank.epoch() <= opening.get().epoch()
-            // A failover by hand has given up what lay beyond the fork.
-            && !(wasElectedSince(s, s.epoch().orElseThrow()) && Evidence.hasWhatWasElected(s))
-            && s.report().orElseThrow().history().stream()
-                .noneMatch(
-                    fork ->
-                        fork.epoch() == required.get().epoch()
-                            && fork.offset() >= required.get().offset());
-    return leftEarly
-        || required.filter(end -> strayedBefore(s, end)).isPresent()
-        || lacks(s, s.position());
-  }
-
-  /**
-   * The own copy has left the leaders' history before this position. Its timeline is then a
-   * stranger's, even if it has the number of the last leader's.
-   */
-  static boolean strayedBefore(Situation s, Position end) {
-    Opening newest = s.epoch().flatMap(Sync::opening).orElse(null);
-    if (newest == null
-        || s.copy().filter(own -> own.rank().epoch() < newest.epoch()).isEmpty()
-        || wasElectedSince(s, s.epoch().orElseThrow())) {
-      return false;
-    }
-    long opened = newest.start().offset() - 1;
-    // A leader writes its opening before its history.
-    long unwritten =
-        Math.max(s.clusterTimeline(), end.epoch()) < newest.start().epoch() ? opened : 0;
-    // Each fork before a noted opening was a leader's.
-    long noted = s.epochs().joined().map(at -> at.start().epoch()).orElse(0L);
-    return s.report().orElseThrow().history().stream()
-        .filter(own -> own.epoch() >= noted && own.epoch() <= end.epoch())
-        .map(own -> new Position(own.epoch(), own.offset()))
-        .max(Position::compareTo)
-        .filter(left -> left.offset() < Math.min(end.offset(), opened))
-        .filter(
-            left -> {
-              long fork = StoredHistory.fork(s.view().orElseThrow(), left).orElse(unwritten);
-              // The store may still have a twin's fork, unless the opening agrees with it.
-              return left.offset() < fork && (left.epoch() == end.epoch() || fork == opened);
-            })
-        .isPresent();
-  }
-
-  /**
-   * No elected leader began this later timeline: it ends before what was confirmed on an earlier
-   * one.
-   */
-  static boolean rulesOut(Situation s, Position end) {
-    // A failover by hand may begin earlier, so the document must show that none has followed.
-    Optional<Long> newest =
-        s.epoch()
-            .filter(sync -> sync.epoch().orElseThrow().open())
-            .flatMap(Sync::opening)
-            .map(at -> at.start().epoch());
-    return required(s)
-        .filter(last -> newest.equals(Optional.of(last.epoch())))
-        .filter(last -> last.epoch() < end.epoch() && end.offset() < last.offset())
-        .isPresent();
-  }
-
-  /** No elected leader began the member's timeline: it forks before what standbys had confirmed. */
-  static boolean rulesOutFork(Situation s, PeerStatus peer) {
-    Sync sync = s.epoch().orElse(null);
-    Position last = required(s).orElse(null);
-    Opening opening = s.epoch().flatMap(Sync::opening).orElse(null);
-    if (opening == null || last == null || opening.start().epoch() != last.epoch()) {
-      return false;
-    }
-    // A failover by hand may fork earlier, and so may a promotion that drops half a record.
-    boolean winnerHadIt =
-        sync.epoch()
-                .orElseThrow()
-                .elected()
-                .filter(won -> won.epoch() == opening.epoch() && won.offset() >= last.offset())
-                .isPresent()
-            && !sync.leader().equalsIgnoreCase(peer.name().value())
-            && s.copy().isPresent()
-            && Evidence.hasWhatWasElected(s);
-    return (sync.epoch().orElseThrow().open() || winnerHadIt)
-        && Copy.unnotedForkOf(peer)
-            .or(() -> Candidacy.ranked(s, peer).flatMap(Copy::fork))
-            .filter(fork -> fork.epoch() == last.epoch() && fork.offset() < last.offset())
-            .isPresent();
-  }
-
-  /** The document still has an earlier leader's opening, whose commits a failover may give up. */
-  static boolean wasElectedSince(Situation s, Sync sync) {
-    return !sync.epoch().orElseThrow().open()
-        && sync.leader().equalsIgnoreCase(s.self().value())
-        && Copy.names(sync, s.self(), s.epochs());
+    return lacks(s, s.position());
   }
 
   /** Confirmed commits are what counts, however much more the leader had written. */

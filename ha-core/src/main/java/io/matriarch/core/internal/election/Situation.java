@@ -3,6 +3,7 @@ package io.matriarch.core.internal.election;
 import io.matriarch.core.config.StandbyCluster;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.plan.Fact;
+import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.Creation;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.LeaseTimes;
@@ -227,10 +228,20 @@ public final class Situation {
               .map(
                   at ->
                       state.capabilities().epochs()
-                          ? Copy.of(self(), at, report().get().history(), toldEpochs(), epoch())
-                          : new Copy(self(), at, Optional.empty(), new Position(0, 0)));
+                          ? Copy.of(self(), at, report().get().history(), toldEpochs())
+                          : new Copy(self(), at));
     }
     return copy;
+  }
+
+  /** The own copy is on a timeline that no leader has stamped or adopted. */
+  public boolean isForeign() {
+    return epoch().flatMap(sync -> copy().filter(own -> own.isForeign(sync))).isPresent();
+  }
+
+  /** The promotion of this node, which must have a permit. */
+  public TaskSpec promotion() {
+    return new TaskSpec.Promote(permit().orElseThrow(), epoch().map(Timeline::stamp).orElse(""));
   }
 
   /** The own history was compared with this leader's, and has not diverged from it. */

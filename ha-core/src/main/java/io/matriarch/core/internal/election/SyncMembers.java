@@ -30,7 +30,7 @@ public final class SyncMembers {
   /** How long a member that is not listed leaves the election to those that are. */
   static final Duration LISTED_FIRST = Duration.ofSeconds(5);
 
-  private static final String MAY_LACK = "I may lack acknowledged commits: ";
+  static final String MAY_LACK = "I may lack acknowledged commits: ";
 
   private SyncMembers() {}
 
@@ -106,26 +106,17 @@ public final class SyncMembers {
         || FailoverRequests.decidedFor(s, s.self())) {
       return false;
     }
-    Optional<Opening> joined = s.epochs().joined();
-    boolean byHand =
-        s.epoch()
-            .flatMap(Sync::opening)
-            .filter(
-                last -> s.position().filter(own -> own.epoch() > last.start().epoch()).isPresent())
-            .filter(
-                last ->
-                    joined.map(own -> own.epoch() >= last.epoch()).orElse(true)
-                        || continues(s, last))
-            .isPresent();
-    return (s.epoch().isPresent() && replaced(s) && !byHand) || (s.sync().isEmpty() && outlived(s));
+    return (s.epoch().isPresent() && replaced(s) && !wasPromotedByHand(s))
+        || (s.sync().isEmpty() && outlived(s));
   }
 
-  private static boolean continues(Situation s, Opening opening) {
-    return s.report().orElseThrow().history().stream()
-        .anyMatch(
-            fork ->
-                fork.epoch() == opening.start().epoch()
-                    && fork.offset() >= opening.start().offset());
+  /** No leader is known to have been on this primary's timeline, or on a later one. */
+  private static boolean wasPromotedByHand(Situation s) {
+    long timeline = Candidacy.own(s).epoch();
+    return s.copy().flatMap(own -> own.rank(s.epoch().orElseThrow())).isEmpty()
+        && timeline > s.epochs().joined().map(at -> at.start().epoch()).orElse(1L)
+        && timeline >= s.clusterTimeline()
+        && !StoredHistory.anotherBegan(s, timeline);
   }
 
   /**
@@ -166,7 +157,7 @@ public final class SyncMembers {
                 .flatMap(peer -> Copy.of(peer, own.position()).stream())
                 .anyMatch(
                     theirs ->
-                        theirs.rank().epoch() > joined
+                        theirs.joined() > joined
                             || (own.position().epoch() > 0
                                 && theirs.position().epoch() > own.position().epoch())));
   }
@@ -259,6 +250,7 @@ public final class SyncMembers {
     return !heedsEverybody(s)
         && s.position().isPresent()
         && !RequiredPosition.lacksOwn(s)
+        && !s.isForeign()
         && missingVotes(s).isEmpty()
         && !Evidence.restsOnRestartedVoter(s);
   }
@@ -282,9 +274,7 @@ public final class SyncMembers {
   }
 
   static Optional<Votes> votes(Situation s, List<PeerStatus> answers) {
-    Copy own =
-        s.copy()
-            .orElse(new Copy(s.self(), new Position(0, 0), Optional.empty(), new Position(0, 0)));
+    Copy own = s.copy().orElse(new Copy(s.self(), new Position(0, 0)));
     return s.sync()
         .map(
             sync ->
@@ -341,52 +331,6 @@ public final class SyncMembers {
         && (s.sync().isPresent()
             || !(StoredHistory.anotherBegan(s, written) || missedEveryEpoch(s)))
         && s.position().filter(own -> own.epoch() == written).isPresent();
-  }
-
-  /**
-   * This copy has led on its present timeline and confirmed nothing since, as this agent saw or an
-   * earlier one wrote down. Nobody has opened on a twin, so each commit there would have waited for
-   * this listed copy.
-   */
-  public static boolean ledUnopenedTimeline(Situation s) {
-    Sync sync = s.epoch().filter(it -> !it.epoch().orElseThrow().open()).orElse(null);
-    Position own = s.position().orElse(null);
-    if (sync == null || own == null || !isListed(s, s.self())) {
-      return false;
-    }
-    boolean written =
-        RequiredPosition.wasElectedSince(s, sync)
-            && sync.epoch().orElseThrow().led().equals(s.position());
-    return (written || continuity(s).ledTimeline() == own.epoch())
-        && sync.opening().filter(last -> last.start().epoch() < own.epoch()).isPresent();
-  }
-
-  /**
-   * This replica was the primary that wrote the document's opening, and fell before any copy had
-   * noted that. Its next agent will not see a primary's data, so this one writes the note. A member
-   * that has the note could show this disk to be a restored one, so all standbys must answer.
-   */
-  public static boolean openedWithoutNote(Situation s) {
-    Sync sync = s.epoch().filter(it -> it.epoch().orElseThrow().open()).orElse(null);
-    if (sync == null
-        || replaced(s)
-        || !isListed(s, s.self())
-        || !s.running(Role.REPLICA)
-        || !wasLastPrimary(s)
-        || !s.surveyDone()
-        || mayMissWitness(s, s.survey().doneAt())) {
-      return false;
-    }
-    long opened = sync.opening().orElse(Opening.NONE).epoch();
-    Copy own = s.copy().orElseThrow();
-    List<Copy> others =
-        s.survey().answers().values().stream()
-            .flatMap(peer -> Copy.of(peer, own.position()).stream())
-            .toList();
-    return own.rank().epoch() == opened
-        && !RequiredPosition.lacksOwn(s)
-        && others.stream().filter(copy -> copy.isListedIn(sync)).count() == sync.standbys().size()
-        && others.stream().allMatch(copy -> copy.noted() < opened);
   }
 
   /** There has been a document, and nothing shows that this copy has led or followed under any. */

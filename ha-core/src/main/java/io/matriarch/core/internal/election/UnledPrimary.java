@@ -1,151 +1,113 @@
 package io.matriarch.core.internal.election;
 
+import io.matriarch.core.internal.state.WatchdogState;
 import io.matriarch.core.model.ClusterView;
-import io.matriarch.core.model.FailoverRequest;
-import io.matriarch.core.model.LeaderRecord;
-import io.matriarch.core.model.MemberRecord;
-import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
-import io.matriarch.core.model.Signal;
-import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.ResourceReport;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
- * In pause no leash guards a primary. If its agent ends then, the primary outlives its lock and the
- * pause, and only the streams of its replicas show that it is there.
+ * In pause no leash guards a primary, so it can outlive its agent, its lock and the pause. The
+ * leader therefore notes its name in the status before it disarms the leash. While the note stands,
+ * nobody else is elected until that member is seen to be no primary.
  */
 public final class UnledPrimary {
 
   private UnledPrimary() {}
 
-  /** Whether a leader has been seen at work outside of a pause, and no pause can have followed. */
-  public static boolean leaderGuarded(Situation s) {
-    return !s.state().config().paused()
-        && (s.state().leadership().leaderGuarded() || !mayStreamFromAnother(s))
-        && (s.lease().isPresent()
-            || s.leaderMember()
-                .map(leader -> !leader.paused())
-                .orElse(s.state().leadership().leaderGuarded()));
-  }
-
   /**
-   * A new holder of the lock says nothing about the former primary, until it leads and this replica
-   * has left that server. A stream that has broken can return, and a server that does not answer
-   * names no source.
+   * The member whose primary may still run. Patroni and older agents write no note, so a stream
+   * from such a paused leader counts as one.
    */
-  private static boolean mayStreamFromAnother(Situation s) {
-    Optional<String> leader =
-        s.leaderMember()
-            .filter(member -> member.role() == Role.PRIMARY)
-            .flatMap(UnledPrimary::address);
-    return !s.state().inStandbyCluster()
-        && (leader.isEmpty() || Upstream.feedingReplica(s).isEmpty())
-        && s.report()
-            .filter(own -> leader.isPresent() || own.running() == ResourceReport.RunPhase.RUNNING)
-            .map(
-                own ->
-                    own.role() != Role.PRIMARY
-                        && own.sourceAddress().isPresent()
-                        && !own.sourceAddress().equals(leader))
-            .orElse(true);
-  }
-
-  /** Nobody holds the lock, and this replica streams from a server that nothing may stop. */
-  public static boolean feedsThisNode(Situation s) {
-    return isSuspected(s)
-        && !s.report().orElseThrow().attributes().containsKey(ResourceReport.SOURCE_IS_NO_LEADER);
+  public static Optional<String> awaited(Situation s) {
+    Optional<String> source =
+        s.report()
+            .filter(it -> it.streaming() && Upstream.feedingReplica(s).isEmpty())
+            .flatMap(ResourceReport::sourceAddress);
+    return s.view()
+        .flatMap(ClusterView::unguardedPrimary)
+        .or(
+            () ->
+                s.state()
+                    .leadership()
+                    .lastViewWithLeader()
+                    .filter(
+                        last ->
+                            source.isPresent()
+                                && s.view().isPresent()
+                                && last.unguardedPrimary().isEmpty())
+                    .flatMap(last -> last.leader().flatMap(lock -> last.member(lock.holder())))
+                    .filter(
+                        leader ->
+                            leader.paused()
+                                && leader.asSource().map(ReplicationSource::address).equals(source))
+                    .map(leader -> leader.name().value()));
   }
 
   /**
    * This replica neither votes nor takes over. A failover by hand overrules that for its candidate.
    */
   public static boolean holdsThisNodeBack(Situation s) {
-    return feedsThisNode(s) && (!FailoverRequests.namesMe(s) || mayHaveMissedSwitchover(s));
-  }
-
-  /** A switchover is requested, and its unguarded leader is not seen to have stopped its server. */
-  static boolean mayHaveMissedSwitchover(Situation s) {
-    return !s.state().leadership().leaderGuarded()
-        && s.move()
-            .flatMap(FailoverRequest::leader)
-            .filter(
-                name ->
-                    s.view()
-                        .flatMap(view -> view.member(name))
-                        .map(it -> it.role() != Role.REPLICA && it.role() != Role.DEMOTED)
-                        .orElse(true))
-            .isPresent();
-  }
-
-  /** As {@link #feedsThisNode}, as far as the store tells, so each look asks the source itself. */
-  public static boolean isSuspected(Situation s) {
-    return mayExist(s) && streamsDirectly(s);
+    return s.leader().isEmpty()
+        && s.lease().isEmpty()
+        && !s.running(Role.PRIMARY)
+        && !s.state().inStandbyCluster()
+        && awaited(s).filter(name -> !name.equals(s.self().value())).isPresent()
+        && Closing.mayElect(s)
+        && !FailoverRequests.decidedFor(s, s.self());
   }
 
   /**
-   * The leader that feeds this replica, and would go on if its lock were gone by now. Once another
-   * member has taken the lock, only the source's address is known.
+   * The cluster is paused, and the leash is to stay armed because the store does not show the note
+   * yet.
    */
-  public static Optional<String> unguardedSource(Situation s) {
-    if (s.state().leadership().leaderGuarded() || mayExist(s) || !streamsDirectly(s)) {
-      return Optional.empty();
+  public static boolean awaitsNote(Situation s) {
+    if (!s.state().leftAlone() || s.state().inStandbyCluster()) {
+      return false;
     }
-    String source = s.report().orElseThrow().sourceAddress().orElseThrow();
-    Optional<ClusterView> last = s.state().leadership().lastViewWithLeader();
-    return last.flatMap(ClusterView::leader)
-        .map(LeaderRecord::holder)
+    boolean armed = s.state().watchdog().told().fenceAt().isFinite();
+    return s.lease()
         .map(
-            holder ->
-                address(last, holder).orElse(source).equals(source) ? holder.value() : source);
-  }
-
-  /** The member's answer may be the only sign of such a primary. */
-  public static boolean mayFeed(Situation s, MemberRecord member) {
-    return mayExist(s) && member.role() == Role.REPLICA;
+            held ->
+                (armed || FailoverRequests.namesMe(s))
+                    && !(namesMe(s, held.published())
+                        && s.state().isolation().unrenewedSince().isEmpty()
+                        && s.view()
+                            .flatMap(ClusterView::unguardedPrimary)
+                            .equals(Optional.of(s.self().value()))))
+        .orElse(armed && s.state().leadership().hasLed() && s.running(Role.PRIMARY));
   }
 
   /**
-   * The member streams from such a primary. If it has not read yet that the lock is free, it tells
-   * only whom it streams from. That source counts unless it answers for itself.
+   * This leader's primary needs the note: in pause, and afterwards until the leash is armed again.
    */
-  static boolean feeds(Situation s, PeerStatus peer) {
-    return peer.signals().has(Signal.STREAMS_FROM_PRIMARY)
-        || peer.signals()
-            .text(Signal.UNGUARDED_SOURCE)
-            .filter(source -> mayExist(s) && !isCalled(s, s.self(), source))
-            .filter(
-                source ->
-                    s.survey().answers().values().stream()
-                        .noneMatch(it -> it.reachable() && isCalled(s, it.name(), source)))
-            .isPresent();
+  public static boolean needsNote(Situation s, LeaderBeacon before) {
+    WatchdogState leash = s.state().watchdog();
+    return namesMe(s, before)
+        ? s.state().leftAlone() || leash.pendingAt(s.now()) || leash.missing()
+        : s.state().leftAlone() && s.running(Role.PRIMARY);
   }
 
-  private static boolean isCalled(Situation s, NodeName member, String source) {
-    return member.value().equals(source) || address(s.view(), member).equals(Optional.of(source));
+  public static boolean namesMe(Situation s, LeaderBeacon beacon) {
+    return beacon.slots().containsKey(LeaderBeacon.UNGUARDED + s.self());
   }
 
-  private static Optional<String> address(Optional<ClusterView> view, NodeName member) {
-    return view.flatMap(it -> it.member(member)).flatMap(UnledPrimary::address);
-  }
-
-  private static Optional<String> address(MemberRecord member) {
-    return member.asSource().map(ReplicationSource::address);
-  }
-
-  private static boolean mayExist(Situation s) {
-    return !s.state().leadership().leaderGuarded()
-        && s.state().leadership().leaderlessSince().isPresent()
-        && (!s.state().config().paused() || mayHaveMissedSwitchover(s))
-        && !s.state().inStandbyCluster();
-  }
-
-  private static boolean streamsDirectly(Situation s) {
-    return s.report()
-        .filter(report -> report.role() == Role.REPLICA && report.streaming())
-        .filter(report -> report.sourceAddress().isPresent())
-        .filter(any -> Upstream.feedingReplica(s).isEmpty())
-        .isPresent();
+  /** The beacon with this node's note, or without it. Another member's note stays. */
+  public static LeaderBeacon withNote(Situation s, LeaderBeacon beacon, boolean wanted) {
+    SortedMap<String, Long> slots = new TreeMap<>(beacon.slots());
+    slots.compute(LeaderBeacon.UNGUARDED + s.self(), (name, old) -> wanted ? 1L : null);
+    return new LeaderBeacon(
+        beacon.position(),
+        slots,
+        beacon.retainSlots(),
+        beacon.failsafe(),
+        beacon.required(),
+        beacon.streaming(),
+        beacon.site(),
+        beacon.failsafeMode());
   }
 }

@@ -7,13 +7,11 @@ import io.matriarch.core.model.Signal;
 import io.matriarch.core.model.Signals;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.peer.PeerStatus;
-import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /**
  * The count in a synchronous election. Any {@code quorum + 1} listed members include one that has
@@ -27,7 +25,7 @@ public record Votes(long missing, List<String> awaited) {
   /** The count of a candidate that knows nothing of epochs. */
   public static Votes count(
       Sync sync, NodeName candidate, Position own, Collection<PeerStatus> answers) {
-    Copy copy = new Copy(candidate, own, Optional.empty(), new Position(0, 0));
+    Copy copy = new Copy(candidate, own);
     return count(sync, copy, answers, Map.of());
   }
 
@@ -49,13 +47,14 @@ public record Votes(long missing, List<String> awaited) {
       if (voter == null) {
         continue;
       }
-      Optional<Fetched> result = Optional.ofNullable(fetched.get(peer.name()));
-      boolean closes = own.ranksWith(voter, sync);
+      Fetched result = fetched.get(peer.name());
+      boolean compared = result != null && result.reached(voter.position());
+      boolean closes =
+          sync.epoch().isPresent() && own.epochs().isPresent() && voter.epochs().isPresent();
       boolean votes =
           closes
-              ? voter.hasClosed(sync)
-                  && (has(own, voter, sync, result) || own.agreesUpToForkOf(peer, sync, result))
-              : votesByTimeline(peer, voter, own, sync, result);
+              ? voter.hasClosed(sync) && (compared || own.covers(voter, sync))
+              : votesByTimeline(peer, voter, own, sync, compared);
       if (votes && awaited.removeIf(peer.name().value()::equalsIgnoreCase)) {
         // The last leader has every commit, and acknowledges no more.
         needed = closes && sync.leader().equalsIgnoreCase(peer.name().value()) ? 0 : needed - 1;
@@ -64,27 +63,16 @@ public record Votes(long missing, List<String> awaited) {
     return new Votes(Math.max(0, needed), List.copyOf(SyncStandbys.names(awaited)));
   }
 
-  private static boolean has(Copy own, Copy voter, Sync sync, Optional<Fetched> result) {
-    boolean elsewhere = result.filter(it -> it.outcome() == Divergence.DIVERGED).isPresent();
-    return own.covers(voter, sync)
-        || result.filter(it -> it.reached(voter.position())).isPresent()
-        || (elsewhere && voter.hasMissedForkOf(own, sync))
-        || (elsewhere && own.isCurrent(sync) && !voter.outranks(own, sync));
-  }
-
   /** The vote of Patroni or an older agent, and every vote under a document of theirs. */
   private static boolean votesByTimeline(
-      PeerStatus peer, Copy voter, Copy own, Sync sync, Optional<Fetched> result) {
+      PeerStatus peer, Copy voter, Copy own, Sync sync, boolean compared) {
     Signals signals = peer.signals();
     int order = voter.position().compareTo(own.position());
     if (signals.has(Signal.STALE) || order > 0) {
       return false;
     }
     // Only a copy that was compared is known to be on the voter's history.
-    boolean related =
-        sync.epoch().isEmpty()
-            || own.epochs().isEmpty()
-            || result.filter(it -> it.reached(voter.position())).isPresent();
+    boolean related = sync.epoch().isEmpty() || own.epochs().isEmpty() || compared;
     // A listed member that is as far takes over itself, if it may.
     boolean yields = order < 0 || peer.tags().nofailover();
     return own.isListedIn(sync) || (related && yields && signals.has(Signal.VOTING));

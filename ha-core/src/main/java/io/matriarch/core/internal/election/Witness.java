@@ -45,11 +45,9 @@ public final class Witness {
     Optional<MonoTime> wentBackAt = wentBackAt(s, document, streams);
     return new Continuity(
         copyInSight(s) && storeInSight && (before.intact() || caughtUp),
-        copyInSight(s) && (before.intact() || before.keptRunning()),
         (wentBackAt.isEmpty() || s.epoch().isPresent()) && SyncMembers.replaced(s)
             ? (s.epoch().isPresent() && !hasMovedOn(s) ? Continuity.REPLACED : 0)
             : writtenTimeline(s, before.writtenTimeline()),
-        ledTimeline(s, before.ledTimeline()),
         s.view().isPresent()
             && (s.state().config().synchronous().mode() == Mode.OFF || before.asynchronous())
             && s.state().store().documents().sync().isEmpty(),
@@ -136,33 +134,12 @@ public final class Witness {
         .orElse(before);
   }
 
-  private static long ledTimeline(Situation s, long before) {
-    long timeline = s.position().map(Position::epoch).orElse(before);
-    if (s.running(Role.PRIMARY) && s.lease().isPresent()) {
-      return timeline;
-    }
-    boolean replaced =
-        s.state()
-            .tasks()
-            .running()
-            .map(TaskSlot.Running::spec)
-            .filter(
-                task ->
-                    task instanceof TaskSpec.Rewind
-                        || task instanceof TaskSpec.Reinitialize
-                        || task instanceof TaskSpec.Restore)
-            .isPresent();
-    boolean streams = s.report().filter(ResourceReport::streaming).isPresent();
-    return timeline == before && !replaced && !streams ? before : 0;
-  }
-
-  /** Another member may have led since: it holds the lock, or an answer tells of its opening. */
+  /** Another member may have led since, because it holds the lock. */
   private static boolean seesSuccessorWithoutDocument(Situation s) {
     return s.state().store().documents().sync().isEmpty()
         && SyncMembers.inForce(s)
-        && (s.otherLeader().isPresent()
-            ? s.leaderMember().filter(leader -> leader.role() != Role.PRIMARY).isEmpty()
-            : s.running(Role.REPLICA) && Evidence.hasMissedOpening(s));
+        && s.otherLeader().isPresent()
+        && s.leaderMember().filter(leader -> leader.role() != Role.PRIMARY).isEmpty();
   }
 
   /** A leader that outlives a restored lock has checked the document against its server. */

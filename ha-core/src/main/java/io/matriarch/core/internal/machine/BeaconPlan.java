@@ -1,6 +1,8 @@
 package io.matriarch.core.internal.machine;
 
 import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.maintenance.UpgradeWriter;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.Returning;
@@ -48,16 +50,23 @@ final class BeaconPlan {
             .orElseGet(
                 () ->
                     before.withFailsafeMode(before.failsafeMode() && draft.config.failsafeMode()));
-    return beacon.withFailsafe(topology(draft));
+    Situation s = draft.situation();
+    return UnledPrimary.withNote(s, beacon, UnledPrimary.needsNote(s, before))
+        .withFailsafe(topology(draft));
   }
 
-  /** This leader could go on in failsafe mode, and has yet to tell the store so. */
+  /**
+   * This leader could go on in failsafe mode or without its leash, and the store says otherwise.
+   */
   static boolean isUrgent(Draft draft, LeaderBeacon before) {
-    return draft.config.failsafeMode()
-        && !before.failsafeMode()
-        && draft.situation().view().filter(view -> !view.status().failsafeMode()).isPresent()
-        && draft.situation().runsAsLeader()
-        && draft.resource.report().flatMap(ResourceReport::position).isPresent();
+    Situation s = draft.situation();
+    boolean failsafe =
+        draft.config.failsafeMode()
+            && !before.failsafeMode()
+            && s.view().filter(view -> !view.status().failsafeMode()).isPresent();
+    return s.runsAsLeader()
+        && s.position().isPresent()
+        && (failsafe || UnledPrimary.needsNote(s, before) != UnledPrimary.namesMe(s, before));
   }
 
   /** Until standbys have confirmed something to this primary, what they confirmed before holds. */
@@ -128,17 +137,22 @@ final class BeaconPlan {
             .filter(report -> !report.running().alive() && report.cleanShutdown())
             .filter(report -> report.role() == Role.PRIMARY)
             .flatMap(ResourceReport::position);
-    return stopping
-        .or(() -> stopped)
-        .or(() -> draft.switchover.returning().flatMap(Returning::end))
-        .map(
-            end ->
-                (isPlanned(draft)
-                        ? before.withRequired(Optional.of(end), List.of())
-                        : before.withRequired(before.required(), streamedTo(end, draft, before)))
-                    .withPosition(end.offset()))
-        .orElse(before)
-        .withFailsafeMode(draft.config.failsafeMode());
+    LeaderBeacon last =
+        stopping
+            .or(() -> stopped)
+            .or(() -> draft.switchover.returning().flatMap(Returning::end))
+            .map(
+                end ->
+                    (isPlanned(draft)
+                            ? before.withRequired(Optional.of(end), List.of())
+                            : before.withRequired(
+                                before.required(), streamedTo(end, draft, before)))
+                        .withPosition(end.offset()))
+            .orElse(before)
+            .withFailsafeMode(draft.config.failsafeMode());
+    Situation s = draft.situation();
+    return UnledPrimary.withNote(
+        s, last, stopping.isEmpty() && UnledPrimary.namesMe(s, before) && s.running(Role.PRIMARY));
   }
 
   /** An unlisted member may lead only if it is named here, and a stop is to lose nothing. */

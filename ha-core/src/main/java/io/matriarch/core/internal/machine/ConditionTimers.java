@@ -8,7 +8,6 @@ import io.matriarch.core.internal.election.RequiredPosition;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.election.TwinTimeline;
-import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.election.Witness;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.policy.ResourceFacts;
@@ -88,9 +87,7 @@ final class ConditionTimers {
     draft.leadership =
         ifChanged(
             draft.leadership,
-            old ->
-                old.withLeaderlessSince(since(old.leaderlessSince(), leaderless, now))
-                    .withLeaderGuarded(UnledPrimary.leaderGuarded(situation)));
+            old -> old.withLeaderlessSince(since(old.leaderlessSince(), leaderless, now)));
     draft.isolation =
         ifChanged(
             draft.isolation,
@@ -126,9 +123,7 @@ final class ConditionTimers {
       draft.watchdog = draft.watchdog.settled();
     }
     boolean looksBehind =
-        newlyLeaderless
-            && (RequiredPosition.lacks(situation, situation.position())
-                || UnledPrimary.feedsThisNode(draft.situation()));
+        newlyLeaderless && RequiredPosition.lacks(situation, situation.position());
     if (looksBehind || seesSourceReturn(healthBefore, situation)) {
       draft.resource = draft.resource.dirty(draft.now);
     }

@@ -3,6 +3,7 @@ package io.matriarch.core.internal.machine;
 import io.matriarch.core.internal.effect.LeaseEffect;
 import io.matriarch.core.internal.election.MissedTerm;
 import io.matriarch.core.internal.election.PromotionCause;
+import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.event.LeaseEvent;
 import io.matriarch.core.internal.plan.LeaseGoal;
 import io.matriarch.core.internal.plan.TaskSpec;
@@ -206,6 +207,9 @@ public class LeaseManager {
           && continues(draft, before, held.token().term())) {
         draft.lease =
             longer(before, held(draft, before.claim(), held, event.sentAt(), before.published()));
+        if (UnledPrimary.awaitsNote(draft.situation())) {
+          draft.storeDirty();
+        }
         draft.isolation = draft.isolation.withUnrenewedSince(Optional.empty());
         draft.failsafe = FailsafeState.NONE;
       } else {

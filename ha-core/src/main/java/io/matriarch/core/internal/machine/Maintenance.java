@@ -185,17 +185,9 @@ final class Maintenance {
         .filter(
             epochs ->
                 !epochs.equals(draft.sync.remembering()) || draft.reached(draft.sync.rememberAt()))
-        .filter(
-            any ->
-                !SyncPlanner.isOrdering(draft.situation())
-                    || EpochPlanner.hasSkippedOpening(draft.situation()))
+        .filter(any -> !SyncPlanner.isOrdering(draft.situation()))
         .ifPresent(
             epochs -> {
-              if (EpochPlanner.needsNewerView(draft.situation(), epochs)) {
-                draft.store = draft.store.old();
-                ObservationScheduler.schedule(draft);
-                return;
-              }
               Call call = draft.call(MAINTENANCE_TIMEOUT);
               draft.sync = draft.sync.withRemembering(epochs).withRememberAt(call.deadline());
               draft.wakeAt(call.deadline());

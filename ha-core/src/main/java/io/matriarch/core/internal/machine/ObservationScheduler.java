@@ -7,7 +7,6 @@ import io.matriarch.core.internal.election.MissedTerm;
 import io.matriarch.core.internal.election.OtherCandidates;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
-import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.election.UpgradeStanding;
 import io.matriarch.core.internal.maintenance.UpgradeWriter;
 import io.matriarch.core.internal.state.LeaseState;
@@ -63,7 +62,7 @@ final class ObservationScheduler {
       Call call = draft.call(LONGEST_LOOK);
       long id = draft.newId();
       draft.resource = draft.resource.withObserving(Optional.of(draft.inFlight(id, call)));
-      draft.emit(new ResourceEffect.Observe(id, UnledPrimary.isSuspected(draft.situation()), call));
+      draft.emit(new ResourceEffect.Observe(id, call));
     }
   }
 
@@ -124,7 +123,6 @@ final class ObservationScheduler {
                         || lacksStandbys(draft)
                         || mayInheritPromotion(draft)
                         || (draft.watchdog.missing() && resource.mayWrite())
-                        || UnledPrimary.isSuspected(draft.situation())
                     ? AFTER_FAILURE
                     : usualLook(draft));
     MonoTime sooner = MonoTime.earlier(surveyed(draft), Isolation.lookDue(draft));

@@ -117,9 +117,7 @@ final class StoreFold {
         && (draft.store.failure().isPresent() || lacksStandby(view, draft.settings.name()))) {
       draft.isolation = draft.isolation.withMembersKnownAt(draft.now.plus(ANNOUNCING));
     }
-    if (mayHaveMissedPause(draft, draft.store.view().orElse(view), view)) {
-      draft.leadership = draft.leadership.withLeaderGuarded(false);
-    }
+
     Optional<PeerLease> before = draft.store.documents().peerLease();
     draft.store = draft.store.seen(view, draft.now, draft.wallClock);
     Optional<PeerLease> peerLease = draft.store.documents().peerLease();
@@ -163,15 +161,6 @@ final class StoreFold {
         draft.promises = draft.promises.withLastPrimary(primary);
       }
     }
-  }
-
-  /** The configuration was changed and changed back, or changed while this node read nothing. */
-  private static boolean mayHaveMissedPause(Draft draft, ClusterView before, ClusterView view) {
-    Duration twoLoops = draft.config.timing().loopWait().multipliedBy(2);
-    return !before.config().equals(view.config())
-        && (before.config().map(Versioned::value).equals(view.config().map(Versioned::value))
-            || draft.store.failure().isPresent()
-            || before.sentAt().plus(twoLoops).isBefore(view.sentAt()));
   }
 
   private static boolean showsNewCopy(ClusterView before, ClusterView view) {

@@ -5,7 +5,6 @@ import io.matriarch.core.internal.election.Fetching;
 import io.matriarch.core.internal.election.Hangs;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
-import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.event.PeerEvent;
 import io.matriarch.core.internal.policy.FailsafeFacts;
 import io.matriarch.core.internal.state.SurveyState;
@@ -59,9 +58,7 @@ final class Surveyor {
     for (MemberRecord member : worthAsking(draft).values()) {
       // Its lease is over, so it cannot be a legitimate primary: its silence is not waited for.
       boolean former = formerLeader.filter(member.name()::equals).isPresent();
-      boolean dispensable =
-          (former || isOnlyASource(draft.situation(), member))
-              && !UnledPrimary.mayFeed(draft.situation(), member);
+      boolean dispensable = former || isOnlyASource(draft.situation(), member);
       Duration timeout =
           dispensable
                   || draft.situation().awaitsVotesOfSwitchover()
@@ -212,8 +209,7 @@ final class Surveyor {
             m ->
                 m.apiUrl().isEmpty()
                     || (isOnlyASource(draft.situation(), m)
-                        && !Fetching.isPossible(draft.situation())
-                        && !UnledPrimary.mayFeed(draft.situation(), m)));
+                        && !Fetching.isPossible(draft.situation())));
     return members;
   }
 

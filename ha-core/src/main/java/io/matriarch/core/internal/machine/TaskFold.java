@@ -140,13 +140,10 @@ final class TaskFold {
     if (task.spec() instanceof TaskSpec.Fetch fetch) {
       boolean differs = outcome instanceof Outcome.Refused;
       Divergence result =
-          done && fetch.whole()
-              ? Divergence.IN_LINE
-              : done || differs ? Divergence.DIVERGED : Divergence.UNKNOWN;
+          done ? Divergence.IN_LINE : differs ? Divergence.DIVERGED : Divergence.UNKNOWN;
       draft.sync =
           draft.sync.fetched(
-              fetch.request().source().name(),
-              new Fetched(fetch.upTo(), result, differs, draft.now));
+              fetch.request().source().name(), new Fetched(fetch.upTo(), result, draft.now));
       // The copy may have left the history on which it was compared.
       draft.resource = draft.resource.judged(Optional.empty());
     } else if (outcome instanceof Outcome.Refused) {

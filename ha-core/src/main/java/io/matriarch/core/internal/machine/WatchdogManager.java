@@ -2,6 +2,7 @@ package io.matriarch.core.internal.machine;
 
 import io.matriarch.core.internal.effect.WatchdogEffect;
 import io.matriarch.core.internal.election.Identity;
+import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.event.WatchdogEvent;
 import io.matriarch.core.internal.state.Creation;
 import io.matriarch.core.internal.state.GuardOrders;
@@ -15,8 +16,8 @@ import java.util.Optional;
 
 /**
  * Keeps the watchdog informed: until when a leader may be writable, from the moment it holds the
- * lease; nothing while nobody could write, or by agreement in pause. Told again each {@code
- * loop_wait}, to know that it lives.
+ * lease; nothing while nobody could write, or in a pause that the store has noted. Told again each
+ * {@code loop_wait}, to know that it lives.
  */
 final class WatchdogManager {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -62,7 +63,8 @@ final class WatchdogManager {
     if (Identity.serverIsForeign(draft.situation())) {
       return draft.leadership.ordersFound().orElseThrow();
     }
-    if (draft.config.paused()
+    boolean awaitsNote = UnledPrimary.awaitsNote(draft.situation());
+    if (draft.config.paused() && !awaitsNote
         || draft.freeze().inStandbyCluster() && GuardPlan.of(draft).equals(GuardOrders.NONE)) {
       return GuardOrders.NONE;
     }
@@ -70,7 +72,7 @@ final class WatchdogManager {
     if (right.isPresent()) {
       return new GuardOrders(right.get().fenceAt(), right.get().validUntil());
     }
-    GuardOrders present = GuardPlan.of(draft);
+    GuardOrders present = awaitsNote ? draft.watchdog.told() : GuardPlan.of(draft);
     return present.fenceAt().isFinite() && !createsForLong(draft)
         ? present.noLaterThan(draft.watchdog.told())
         : present;

@@ -82,7 +82,7 @@ public final class MemberRecordFactory {
         pending,
         state.requests().scheduledRestart(),
         state.settings().proxyUrl(),
-        state.config().paused(),
+        state.config().paused() && !UnledPrimary.awaitsNote(new Situation(state, state.now())),
         true,
         state.capabilities().epochs()
             ? Optional.of(new Situation(state, state.now()).toldEpochs())
@@ -142,8 +142,6 @@ public final class MemberRecordFactory {
         .with(Signal.VOTING, voting)
         .with(Signal.DETACHED, voting && TakeOverVotes.detached(s))
         .with(Signal.EPOCHS, copy.map(it -> Rehearsal.told(s, it)).orElse(null))
-        .with(Signal.STREAMS_FROM_PRIMARY, UnledPrimary.feedsThisNode(s))
-        .with(Signal.UNGUARDED_SOURCE, UnledPrimary.unguardedSource(s).orElse(null))
         .with(Signal.CASCADES_FROM, Upstream.feedingReplica(s).map(NodeName::value).orElse(null))
         .with(Signal.RESTARTED, restarted)
         .with(Signal.ABANDONED_TIMELINE, abandoned)

@@ -220,7 +220,7 @@ public enum Fact {
   MAY_CATCH_UP,
   /** A fetch runs, and another node has taken over meanwhile. */
   FETCH_OVERTAKEN,
-  /** Nobody holds the lock, and this replica streams from a primary that nothing may stop. */
+  /** Nobody holds the lock, and another member's primary may run without a leash since a pause. */
   PRIMARY_UNLED,
   /** Another member that answered could take over. */
   FAILOVER_FEASIBLE,

@@ -87,7 +87,14 @@ public sealed interface TaskSpec {
     }
   }
 
-  record Promote(Permit permit) implements TaskSpec {
+  /**
+   * @param stamp for the new timeline; empty outside of the synchronous modes
+   */
+  record Promote(Permit permit, String stamp) implements TaskSpec {
+    public Promote(Permit permit) {
+      this(permit, "");
+    }
+
     @Override
     public String label() {
       return "promote";
@@ -114,13 +121,9 @@ public sealed interface TaskSpec {
   /**
    * Gets another replica's history before an election.
    *
-   * @param whole the replica's WAL ends there; otherwise the two copies part there at the latest
-   * @param learned what the copy is to remember once it has that
    * @param needed this node cannot take over without it
    */
-  record Fetch(
-      FollowRequest request, Position upTo, boolean whole, Optional<Epochs> learned, boolean needed)
-      implements TaskSpec {
+  record Fetch(FollowRequest request, Position upTo, boolean needed) implements TaskSpec {
     @Override
     public String label() {
       return "fetch from " + request.source().name();

@@ -112,14 +112,8 @@ public final class ResourceFacts implements FactFinder {
     if (s.state().settings().tags().nostream()) {
       return s.source().isPresent() && report.filter(r -> r.sourceAddress().isEmpty()).isPresent();
     }
-    // A remote primary that has become a member is followed anew, though its address is the same.
-    boolean takenForRemote =
-        !s.state().inStandbyCluster()
-            && report
-                .filter(r -> r.attributes().containsKey(ResourceReport.SOURCE_IS_NO_LEADER))
-                .isPresent();
+
     return s.source().isPresent()
-        && !takenForRemote
         && s.upstream()
             .flatMap(
                 source ->

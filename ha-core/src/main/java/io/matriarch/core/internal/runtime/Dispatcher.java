@@ -168,11 +168,7 @@ final class Dispatcher implements AutoCloseable {
           () -> {
             MonoTime askedAt = ticker.now();
             return new ResourceEvent.Reported(
-                observe.id(),
-                askedAt,
-                observe.withSource()
-                    ? resource.observeWithSource(observe.call())
-                    : resource.observe(observe.call()));
+                observe.id(), askedAt, resource.observe(observe.call()));
           },
           failure -> new ResourceEvent.ObserveFailed(observe.id(), failure));
     } else if (effect instanceof ResourceEffect.Compare compare) {

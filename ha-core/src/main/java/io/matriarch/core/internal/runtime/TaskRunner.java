@@ -129,7 +129,11 @@ final class TaskRunner implements AutoCloseable {
     } else if (spec instanceof TaskSpec.Restart restart) {
       resource.restart(restart.request(), task);
     } else if (spec instanceof TaskSpec.Promote promote) {
-      resource.promote(promote.permit(), task);
+      if (resource instanceof EpochResource stamping && !promote.stamp().isEmpty()) {
+        stamping.promote(promote.permit(), promote.stamp(), task);
+      } else {
+        resource.promote(promote.permit(), task);
+      }
     } else if (spec instanceof TaskSpec.Follow follow) {
       replicated().follow(follow.request(), task);
     } else if (spec instanceof TaskSpec.Detach detach) {
@@ -140,7 +144,7 @@ final class TaskRunner implements AutoCloseable {
           != Divergence.IN_LINE) {
         return new Outcome.Refused("its history has diverged from this one");
       }
-      remember(fetch.learned(), task);
+
     } else if (spec instanceof TaskSpec.Rewind realign) {
       replicated().realign(realign.request(), task);
     } else if (spec instanceof TaskSpec.Reinitialize rebuild) {

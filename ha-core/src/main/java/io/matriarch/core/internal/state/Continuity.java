@@ -10,11 +10,8 @@ import java.util.Optional;
  * believed.
  *
  * @param intact the copy has not been out of sight since it was listed, or since it caught up
- * @param keptRunning the copy was intact, and its server has run since, with or without the store
  * @param writtenTimeline the copy was a primary's on this timeline and has followed nobody since;
  *     else 0, or {@link #REPLACED}
- * @param ledTimeline the copy has led on this timeline and has streamed from nobody since, even if
- *     it has tried to; else 0
  * @param asynchronous the mode was off, and no document has been written since
  * @param document the document as it was last seen
  * @param wentBackAt when that one turned out older than the one seen before it
@@ -22,9 +19,7 @@ import java.util.Optional;
  */
 public record Continuity(
     boolean intact,
-    boolean keptRunning,
     long writtenTimeline,
-    long ledTimeline,
     boolean asynchronous,
     Optional<Versioned> document,
     Optional<MonoTime> wentBackAt,
@@ -33,6 +28,5 @@ public record Continuity(
   public static final long REPLACED = -1;
 
   static final Continuity NONE =
-      new Continuity(
-          false, false, 0, 0, false, Optional.empty(), Optional.empty(), Optional.empty());
+      new Continuity(false, 0, false, Optional.empty(), Optional.empty(), Optional.empty());
 }

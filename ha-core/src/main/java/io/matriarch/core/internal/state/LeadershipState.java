@@ -29,7 +29,6 @@ import java.util.SortedMap;
  * @param promotion why this node last claimed the lock as a replica
  * @param claimedUnder the status when this replica claimed a free lock; empty once it promotes
  * @param author who wrote the timeline that the own copy is on
- * @param leaderGuarded a leader was seen at work outside of a pause, and no pause can have followed
  * @param ordersFound what the watchdog went by when this process began; empty once a look has shown
  *     no other cluster's data
  */
@@ -47,7 +46,6 @@ public record LeadershipState(
     Optional<Promotion> promotion,
     Optional<LeaderBeacon> claimedUnder,
     Optional<Author> author,
-    boolean leaderGuarded,
     Optional<GuardOrders> ordersFound)
     implements LeadershipStateBuilder.With {
 

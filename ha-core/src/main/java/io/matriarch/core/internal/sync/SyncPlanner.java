@@ -135,7 +135,8 @@ public final class SyncPlanner {
       return Optional.of(change(s, Optional.of(listed), listed));
     }
     if ((write != null || !primary) && !documentIsCertain(s)) {
-      return Optional.of(put(s, s.sync()));
+      // An earlier process may have stamped a timeline with this epoch.
+      return Optional.of(primary ? put(s, s.sync()) : change(s, Optional.of(listed), listed));
     }
     // Also without a change: a resource that goes by a setting of its own is told not to.
     return order(
@@ -282,7 +283,7 @@ public final class SyncPlanner {
   }
 
   private static SyncStep change(Situation s, Optional<Sync> before, Sync next) {
-    return put(s, Optional.of(EpochPlanner.stamped(s, before, next)));
+    return put(s, Optional.of(EpochPlanner.numbered(s, before, next)));
   }
 
   private static SyncStep put(Situation s, Optional<Sync> sync) {

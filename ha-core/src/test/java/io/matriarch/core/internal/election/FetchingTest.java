@@ -3,13 +3,11 @@ package io.matriarch.core.internal.election;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.internal.Layout;
-import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.Capabilities;
 import io.matriarch.core.internal.state.Fetched;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.SurveyState;
 import io.matriarch.core.model.Epochs;
-import io.matriarch.core.model.Epochs.Opening;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
@@ -30,120 +28,120 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** The leader is gone. The listed b has noted its opening, and the candidate c is at 1:500. */
+/**
+ * The leader is gone, b is listed and may not lead, and the restarted candidate c is not listed.
+ */
 class FetchingTest {
   private static final NodeName B = NodeName.of("b");
-  private static final Opening OPENING = new Opening(3, new Position(1, 100));
   private static final Sync SYNC =
       new Sync(
           "a",
           List.of("b"),
           0,
           Optional.of(
-              new Epoch(
-                  3, Optional.of(OPENING), true, new TreeMap<>(Map.of("a", "a1", "b", "b1")))));
-  private static final Position FORK = new Position(1, 400);
-  private static final Position STRANGERS = new Position(2, 900);
+              new Epoch(9, new TreeMap<>(Map.of("a", "a1", "b", "b1")), "s", Map.of("1/0/", 1L))));
   private static final MonoTime NOW = new MonoTime(0);
-
-  private Optional<Position> confirmed = Optional.empty();
-  private Optional<Opening> theirNote = Optional.of(OPENING);
+  private String ownStamp = "s 5 a1";
+  private boolean olderAgent;
 
   @Test
-  void aCopyGetsTheNoteOnlyIfAllOfItsWalIsCompared() {
-    assertThat(next(new Position(1, 600), Map.of()).learned()).isPresent();
-    assertThat(next(new Position(1, 500), Map.of()).learned()).isPresent();
-    assertThat(next(new Position(1, 499), Map.of()).learned()).isEmpty();
+  void aLowerRankVotesHoweverLongItsWalAndHighItsNumber() {
+    for (long number : List.of(2L, 3L)) {
+      Situation s = situation(new Position(number, 900), "s 4 b1", Map.of());
+      assertThat(s.candidacy().reasons()).isEmpty();
+      assertThat(Fetching.next(s)).isEmpty();
+    }
   }
 
   @Test
-  void aMemberOnAnotherHistoryIsComparedUpToItsForkAndGivesNoNote() {
-    TaskSpec.Fetch second = next(STRANGERS, diverged(STRANGERS, true));
-
-    assertThat(second.upTo()).isEqualTo(FORK);
-    assertThat(second.whole()).isFalse();
-    assertThat(second.learned()).isEmpty();
+  void aHigherRankOrATwinOfTheSameRankMustBeFetchedFrom() {
+    Position shorter = new Position(2, 450);
+    for (String stamp : List.of("s 6 b1", "s 5 b1")) {
+      assertThat(Fetching.next(situation(shorter, stamp, Map.of())).orElseThrow().needed())
+          .isTrue();
+      assertThat(
+              situation(shorter, stamp, result(shorter, Divergence.DIVERGED)).candidacy().reasons())
+          .anyMatch(reason -> reason.endsWith("b is ahead of me, on another history"));
+    }
   }
 
   @Test
-  void itVotesOnlyIfTheWalAgreesUpToItsFork() {
-    assertThat(situation(STRANGERS, diverged(FORK, false)).candidacy().reasons()).isEmpty();
-    assertThat(situation(STRANGERS, diverged(FORK, true)).candidacy().reasons())
-        .anyMatch(reason -> reason.endsWith("b is ahead of me, on another history"))
-        .anyMatch(reason -> reason.contains("waiting for one of the synchronous members"));
+  void aForeignCopyThatIsAheadGivesNeitherWalNorVote() {
+    for (String stamp : List.of("", "another 7 b1")) {
+      Situation s = situation(new Position(3, 900), stamp, Map.of());
+      assertThat(Fetching.next(s)).isEmpty();
+      assertThat(s.candidacy().reasons())
+          .anyMatch(reason -> reason.endsWith("on a timeline that no leader began"))
+          .anyMatch(reason -> reason.contains("waiting for one of the synchronous members"));
+    }
   }
 
   @Test
-  void aMemberWithoutTheNoteIsComparedUpToTheForkThatItTells() {
-    theirNote = Optional.empty();
-
-    assertThat(next(STRANGERS, diverged(STRANGERS, true)).upTo()).isEqualTo(FORK);
-    assertThat(situation(STRANGERS, diverged(FORK, false)).candidacy().reasons()).isEmpty();
-    assertThat(situation(STRANGERS, diverged(FORK, true)).candidacy().yes()).isFalse();
+  void aForeignCandidateDoesNotLead() {
+    ownStamp = "";
+    assertThat(situation(new Position(1, 400), "", Map.of()).eligibility().reasons())
+        .containsExactly("no leader of this cluster began my timeline 2");
   }
 
   @Test
-  void aStandbyWithoutTheNoteThatForksBeforeTheConfirmedLsnGivesNoVote() {
-    theirNote = Optional.empty();
-    confirmed = Optional.of(FORK);
-    assertThat(next(STRANGERS, diverged(STRANGERS, true)).upTo()).isEqualTo(FORK);
-
-    confirmed = Optional.of(new Position(1, 401));
-    Situation restored = situation(STRANGERS, diverged(STRANGERS, true));
-
-    assertThat(Fetching.next(restored)).isEmpty();
-    assertThat(restored.candidacy().yes()).isFalse();
+  void anOlderAgentVotesOnlyAfterItsWalWasCompared() {
+    olderAgent = true;
+    Position same = new Position(2, 500);
+    assertThat(Fetching.next(situation(same, ownStamp, Map.of()))).isPresent();
+    for (Divergence outcome : Divergence.values()) {
+      assertThat(situation(same, ownStamp, result(same, outcome)).candidacy().yes())
+          .as("%s", outcome)
+          .isEqualTo(outcome == Divergence.IN_LINE);
+    }
   }
 
   @Test
-  void aLongerCopyWithTheNoteComparesItsWalBeforeItCountsAVote() {
-    Position shorter = new Position(1, 450);
-    Situation unasked = situation(shorter, Map.of(), Optional.of(OPENING));
-
+  void aLongerCopyOfOneTimelineComparesItsWalBeforeItCountsAVote() {
+    Position shorter = new Position(2, 450);
+    Situation unasked = situation(shorter, ownStamp, Map.of());
     assertThat(unasked.candidacy().yes()).isFalse();
     assertThat(Fetching.next(unasked).orElseThrow().upTo()).isEqualTo(shorter);
     assertThat(Fetching.next(unasked).orElseThrow().needed()).as("waits without limit").isFalse();
     for (Divergence outcome : Divergence.values()) {
-      boolean differs = outcome == Divergence.DIVERGED;
-      Map<NodeName, Fetched> fetched = Map.of(B, new Fetched(shorter, outcome, differs, NOW));
-
-      assertThat(situation(shorter, fetched, Optional.of(OPENING)).candidacy().yes())
+      assertThat(situation(shorter, ownStamp, result(shorter, outcome)).candidacy().yes())
           .as("%s", outcome)
-          .isEqualTo(!differs);
+          .isEqualTo(outcome != Divergence.DIVERGED);
     }
   }
 
-  private static Map<NodeName, Fetched> diverged(Position upTo, boolean differs) {
-    return Map.of(B, new Fetched(upTo, Divergence.DIVERGED, differs, NOW));
+  @Test
+  void walThatEndsBeforeTheForkHasTheRankOfTheTimelineBefore() {
+    assertThat(Timeline.of(new Position(2, 399), history(ownStamp)).rank(SYNC)).contains(1L);
+    assertThat(Timeline.of(new Position(2, 400), history(ownStamp)).rank(SYNC)).contains(5L);
   }
 
-  private TaskSpec.Fetch next(Position theirs, Map<NodeName, Fetched> fetched) {
-    return Fetching.next(situation(theirs, fetched)).orElseThrow();
+  private static Map<NodeName, Fetched> result(Position upTo, Divergence outcome) {
+    return Map.of(B, new Fetched(upTo, outcome, NOW));
   }
 
-  private Situation situation(Position theirs, Map<NodeName, Fetched> fetched) {
-    return situation(theirs, fetched, Optional.empty());
+  private static List<HistoryEntry> history(String stamp) {
+    return List.of(new HistoryEntry(1, 400, "", "", stamp));
   }
 
-  private Situation situation(
-      Position theirs, Map<NodeName, Fetched> fetched, Optional<Opening> ownNote) {
-    List<HistoryEntry> history =
-        theirs.epoch() == 1 ? List.of() : List.of(new HistoryEntry(1, FORK.offset(), "", ""));
-    Copy b = Copy.of(B, theirs, history, new Epochs("b1", 3, 3, theirNote), Optional.of(SYNC));
-    Map<String, Object> tag = b.tag();
-    tag.putAll(b.unnotedFork(history, SYNC));
+  private Situation situation(Position theirs, String stamp, Map<NodeName, Fetched> fetched) {
+    Map<String, Object> tag =
+        Copy.of(B, theirs, history(stamp), new Epochs("b1", 9, 9, Optional.empty())).tag();
+    if (olderAgent) {
+      tag.remove("timeline");
+    }
     Tags tags = new Tags(Map.of(Signal.EPOCHS.tag(), tag, "nofailover", true));
     PeerStatus answer =
         new PeerStatus(B, true, false, Optional.of(theirs), tags, false, Optional.empty());
     ResourceReport report =
         ResourceReport.builder(
                 ResourceReport.DataState.PRESENT, ResourceReport.RunPhase.RUNNING, Role.REPLICA)
-            .position(new Position(1, 500))
+            .position(new Position(2, 500))
+            .history(history(ownStamp))
             .identity(Optional.of("7000"))
             .build()
-            .withEpochs(new Epochs("c1", 3, 3, ownNote));
+            .withEpochs(new Epochs("c1", 9, 9, Optional.empty()));
     Layout layout = new Layout("---").listing(SYNC);
-    layout.confirmed = confirmed;
+
     layout.expiredRecords = "a";
     NodeState empty = layout.seenBy("c").state().capableOf(new Capabilities(true, true, true));
     return new Situation(
@@ -154,7 +152,7 @@ class FetchingTest {
             .resource(empty.resource().reported(report, NOW, NOW))
             .survey(SurveyState.begun(1, new TreeSet<>(), NOW, NOW).answered(answer, NOW))
             .leadership(empty.leadership().withLeaderlessSince(Optional.of(NOW)))
-            .sync(empty.sync().heardOf(3).withFetched(fetched))
+            .sync(empty.sync().heardOf(9).withFetched(fetched))
             .build(),
         NOW.plus(SyncMembers.LISTED_FIRST));
   }

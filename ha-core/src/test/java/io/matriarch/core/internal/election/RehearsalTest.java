@@ -96,7 +96,8 @@ class RehearsalTest {
   }
 
   private static List<NodeName> winners(String copyOfB) {
-    Epoch epoch = new Epoch(3, OPENING, true, new TreeMap<>(Map.of("a", "a1", "b", "b1")));
+    Epoch epoch =
+        new Epoch(3, new TreeMap<>(Map.of("a", "a1", "b", "b1")), "s", Map.of("1/0/", 1L));
     String sync = SyncCodec.encode(new Sync("a", List.of("b"), 0, Optional.of(epoch)));
     ClusterView view = view(Optional.of(new Versioned(sync, "1")), LeaderBeacon.EMPTY);
     ClusterConfig config = ClusterConfig.parse("{\"synchronous_mode\": true}");
@@ -107,7 +108,7 @@ class RehearsalTest {
   private static PeerStatus answer(String member, String copy, long lsn) {
     NodeName name = NodeName.of(member);
     Position end = new Position(1, lsn);
-    Copy own = Copy.of(name, end, List.of(), new Epochs(copy, 3, 0, OPENING), Optional.empty());
+    Copy own = Copy.of(name, end, List.of(), new Epochs(copy, 3, 0, OPENING));
     Tags tags = new Tags(Map.of(Signal.EPOCHS.tag(), own.tag()));
     return new PeerStatus(name, true, false, Optional.of(end), tags, false, Optional.of(true));
   }

@@ -2,18 +2,15 @@ package io.matriarch.core.internal.election;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Signal;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.peer.PeerStatus;
-import io.matriarch.core.wire.SyncCodec.Epoch;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class VotesTest {
@@ -38,22 +35,6 @@ class VotesTest {
       assertThat(Votes.count(sync, NodeName.of("c"), OWN, List.of(answer)).missing())
           .isEqualTo(stale ? 1 : 0);
     }
-  }
-
-  @Test
-  void aFormerPrimaryThatWroteItsDocumentAnewHasNotGivenUpANewerLeader() {
-    Epoch anew = new Epoch(10, Optional.empty(), false, new TreeMap<>());
-    Sync sync = new Sync("a", List.of(), 0, Optional.of(anew));
-    Copy newer = copy("b", new Position(4, 600), new Position(9, 600));
-
-    assertThat(copy("a", OWN, new Position(7, 500)).hasGivenUp(newer, sync)).isFalse();
-    assertThat(copy("a", new Position(5, 900), new Position(7, 500)).hasGivenUp(newer, sync))
-        .as("on a remote primary's timeline")
-        .isTrue();
-  }
-
-  private static Copy copy(String name, Position position, Position rank) {
-    return new Copy(NodeName.of(name), position, Optional.of(Epochs.NONE), rank);
   }
 
   private static long missing(Position voter, boolean nofailover) {

@@ -37,11 +37,16 @@ class EpochElectionTest {
     "CLOSED_FORGOTTEN, the former primary",
     "ORDER_BY_TIMELINE, wins without",
     "LISTED_BY_NAME, wins without",
-    "TAIL_NOT_COMPARED, wins without",
+    "FOREIGN_COUNTS, wins without",
     "NEW_COPY_READS_OLD_DOCUMENT, the former primary",
     "EXCHANGED_BETWEEN_LOOKS, wins without"
   })
   void theSearchFindsAPlantedFlaw(Flaw flaw, String ending) {
-    assertThat(new EpochModel(3, 1, 1, 1, flaw).findLoss()).get().asString().contains(ending);
+    // Twins of two leaders need two elections, and a commit on each.
+    int elections = flaw == Flaw.ORDER_BY_TIMELINE ? 2 : 1;
+    assertThat(new EpochModel(3, elections, elections, 2 - elections, flaw).findLoss())
+        .get()
+        .asString()
+        .contains(ending);
   }
 }

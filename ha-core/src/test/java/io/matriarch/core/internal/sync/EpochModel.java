@@ -12,7 +12,6 @@ import io.matriarch.core.internal.state.Fetched;
 import io.matriarch.core.internal.sync.SyncModel.Question;
 import io.matriarch.core.internal.sync.SyncModel.Written;
 import io.matriarch.core.model.Epochs;
-import io.matriarch.core.model.Epochs.Opening;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
@@ -43,14 +42,13 @@ import java.util.function.Supplier;
  * and {@link SyncSet}. The model has no leases and no clocks: a former primary commits for ever,
  * and each replica that has not closed its epoch confirms to it, as after a read of any age.
  *
- * <p>Three things are chosen in an election and not kept as state, which keeps the search small. A
- * copy has noted any published opening that it contains, or none. Voters close just then, since a
- * replica that closes earlier only does less. The winner's compare-and-set follows at once, since
- * it fails after any other write.
+ * <p>Two things are chosen in an election and not kept as state, which keeps the search small.
+ * Voters close just then, since a replica that closes earlier only does less. The winner's
+ * compare-and-set follows at once, since it fails after any other write.
  *
  * <p>A WAL is a text: a dot for a commit, a capital for a leader's promotion, a small letter for a
- * promotion by hand. Each promotion adds one to the timeline, so twins are common. A set of members
- * is a bit mask.
+ * promotion by hand. A leader's promotion is stamped, or else adopted by its next write. Each
+ * promotion adds one to the timeline, so twins are common. A set of members is a bit mask.
  */
 final class EpochModel {
   /** A planted fault, or an event that the election does not withstand. The search finds each. */
@@ -60,7 +58,7 @@ final class EpochModel {
     CLOSED_FORGOTTEN,
     ORDER_BY_TIMELINE,
     LISTED_BY_NAME,
-    TAIL_NOT_COMPARED,
+    FOREIGN_COUNTS,
     /** A new copy forgets what the former one had closed, and reads an old document. */
     NEW_COPY_READS_OLD_DOCUMENT,
     /** The leader keeps its mark when a member has a new copy. */
@@ -79,17 +77,9 @@ final class EpochModel {
    * The sync document.
    *
    * @param replaced the listed members that have another copy by now
-   * @param opening the WAL up to the last published promotion
-   * @param published the leaders whose openings were ever published
+   * @param ranked the leaders whose timelines are stamped or adopted
    */
-  private record Document(
-      int leader,
-      int voters,
-      int quorum,
-      int replaced,
-      String opening,
-      boolean open,
-      int published) {}
+  private record Document(int leader, int voters, int quorum, int replaced, int ranked) {}
 
   /** All that an election depends on. A primary has no vote, and shows an empty WAL here. */
   private record Ballot(Document document, List<String> wals) {}
@@ -160,7 +150,7 @@ final class EpochModel {
   private final Map<Question, Set<Written>> plans = new HashMap<>();
   private final Map<Written, Set<Written>> preparations = new HashMap<>();
   private final Map<Ballot, List<Win>> ballots = new HashMap<>();
-  private final Map<Member, List<Copy>> copies = new HashMap<>();
+
   private final Map<Request, Optional<Vote>> votes = new HashMap<>();
   private final Set<String> known = new HashSet<>();
   private final Deque<State> open = new ArrayDeque<>();
@@ -193,7 +183,7 @@ final class EpochModel {
     Arrays.fill(first.wals, "A");
     first.primaries = new Primary[nodes];
     first.primaries[0] = new Primary(0, 0, 0, ALL);
-    first.document = new Document(0, 0, 0, 0, "A", true, 1);
+    first.document = new Document(0, 0, 0, 0, 1);
     first.mark = 1;
     reach(first);
     while (!open.isEmpty() && loss.isEmpty()) {
@@ -240,7 +230,7 @@ final class EpochModel {
   private String key(State s, int[] order) {
     Document d = s.document;
     StringBuilder key = new StringBuilder(64).append(s.acknowledged).append(',');
-    key.append(d.opening()).append(d.open() ? '+' : '-').append((char) d.published());
+    key.append((char) d.ranked());
     key.append((char) d.quorum()).append((char) s.commits).append((char) s.elections);
     key.append((char) s.byHand).append((char) (s.primaries[d.leader()] == null ? 0 : s.mark));
     key.append(inOrder(d.voters(), order)).append(inOrder(d.replaced(), order));
@@ -330,9 +320,7 @@ final class EpochModel {
     Document d = s.document;
     next.wals[i] = "A";
     int replaced = d.replaced() | ((1 << i) & (d.voters() | (1 << d.leader())));
-    next.document =
-        new Document(
-            d.leader(), d.voters(), d.quorum(), replaced, d.opening(), d.open(), d.published());
+    next.document = new Document(d.leader(), d.voters(), d.quorum(), replaced, d.ranked());
     if (flaw != Flaw.EXCHANGED_BETWEEN_LOOKS) {
       next.mark = Math.max(s.mark, s.acknowledged.length());
     }
@@ -373,28 +361,27 @@ final class EpochModel {
     Document d = s.document;
     int self = d.leader();
     Primary p = s.primaries[self];
+    boolean ranked = has(d.ranked(), s.elections);
     Written listed = new Written(self, d.voters() & ~noticed, d.quorum(), p.awaited(), p.count());
     int complete = inLine(s, self) & mask(nodes, i -> s.wals[i].length() >= s.mark);
     Question question = new Question(listed, complete, 0, 0, others(self));
     for (Written w : plans.computeIfAbsent(question, this::plan)) {
       boolean setting = w.awaited() != p.awaited() || w.count() != p.count();
-      if (setting && d.open() && noticed == 0) {
+      if (setting && ranked && noticed == 0) {
         State next = s.next(() -> NAMES.get(self) + " " + waits(w));
         next.primaries[self] = new Primary(w.awaited(), w.count(), 0, ALL);
         next.mark = s.wals[self].length();
         reach(next);
-      } else if (!setting && (!w.equals(listed) || !d.open() || noticed != 0)) {
+      } else if (!setting && (!w.equals(listed) || !ranked || noticed != 0)) {
         State next = s.next(() -> NAMES.get(self) + " " + lists(w));
-        String opening = s.wals[self].replace('.', ' ').stripTrailing().replace(' ', '.');
+
         next.document =
             new Document(
                 self,
                 w.voters(),
                 w.quorum(),
                 d.replaced() & ~noticed & w.voters(),
-                opening,
-                true,
-                d.published() | (1 << s.elections));
+                d.ranked() | (1 << s.elections));
         reach(next);
       }
     }
@@ -439,13 +426,7 @@ final class EpochModel {
     dies.elections++;
     dies.document =
         new Document(
-            self,
-            claimed.voters(),
-            claimed.quorum(),
-            d.replaced() & claimed.voters(),
-            d.opening(),
-            false,
-            d.published());
+            self, claimed.voters(), claimed.quorum(), d.replaced() & claimed.voters(), d.ranked());
     int closers = (1 << self) | (flaw == Flaw.VOTERS_KEEP_STREAMING ? 0 : win.closers());
     for (int i = 0; i < nodes; i++) {
       Primary p = s.primaries[i];
@@ -462,6 +443,15 @@ final class EpochModel {
       next.primaries[self] = new Primary(w.awaited(), w.count(), 0, ALL);
       next.mark = own.length() + 1;
       reach(next);
+      State stamped = next.next(() -> "with a stamp");
+      stamped.document =
+          new Document(
+              self,
+              claimed.voters(),
+              claimed.quorum(),
+              dies.document.replaced(),
+              d.ranked() | (1 << next.elections));
+      reach(stamped);
     }
   }
 
@@ -483,7 +473,8 @@ final class EpochModel {
     for (int candidate : members(replicas)) {
       String wal = ballot.wals().get(candidate);
       List<Integer> enough = new ArrayList<>();
-      for (Copy own : copies(new Member(d, candidate, wal))) {
+      Copy own = copy(new Member(d, candidate, wal));
+      if (!own.isForeign(sync)) {
         Map<NodeName, Fetched> fetched = new HashMap<>();
         Vote[] given = new Vote[nodes];
         for (int i : members(replicas & ~(1 << candidate))) {
@@ -515,16 +506,15 @@ final class EpochModel {
   private Optional<Vote> vote(Sync sync, Copy own, Member voter, Map<NodeName, Fetched> fetched) {
     int awaited = Votes.count(sync, own, List.of(), fetched).awaited().size();
     for (boolean closed : List.of(false, true)) {
-      for (Copy copy : copies(voter)) {
-        Epochs told =
-            copy.epochs()
-                .orElseThrow()
-                .and(new Epochs("", NOW, closed ? NOW : NOW - 1, Optional.empty()));
-        PeerStatus answer =
-            answer(new Copy(copy.name(), copy.position(), Optional.of(told), copy.rank()));
-        if (Votes.count(sync, own, List.of(answer), fetched).awaited().size() < awaited) {
-          return Optional.of(new Vote(answer, closed));
-        }
+      Copy copy = copy(voter);
+      Epochs told =
+          copy.epochs()
+              .orElseThrow()
+              .and(new Epochs("", NOW, closed ? NOW : NOW - 1, Optional.empty()));
+      PeerStatus answer =
+          answer(new Copy(copy.name(), copy.position(), Optional.of(told), copy.timeline()));
+      if (Votes.count(sync, own, List.of(answer), fetched).awaited().size() < awaited) {
+        return Optional.of(new Vote(answer, closed));
       }
     }
     return Optional.empty();
@@ -532,44 +522,36 @@ final class EpochModel {
 
   /** The result of a finished fetch. A candidate that is behind has yet to receive the rest. */
   private Optional<Fetched> fetch(String own, String theirs) {
-    boolean inLine =
-        flaw == Flaw.TAIL_NOT_COMPARED
-            ? position(own).compareTo(position(theirs)) >= 0
-            : own.startsWith(theirs);
+    boolean inLine = own.startsWith(theirs);
     Divergence outcome = inLine ? Divergence.IN_LINE : Divergence.DIVERGED;
-    return Optional.of(new Fetched(position(theirs), outcome, false, MonoTime.MIN))
+    return Optional.of(new Fetched(position(theirs), outcome, MonoTime.MIN))
         .filter(any -> inLine || !theirs.startsWith(own));
   }
 
-  /** The member's copy with each opening that it may have noted last. */
-  private List<Copy> copies(Member member) {
-    return copies.computeIfAbsent(member, any -> copies(any.document(), any.index(), any.wal()));
-  }
-
-  private List<Copy> copies(Document d, int member, String wal) {
-    List<Optional<Opening>> notes = new ArrayList<>(List.of(Optional.empty()));
+  /** An adoption ranks a timeline as a stamp would have. */
+  private Copy copy(Member member) {
+    Document d = member.document();
+    String wal = member.wal();
     List<HistoryEntry> history = new ArrayList<>();
-    for (int at = 0; at < wal.length(); at++) {
+    long epoch = 1;
+    for (int at = 1; at < wal.length(); at++) {
       char letter = wal.charAt(at);
-      if (at > 0 && letter != '.') {
+      if (letter != '.') {
         Position fork = position(wal.substring(0, at));
-        history.add(new HistoryEntry(fork.epoch(), fork.offset(), "", ""));
-      }
-      if (Character.isUpperCase(letter) && has(d.published(), letter - 'A')) {
-        notes.add(Optional.of(opening(wal.substring(0, at + 1))));
+        boolean ranked = Character.isUpperCase(letter) && has(d.ranked(), letter - 'A');
+        epoch = ranked && flaw != Flaw.ORDER_BY_TIMELINE ? letter - 'A' + 1 : epoch + 1;
+        String stamp = ranked || flaw == Flaw.FOREIGN_COUNTS ? "s " + epoch + " x" : "";
+        history.add(
+            new HistoryEntry(
+                fork.epoch(), flaw == Flaw.ORDER_BY_TIMELINE ? 0 : fork.offset(), "", "", stamp));
       }
     }
-    NodeName name = NodeName.of(NAMES.get(member));
-    String copy = has(d.replaced(), member) ? "new" : "listed";
-    Position end = position(wal);
-    return notes.stream()
-        .map(joined -> new Epochs(copy, NOW, 0, joined))
-        .map(
-            epochs ->
-                flaw == Flaw.ORDER_BY_TIMELINE
-                    ? new Copy(name, end, Optional.of(epochs), end)
-                    : Copy.of(name, end, history, epochs, Optional.of(sync(d))))
-        .toList();
+    String copy = has(d.replaced(), member.index()) ? "new" : "listed";
+    return Copy.of(
+        NodeName.of(NAMES.get(member.index())),
+        position(wal),
+        history,
+        new Epochs(copy, NOW, 0, Optional.empty()));
   }
 
   private Sync sync(Document d) {
@@ -580,14 +562,7 @@ final class EpochModel {
         NAMES.get(d.leader()),
         List.copyOf(SETS.get(d.voters())),
         d.quorum(),
-        Optional.of(new Epoch(NOW, Optional.of(opening(d.opening())), d.open(), copies)));
-  }
-
-  /** The first leader was not promoted, and opens where it is. The others open at their forks. */
-  private static Opening opening(String wal) {
-    int last = wal.length() - 1;
-    long start = last == 0 ? position(wal).offset() : position(wal.substring(0, last)).offset() + 1;
-    return new Opening(wal.charAt(last) - 'A' + 1L, new Position(position(wal).epoch(), start));
+        Optional.of(new Epoch(NOW, copies, "s", Map.of("1/0/", 1L))));
   }
 
   /** A promotion by hand may be followed by more WAL than any leader writes here. */
@@ -621,7 +596,7 @@ final class EpochModel {
   }
 
   private static String text(Copy copy) {
-    return copy.name() + " at " + copy.position() + " with rank " + copy.rank();
+    return copy.name() + " at " + copy.position() + " on " + copy.timeline().orElseThrow().name();
   }
 
   private static String lists(Written w) {

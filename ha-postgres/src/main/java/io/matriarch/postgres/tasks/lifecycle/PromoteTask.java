@@ -43,17 +43,17 @@ public final class PromoteTask {
     this.mark = new PromotionMark(instance);
   }
 
-  public void run(Permit permit, TaskContext task)
+  public void run(Permit permit, String stamp, TaskContext task)
       throws ResourceException, TaskCancelled, InterruptedException {
     boolean replica = instance.data().hasStandbySignal();
-    promote(permit, task);
+    promote(permit, stamp, task);
     if (replica) {
       instance.callbacks().changed(Role.PRIMARY);
     }
   }
 
   /** The same, of which nobody is told. */
-  void promote(Permit permit, TaskContext task)
+  void promote(Permit permit, String stamp, TaskContext task)
       throws ResourceException, TaskCancelled, InterruptedException {
     if (!instance.postmaster().alive()) {
       throw new ResourceException("cannot promote: PostgreSQL does not run");
@@ -64,7 +64,7 @@ public final class PromoteTask {
       if (instance.data().hasStandbySignal()) {
         refuseWithoutRoom(task);
         instance.asking().beforePromotion(task);
-        send(request, permit, task);
+        send(request, permit, stamp, task);
       }
       instance.state().promoting(true);
       awaitWritable(request, task);
@@ -74,6 +74,7 @@ public final class PromoteTask {
       throw new ResourceException("cannot promote: " + e.getMessage(), e);
     } finally {
       instance.state().promoting(false);
+      new PendingStamp(instance).clear();
       archive.afterPromotion();
     }
     checkpoints.inBackground();
@@ -94,7 +95,7 @@ public final class PromoteTask {
     }
   }
 
-  private void send(PromotionRequest request, Permit permit, TaskContext task)
+  private void send(PromotionRequest request, Permit permit, String stamp, TaskContext task)
       throws IOException, TaskCancelled, InterruptedException {
     boolean askedBefore = mark.isSet();
     try {
@@ -109,6 +110,7 @@ public final class PromoteTask {
       throw e;
     }
     archive.promotionBegins();
+    new PendingStamp(instance).set(stamp);
     request.send();
   }
 

@@ -92,6 +92,7 @@ public final class StartTask {
     refuseUnusableData(task);
     endFormerServer(task);
     instance.epochs().forgetIfRestored();
+    new PendingStamp(instance).clear();
     ControlFile control = instance.control().read(task.deadline());
     EffectiveSettings settings = instance.configure(request.clusterConfig());
     boolean replicaData =
@@ -149,7 +150,7 @@ public final class StartTask {
     }
     lastGood.failure(failure);
     if (permit.isPresent() && asReplica) {
-      promote.promote(permit.get(), task);
+      promote.promote(permit.get(), "", task);
     }
     failure.ifPresent(fell -> task.stage(TaskStage.fellBack(fell.line())));
   }

@@ -5,6 +5,7 @@ import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.FailoverRequest;
+import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Term;
@@ -252,5 +253,15 @@ public final class ClusterFacts implements Checker {
         && hasWholeCopy(node)
         && !server.silent()
         && image().members().containsKey(node.name());
+  }
+
+  /** Another member has led during a pause, and cannot tell that its primary has stopped. */
+  boolean awaitedAfterPause(SimNode node) {
+    return nodes().stream()
+        .filter(
+            other ->
+                !other.equals(node)
+                    && image().status().slots().containsKey(LeaderBeacon.UNGUARDED + other.name()))
+        .anyMatch(other -> !answers(other, Duration.ofSeconds(1)) || !reachesStore(other));
   }
 }

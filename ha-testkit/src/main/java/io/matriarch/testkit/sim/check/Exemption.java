@@ -10,7 +10,7 @@ import java.util.stream.Stream;
  * its table to this one.
  */
 public enum Exemption {
-  PAUSE("S1 S3"),
+  PAUSE("S1 S3 L1"),
   NO_LEASH("S1 S3"),
   ADOPTION("S1 S3"),
   KEY_REMOVED("S1 S4 E1 E2 E4"),
@@ -33,6 +33,7 @@ public enum Exemption {
   STRICT_MODE("S22 L1"),
 
   NO_PROOF("L1"),
+  FOREIGN_TIMELINE("L1"),
   SYNC_FORGOTTEN("L1"),
   TOO_FAR_BEHIND("L1"),
   NOT_IN_TOPOLOGY("L1"),

@@ -179,7 +179,10 @@ public final class LivenessChecker implements Checker {
   }
 
   private boolean fit(SimNode node) {
-    if (!hears(node, node) || !mayLead(node) || !failsafeAllows(node)) {
+    if (!hears(node, node)
+        || !mayLead(node)
+        || !failsafeAllows(node)
+        || facts.awaitedAfterPause(node)) {
       return false;
     }
     Wal own = node.server().wal().orElseThrow();
@@ -202,7 +205,7 @@ public final class LivenessChecker implements Checker {
     return sync != null
         && others.stream().allMatch(other -> isNoObstacle(wal(other), most))
         && commits.complete(most)
-        && !commits.isContestedTwin(sync, most, others)
+        && !SyncChecker.meetsForeign(sync, most, others)
         && hasWhatIsPublished(most)
         && proves(
             sync,
@@ -251,8 +254,7 @@ public final class LivenessChecker implements Checker {
   /** A restored disk may have every promised commit and still be shown to be an old one. */
   private boolean hasWhatIsPublished(Wal own) {
     LeaderBeacon status = facts.image().status();
-    return own.end() >= status.required().map(Position::offset).orElse(status.position())
-        && status.required().filter(end -> commits.hasStrangersInstead(own, end)).isEmpty();
+    return own.end() >= status.required().map(Position::offset).orElse(status.position());
   }
 
   private boolean mayLead(SimNode node) {

@@ -3,12 +3,14 @@ package io.matriarch.testkit.sim.check;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.effect.StoreEffect;
 import io.matriarch.core.internal.effect.TaskEffect;
+import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.wire.SyncCodec;
 import io.matriarch.core.wire.SyncCodec.Sync;
@@ -56,6 +58,14 @@ public final class ProofChecker implements Checker {
           && next.filter(it -> !it.lists(NodeName.of(sync.leader()))).isPresent()) {
         findings.violated(
             Invariant.S19, node + " unlists the former leader before its own promotion");
+      }
+      Situation known = new Situation(step.next(), step.next().now());
+      if (known.running(Role.PRIMARY)
+          && next.filter(it -> it.number() > sync.number())
+              .flatMap(it -> known.copy().filter(own -> own.isForeign(it)))
+              .isPresent()) {
+        findings.violated(
+            Invariant.S19, node + " leads on a timeline that its document calls foreign");
       }
       boolean empties = next.filter(it -> it.standbys().isEmpty()).isPresent();
       // A document that returns after the mode was off is no proof: the server has not waited.

@@ -6,7 +6,6 @@ import io.matriarch.core.internal.event.ResourceEvent;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.model.MonoTime;
-import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.world.World;
 import java.time.Duration;
@@ -44,7 +43,7 @@ public final class SingleWriterChecker implements Checker {
   /** By node, the server whose leash ended in pause, until another agent holds a lease for it. */
   private final Map<Integer, Long> leftInPause = new TreeMap<>();
 
-  /** By node, the paused primary that it knowingly streamed from at a claim of its own accord. */
+  /** By node, the paused primary that ran at a claim of its own accord. */
   private final Map<Integer, Integer> claimedBeside = new TreeMap<>();
 
   private long overlapSince = -1;
@@ -94,7 +93,7 @@ public final class SingleWriterChecker implements Checker {
       excuse(node, Exemption.ADOPTION, AFTER_SLEEP);
     }
     if (Orders.include(step, LeaseEffect.Acquire.class)) {
-      claimed(node, step);
+      claimed(node);
     }
     if (step.next().lease() instanceof LeaseState.Held) {
       leftInPause.remove(node.index());
@@ -108,14 +107,11 @@ public final class SingleWriterChecker implements Checker {
     }
   }
 
-  private void claimed(SimNode node, Step step) {
+  private void claimed(SimNode node) {
     claimedBeside.remove(node.index());
-    if (step.next().resource().report().filter(ResourceReport::streaming).isPresent()
-        && !Claims.readsItsName(node)) {
+    if (guarded && !Claims.readsItsName(node)) {
       writers.values().stream()
-          .filter(
-              writer ->
-                  paused.contains(writer.index()) && node.server().streamsFrom(writer.server()))
+          .filter(writer -> paused.contains(writer.index()) && !writer.equals(node))
           .forEach(writer -> claimedBeside.put(node.index(), writer.index()));
     }
   }
@@ -196,7 +192,7 @@ public final class SingleWriterChecker implements Checker {
             .filter(why -> why != Exemption.PAUSE || !wasAvoidable(index));
   }
 
-  /** A pause excuses neither of two primaries if one streamed from the other when it claimed. */
+  /** A pause excuses neither of two primaries unless an operator has named the second. */
   private boolean wasAvoidable(int index) {
     return claimedBeside.entrySet().stream()
         .filter(claim -> writers.containsKey(claim.getKey()))

@@ -1,7 +1,6 @@
 package io.matriarch.testkit.sim.check;
 
 import io.matriarch.core.model.LeaderBeacon;
-import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.wire.FailsafeCodec;
 import io.matriarch.core.wire.HistoryCodec;
@@ -41,6 +40,9 @@ public final class Stalemates {
     for (SimNode other : members) {
       most = most.isPrefixOf(wal(other)) && !facts.standbyCluster() ? wal(other) : most;
     }
+    if (facts.awaitedAfterPause(node)) {
+      return Optional.of(Exemption.PAUSE);
+    }
     if (isOutsideTopology(node)) {
       return Optional.of(Exemption.NOT_IN_TOPOLOGY);
     }
@@ -74,14 +76,16 @@ public final class Stalemates {
     if (sync == null) {
       return Optional.of(Exemption.SYNC_FORGOTTEN);
     }
+    if (SyncChecker.meetsForeign(sync, most, members)) {
+      return Optional.of(Exemption.FOREIGN_TIMELINE);
+    }
     boolean lacks =
         !commits.complete(most)
-            || commits.isContestedTwin(sync, most, members)
             || facts
                 .image()
                 .status()
                 .required()
-                .filter(confirmed -> lacks(most, confirmed))
+                .filter(confirmed -> most.position().compareTo(confirmed) < 0)
                 .isPresent();
     return Optional.of(Exemption.NO_PROOF)
         .filter(
@@ -92,14 +96,6 @@ public final class Stalemates {
                         most,
                         members.stream()
                             .filter(voter -> !commits.isContradicted(voter, sync, most, members))));
-  }
-
-  /** The log ends before that position, or has left its timeline earlier after a restore. */
-  private boolean lacks(Wal wal, Position confirmed) {
-    return wal.position().compareTo(confirmed) < 0
-        || commits.hasStrangersInstead(wal, confirmed)
-        || (commits.restoredAfter(confirmed)
-            && wal.upTo(confirmed.offset()).branch().timeline() > confirmed.epoch());
   }
 
   private static Wal wal(SimNode node) {

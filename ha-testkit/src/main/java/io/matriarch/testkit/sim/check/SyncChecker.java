@@ -1,11 +1,9 @@
 package io.matriarch.testkit.sim.check;
 
 import io.matriarch.core.config.SynchronousReplication.Mode;
-import io.matriarch.core.model.Position;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import io.matriarch.testkit.sim.node.SimNode;
-import io.matriarch.testkit.sim.postgres.Branch;
 import io.matriarch.testkit.sim.postgres.Wal;
 import io.matriarch.testkit.store.StoreImage;
 import java.util.ArrayList;
@@ -26,7 +24,7 @@ import java.util.TreeMap;
 public final class SyncChecker implements Checker {
   private final Findings findings;
   private final ClusterFacts facts;
-  private final List<Branch> led = new ArrayList<>();
+
   private final Claims claims;
   private final List<Wal> promised = new ArrayList<>();
   private final List<Restore> restores = new ArrayList<>();
@@ -261,9 +259,7 @@ public final class SyncChecker implements Checker {
   /** A primary that the document does not name is judged when it acknowledges a commit. */
   @Override
   public void writable(SimNode node) {
-    if (facts.holdsLock(node)) {
-      led.add(node.server().wal().orElseThrow().branch());
-    }
+
     if (facts.holdsLock(node)
         && !complete(node)
         && facts.sync().filter(sync -> sync.leader().equals(node.name().value())).isPresent()) {
@@ -291,54 +287,34 @@ public final class SyncChecker implements Checker {
   }
 
   /**
-   * A restore has taken the document's leader off its timeline, this log is on a twin of that one,
-   * and another has WAL that it lacks. No member can tell which of the two has the commits.
-   */
-  boolean isContestedTwin(Sync sync, Wal wal, List<SimNode> members) {
-    List<Wal> logs = members.stream().map(node -> node.server().wal().orElseThrow()).toList();
-    return logs.stream().anyMatch(other -> !other.isPrefixOf(wal))
-        && restores.stream()
-            .filter(restore -> restore.node().name().value().equals(sync.leader()))
-            .map(restore -> restore.had().branch())
-            .filter(lost -> lost.timeline() == wal.branch().timeline())
-            .filter(
-                lost ->
-                    sync.opening().filter(at -> at.start().epoch() == lost.timeline()).isPresent())
-            .anyMatch(
-                lost ->
-                    !lost.equals(wal.branch())
-                        && logs.stream().map(Wal::branch).noneMatch(lost::equals));
-  }
-
-  /**
    * A restore has taken WAL of the last leader's timeline from this voter, which a member has and
    * this log lacks. The voter cannot know whether it had confirmed that WAL.
    */
   boolean isContradicted(SimNode voter, Sync sync, Wal wal, List<SimNode> members) {
-    long timeline = sync.opening().map(at -> at.start().epoch()).orElse(0L);
+
     return members.stream()
         .map(node -> node.server().wal().orElseThrow())
-        .filter(other -> other.branch().timeline() == timeline && !other.isPrefixOf(wal))
+        .filter(
+            other ->
+                other.timeline().rank(sync).orElse(0L) >= wal.timeline().rank(sync).orElse(0L)
+                    && !other.isPrefixOf(wal))
         .anyMatch(
             other ->
                 restores.stream()
                     .anyMatch(restore -> restore.node().equals(voter) && restore.took(other)));
   }
 
-  /** A restored disk once had the WAL up to this position. */
-  boolean restoredAfter(Position position) {
-    return restores.stream().anyMatch(restore -> restore.had().position().compareTo(position) >= 0);
-  }
-
   /**
-   * A restore has taken the confirmed WAL, and this log has a stranger's in its place, under the
-   * same timeline number or a later one. Nobody can tell whether that WAL held a promised commit.
+   * This log, or one that is ahead of it, is on a timeline that no leader has stamped or adopted.
    */
-  boolean hasStrangersInstead(Wal wal, Position confirmed) {
-    Branch branch = wal.upTo(confirmed.offset()).branch();
-    return restoredAfter(confirmed)
-        && branch.timeline() >= confirmed.epoch()
-        && !led.contains(branch);
+  static boolean meetsForeign(Sync sync, Wal wal, List<SimNode> members) {
+    return wal.timeline().isForeign(sync)
+        || members.stream()
+            .map(node -> node.server().wal().orElseThrow())
+            .anyMatch(
+                other ->
+                    other.timeline().isForeign(sync)
+                        && other.position().compareTo(wal.position()) > 0);
   }
 
   /** A restored disk has lost the commit, and nothing could tell that leader of it. */

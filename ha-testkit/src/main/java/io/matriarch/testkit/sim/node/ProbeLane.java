@@ -56,8 +56,7 @@ final class ProbeLane {
                             LOOK_TRIES,
                             () ->
                                 answer.accept(
-                                    new ResourceEvent.Reported(
-                                        effect.id(), askedAt, look(effect.withSource()))))),
+                                    new ResourceEvent.Reported(effect.id(), askedAt, look())))),
         failure -> new ResourceEvent.ObserveFailed(effect.id(), failure));
   }
 
@@ -70,12 +69,12 @@ final class ProbeLane {
     }
   }
 
-  private ResourceReport look(boolean withSource) {
+  private ResourceReport look() {
     SimPostgres server = bench.server();
     if (server.accessible() && server.alive()) {
       known = server.instance();
     }
-    return Reporter.report(server, known == server.instance(), withSource);
+    return Reporter.report(server, known == server.instance());
   }
 
   void compare(ResourceEffect.Compare effect) {

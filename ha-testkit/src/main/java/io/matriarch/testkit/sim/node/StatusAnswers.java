@@ -66,7 +66,7 @@ final class StatusAnswers {
     return state
         .resource()
         .report()
-        .filter(report -> report.running().alive())
+        .filter(report -> report.running() == ResourceReport.RunPhase.RUNNING)
         .map(report -> of(state, report, late))
         .orElseGet(() -> PeerStatus.unreachable(state.self()));
   }

@@ -12,10 +12,10 @@ import io.matriarch.core.internal.policy.rules.HaPolicy;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.sync.SyncStep;
 import io.matriarch.core.model.Epochs;
-import io.matriarch.core.model.Epochs.Opening;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.ResourceReport.HistoryEntry;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
 import io.matriarch.core.resource.ResourceReportBuilder;
 import io.matriarch.core.store.Expected;
@@ -27,7 +27,6 @@ import java.util.function.BiFunction;
 
 /** One bug for each rule that keeps a commit through an election. */
 final class EpochBugs {
-  private static final long ABOVE_ALL_EPOCHS = 1_000_000;
 
   private EpochBugs() {}
 
@@ -41,6 +40,12 @@ final class EpochBugs {
             "the highest timeline number outranks every epoch",
             () -> new Misreading(HaMachine.standard(), EpochBugs::rankedByTimeline),
             "S13"),
+        PlantedBug.inCluster(
+            "a leader does not adopt its timeline",
+            () -> SyncBugs.steps((s, step) -> step.map(EpochBugs::adoptsNothing)),
+            "S19"),
+        PlantedBug.inCluster(
+            "the note of a paused leader is passed over", () -> without(Fact.PRIMARY_UNLED), "S1"),
         PlantedBug.inCluster(
             "any copy under a listed name may take over",
             () -> new Misreading(HaMachine.standard(), EpochBugs::underTheListedName),
@@ -78,23 +83,36 @@ final class EpochBugs {
 
   /** The stream is overlooked, and the epoch is taken for closed. */
   private static ResourceReport seemsClosed(Sync sync, ResourceReport report) {
+    return withoutSource(report, report.history())
+        .withEpochs(report.epochs().and(new Epochs("", 0, sync.number(), Optional.empty())));
+  }
+
+  /** Each timeline seems to have a stamp with its number, a foreign one too. */
+  private static ResourceReport rankedByTimeline(Sync sync, ResourceReport report) {
+    Position end = report.position().orElseThrow();
+    String stamp = sync.epoch().orElseThrow().series() + " " + end.epoch() + " any";
+    List<HistoryEntry> history =
+        report.history().stream()
+            .map(fork -> new HistoryEntry(fork.epoch(), 0, fork.reason(), fork.at(), stamp))
+            .toList();
+    return report.sourceAddress().isPresent() ? report : withoutSource(report, history);
+  }
+
+  private static ResourceReport withoutSource(ResourceReport report, List<HistoryEntry> history) {
     ResourceReportBuilder blind =
         ResourceReport.builder(report.data(), report.running(), report.role())
             .identity(report.systemId())
             .position(report.position().orElseThrow())
-            .history(report.history());
+            .history(history);
     report.confirmations().ifPresent(blind::confirmations);
-    return blind
-        .build()
-        .withEpochs(report.epochs().and(new Epochs("", 0, sync.number(), Optional.empty())));
+    return blind.build().withEpochs(report.epochs());
   }
 
-  @SuppressWarnings("UnusedVariable") // as the other misreadings are called
-  private static ResourceReport rankedByTimeline(Sync sync, ResourceReport report) {
-    long timeline = report.position().orElseThrow().epoch();
-    Epochs own = report.epochs();
-    Opening opening = new Opening(ABOVE_ALL_EPOCHS + timeline, new Position(timeline, 1));
-    return report.withEpochs(own.and(new Epochs(own.copy(), 0, 0, Optional.of(opening))));
+  private static SyncStep adoptsNothing(SyncStep step) {
+    return step instanceof SyncStep.Put put
+        ? new SyncStep.Put(
+            put.text().map(text -> text.replace("adopted", "ignored")), put.expected())
+        : step;
   }
 
   private static ResourceReport underTheListedName(Sync sync, ResourceReport report) {

@@ -126,9 +126,7 @@ final class LagBugs {
       Continuity wrong =
           new Continuity(
               seen.intact(),
-              seen.keptRunning(),
               seen.writtenTimeline(),
-              seen.ledTimeline(),
               true,
               seen.document(),
               seen.wentBackAt(),

@@ -177,18 +177,7 @@ final class SyncBugs {
         honest.leader(),
         List.copyOf(names),
         honest.quorum(),
-        honest
-            .epoch()
-            .map(
-                e ->
-                    new Epoch(
-                        e.number(),
-                        e.opening(),
-                        e.open(),
-                        copies,
-                        e.elected(),
-                        e.forced(),
-                        e.led())));
+        honest.epoch().map(e -> new Epoch(e.number(), copies, e.series(), e.adopted())));
   }
 
   private static String unnumbered(Sync sync) {

@@ -10,8 +10,10 @@ public final class Branch {
   private final int timeline;
   private final Optional<Branch> parent;
   private final long forkedAt;
+  private final String stamp;
 
-  private Branch(int timeline, Optional<Branch> parent, long forkedAt) {
+  private Branch(int timeline, Optional<Branch> parent, long forkedAt, String stamp) {
+    this.stamp = stamp;
     this.timeline = timeline;
     this.parent = parent;
     this.forkedAt = forkedAt;
@@ -19,22 +21,26 @@ public final class Branch {
 
   /** The first timeline of a new cluster. */
   static Branch first() {
-    return new Branch(1, Optional.empty(), 0);
+    return new Branch(1, Optional.empty(), 0, "");
   }
 
   /** What a promotion at the end of that log begins. */
-  static Branch after(Wal wal) {
-    return new Branch(wal.branch().timeline + 1, Optional.of(wal.branch()), wal.end());
+  static Branch after(Wal wal, String stamp) {
+    return new Branch(wal.branch().timeline + 1, Optional.of(wal.branch()), wal.end(), stamp);
   }
 
   /** What a restored primary writes: other records than before, under the same number. */
   static Branch rewritten(Wal wal) {
-    return new Branch(wal.branch().timeline, Optional.of(wal.branch()), wal.end());
+    return new Branch(wal.branch().timeline, Optional.of(wal.branch()), wal.end(), "");
   }
 
   /** The first timeline after a major upgrade, which has the commits of that log. */
   static Branch upgraded(Wal wal) {
-    return new Branch(1, Optional.of(wal.branch()), wal.end());
+    return new Branch(1, Optional.of(wal.branch()), wal.end(), "");
+  }
+
+  String stamp() {
+    return stamp;
   }
 
   public int timeline() {

@@ -42,7 +42,8 @@ public final class RemoteSite {
   public void takeOverFrom(SimPostgres former) {
     Wal all = former.wal().orElseThrow();
     Wal had = all.upTo(Math.max(Wal.FIRST_END, all.end() - dice.number(0, MOST_LOST)));
-    start(DataFolder.created(former.systemId()).with(new Wal(Branch.after(had), had.end() + 1)));
+    start(
+        DataFolder.created(former.systemId()).with(new Wal(Branch.after(had, ""), had.end() + 1)));
   }
 
   /** One of the site's own replicas takes over, without the last WAL. */

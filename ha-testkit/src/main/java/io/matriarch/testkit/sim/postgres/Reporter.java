@@ -25,16 +25,12 @@ public final class Reporter {
    *     folder is away
    */
   public static ResourceReport report(SimPostgres server, boolean known) {
-    return report(server, known, false);
-  }
 
-  /** The same, and the source is asked too if that is wanted. */
-  public static ResourceReport report(SimPostgres server, boolean known, boolean withSource) {
-    ResourceReport report = found(server, known, withSource);
+    ResourceReport report = found(server, known);
     return server.hangs() && server.accessible() ? report.hung("it stands still") : report;
   }
 
-  private static ResourceReport found(SimPostgres server, boolean known, boolean withSource) {
+  private static ResourceReport found(SimPostgres server, boolean known) {
     if (!server.accessible()) {
       return server.alive() && known ? unseen() : inaccessible();
     }
@@ -66,7 +62,7 @@ public final class Reporter {
         new TreeMap<>(),
         OptionalInt.empty(),
         Optional.empty(),
-        attributes(server, withSource),
+        attributes(server),
         false,
         false,
         server.phase() == ServerPhase.RUNNING
@@ -75,11 +71,9 @@ public final class Reporter {
         data.epochs());
   }
 
-  private static Map<String, Object> attributes(SimPostgres server, boolean withSource) {
+  private static Map<String, Object> attributes(SimPostgres server) {
     Map<String, Object> all = new TreeMap<>(server.upgrade().attributes());
-    if (withSource && server.receiver().sourceIsNoLeader()) {
-      all.put(ResourceReport.SOURCE_IS_NO_LEADER, true);
-    }
+
     if (server.phase() == ServerPhase.STOPPING && !server.writable() && !server.suspended()) {
       all.put(ResourceReport.STOPPING, true);
     }
@@ -132,7 +126,7 @@ public final class Reporter {
     };
   }
 
-  private static List<HistoryEntry> history(Wal wal) {
+  static List<HistoryEntry> history(Wal wal) {
     List<HistoryEntry> entries = new ArrayList<>();
     for (Branch b = wal.branch(); b.timeline() > 1; b = b.parent().get()) {
       if (b.parent().get().timeline() == b.timeline()) {
@@ -144,7 +138,8 @@ public final class Reporter {
               b.parent().get().timeline(),
               b.forkedAt(),
               "no recovery target specified",
-              "2020-01-01T00:00:00+00:00"));
+              "2020-01-01T00:00:00+00:00",
+              b.stamp()));
     }
     return entries;
   }

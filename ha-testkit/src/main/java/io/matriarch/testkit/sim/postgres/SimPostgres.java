@@ -58,6 +58,10 @@ public final class SimPostgres {
   private boolean shutDown;
   private DataFolder snapshot = DataFolder.EMPTY;
   private final boolean copiesAside;
+
+  /** Not every resource keeps stamps, and PostgreSQL drops one now and then. */
+  private final boolean stamps;
+
   private Optional<String> ownSystemId = Optional.empty();
   private Optional<SyncStandbys> standbys = Optional.empty();
   private final List<Commit> waiting = new ArrayList<>();
@@ -74,6 +78,7 @@ public final class SimPostgres {
     this.name = name;
     this.pace = new Pace(world.dice(name, "postgres"));
     this.observer = observer;
+    this.stamps = world.dice(name, "stamps").chance(0.9);
     this.copiesAside = world.dice(name, "copies").chance(0.7);
     this.receiver = new WalReceiver(world, this, network, neighbours);
     this.replay = new WalReplay(world, this);
@@ -169,11 +174,6 @@ public final class SimPostgres {
 
   public boolean streaming() {
     return receiver.streaming();
-  }
-
-  /** Whether that server itself sends this one its WAL now. */
-  public boolean streamsFrom(SimPostgres server) {
-    return receiver.streamsFrom(server);
   }
 
   public Optional<Wal> wal() {
@@ -488,7 +488,7 @@ public final class SimPostgres {
    * Begins a promotion, or joins the one under way; {@code ready} is called when clients can write,
    * unless it dies before.
    */
-  public void promote(Runnable ready) {
+  public void promote(String stamp, Runnable ready) {
     if (phase != ServerPhase.RUNNING || !data.standby()) {
       throw new IllegalStateException(name + " cannot be promoted");
     }
@@ -497,15 +497,17 @@ public final class SimPostgres {
       promoting = true;
       receiver.follow(Optional.empty());
       Duration backlog = replay.behind() ? pace.lastReplay() : Duration.ZERO;
-      later(backlog.plus(pace.promotion()), this::promoted);
+      later(backlog.plus(pace.promotion()), () -> promoted(stamps ? stamp : ""));
     }
   }
 
-  private void promoted() {
+  private void promoted(String stamp) {
     Wal before = data.wal().orElseThrow();
     promoting = false;
     replay.finish();
-    data = data.standby(false).with(new Wal(Branch.after(before), before.end() + PROMOTION_RECORD));
+    data =
+        data.standby(false)
+            .with(new Wal(Branch.after(before, stamp), before.end() + PROMOTION_RECORD));
     checkpointPending = true;
     observer.promoted(this, before);
     List.copyOf(attached).forEach(WalReceiver::wakeUp);

@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.postgres;
 
+import io.matriarch.core.internal.election.Timeline;
 import io.matriarch.core.model.Position;
 import java.util.Optional;
 
@@ -67,11 +68,16 @@ public record Wal(Branch branch, long end) {
 
   /** What a backup of this log has written after somebody promoted it. */
   public Wal promotedElsewhere() {
-    return new Wal(Branch.after(this), end + FIRST_END);
+    return new Wal(Branch.after(this, ""), end + FIRST_END);
   }
 
   Wal longerBy(long bytes) {
     return new Wal(branch, end + bytes);
+  }
+
+  /** Its newest timeline, as its history file tells. */
+  public Timeline timeline() {
+    return Timeline.of(position(), Reporter.history(this));
   }
 
   public Position position() {

@@ -55,23 +55,6 @@ final class WalReceiver {
     return stream.isPresent() && !fetching;
   }
 
-  boolean streamsFrom(SimPostgres server) {
-    return streaming() && stream.orElseThrow().host() == server.host();
-  }
-
-  boolean sourceIsNoLeader() {
-    return streaming()
-        && (stream.filter(this::tellsOfNoStream).isPresent()
-            || source.orElseThrow().kind() == ReplicationSource.Kind.REMOTE);
-  }
-
-  private boolean tellsOfNoStream(SimPostgres from) {
-    return from.standby()
-        && !from.receiver().connected()
-        && !from.halted()
-        && network.connected(replica.host(), from.host());
-  }
-
   boolean sourceHas(Wal wal) {
     return source
         .flatMap(neighbours::at)

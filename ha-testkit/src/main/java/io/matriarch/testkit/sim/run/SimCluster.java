@@ -52,7 +52,7 @@ import java.util.function.BiConsumer;
 /** One world with a cluster in it. */
 public final class SimCluster implements FaultTargets {
   /** Not fit to lead, or not the one to. */
-  private static final Set<String> NOT_ELECTED = Set.of("600.50", "600.90");
+  private static final Set<String> NOT_ELECTED = Set.of("600.16", "600.50", "600.90");
 
   private static final ClusterId ID = new ClusterId("service", "sim");
 

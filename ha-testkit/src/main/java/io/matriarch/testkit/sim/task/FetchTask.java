@@ -51,7 +51,7 @@ final class FetchTask extends SimTask {
     long progress = server.wal().orElseThrow().end() + server.replayed();
     if (wanted.isPrefixOf(server.wal().orElseThrow())) {
       server.detach();
-      fetch.learned().ifPresent(server::remember);
+
       done();
     } else if (progress > before) {
       stage(TaskStage.advanced("fetching"));

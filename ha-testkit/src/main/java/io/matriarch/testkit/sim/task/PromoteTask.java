@@ -1,15 +1,15 @@
 package io.matriarch.testkit.sim.task;
 
-import io.matriarch.core.model.Permit;
+import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.testkit.sim.postgres.ServerPhase;
 
 /** Promotes a running replica. Once begun, the server goes on whatever becomes of the task. */
 final class PromoteTask extends SimTask {
-  private final Permit permit;
+  private final TaskSpec.Promote spec;
 
-  PromoteTask(long id, TaskEnvironment environment, Permit permit) {
+  PromoteTask(long id, TaskEnvironment environment, TaskSpec.Promote spec) {
     super(id, environment);
-    this.permit = permit;
+    this.spec = spec;
   }
 
   @Override
@@ -22,7 +22,7 @@ final class PromoteTask extends SimTask {
       refused("a script forbids it");
     } else if (!promotable() || pace.taskFails()) {
       failed("cannot be promoted");
-    } else if (passPointOfNoReturn(permit)) {
+    } else if (passPointOfNoReturn(spec.permit())) {
       later(pace.instant(), this::promote);
     }
   }
@@ -32,7 +32,7 @@ final class PromoteTask extends SimTask {
       failed("cannot be promoted any more");
       return;
     }
-    server.promote(() -> soon(this::done));
+    server.promote(spec.stamp(), () -> soon(this::done));
     server.whenStopped(() -> soon(() -> failed("exited during promotion")));
   }
 

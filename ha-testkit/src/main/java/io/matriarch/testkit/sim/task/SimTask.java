@@ -37,7 +37,7 @@ public abstract class SimTask {
     } else if (spec instanceof TaskSpec.Restart restart) {
       return new RestartTask(id, environment, restart.request());
     } else if (spec instanceof TaskSpec.Promote promote) {
-      return new PromoteTask(id, environment, promote.permit());
+      return new PromoteTask(id, environment, promote);
     } else if (spec instanceof TaskSpec.Follow follow) {
       return new FollowTask(
           id, environment, Optional.of(follow.request().source()), Optional.empty());

@@ -46,7 +46,7 @@ class PermitCheckerTest implements PostgresObserver {
   @CsvSource({"1400, false", "1600, true"})
   void anInheritedPromotionGetsNoExtraTime(long millis, boolean tooLong) {
     server.pace().slowPromotions(true);
-    server.promote(() -> {});
+    server.promote("", () -> {});
     checker.awake(node);
     untilWritable();
 
@@ -58,7 +58,7 @@ class PermitCheckerTest implements PostgresObserver {
   @ParameterizedTest
   @CsvSource({"1400, false", "1600, true"})
   void whatIsPrimaryAlreadyIsFoundAtOnce(long millis, boolean tooLong) {
-    server.promote(() -> {});
+    server.promote("", () -> {});
     untilWritable();
     checker.awake(node);
 

@@ -103,7 +103,7 @@ class SimPostgresTest implements PostgresObserver {
   @Test
   void aPromotionBeginsANewTimelineEvenIfNobodyWatchesOverIt() {
     a.die();
-    b.promote(() -> {});
+    b.promote("", () -> {});
     pass(60);
 
     assertThat(heard).containsExactly("a read-only", "b promoted", "b writable");
@@ -114,7 +114,7 @@ class SimPostgresTest implements PostgresObserver {
   @Test
   void aFenceEndsAPromotionUnderWay() {
     a.die();
-    b.promote(() -> {});
+    b.promote("", () -> {});
     b.fence();
     pass(60);
 
@@ -146,7 +146,7 @@ class SimPostgresTest implements PostgresObserver {
     pass(5);
     a.die();
     network.heal(0, 1);
-    b.promote(() -> {});
+    b.promote("", () -> {});
     pass(60);
     a.launch(false, Optional.of(B), () -> {});
     pass(60);

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class WalTest {
   private final Wal shared = Wal.first().longerBy(1000);
   private final Wal oldPrimary = shared.longerBy(500);
-  private final Wal newPrimary = new Wal(Branch.after(shared), shared.end()).longerBy(300);
+  private final Wal newPrimary = new Wal(Branch.after(shared, ""), shared.end()).longerBy(300);
 
   @Test
   void aCopyThatStoppedAtTheForkCanFollowTheNewBranch() {
@@ -34,7 +34,7 @@ class WalTest {
 
   @Test
   void theSameTimelineCreatedTwiceIsTwoBranches() {
-    Wal twin = new Wal(Branch.after(shared), shared.end()).longerBy(300);
+    Wal twin = new Wal(Branch.after(shared, ""), shared.end()).longerBy(300);
 
     assertThat(twin.position()).isEqualTo(newPrimary.position());
     assertThat(twin.isPrefixOf(newPrimary)).isFalse();

@@ -52,7 +52,7 @@ class ExemptionsTest {
         "at 1s for 10s PAUSE leader\nat 5s for 60s AGENT_CRASH leader",
         "at 1s for 64s PAUSE leader\nat 5s for 60s AGENT_CRASH leader\nat 6s for 1s SWITCHOVER leader+1"
       })
-  void aPauseDoesNotExcuseAReplicaThatStreamsFromTheOtherPrimary(String faults) throws IOException {
+  void aPauseDoesNotExcuseAReplicaThatTakesOverByItself(String faults) throws IOException {
     String text =
         Files.readString(CASES.resolve("pause.case")).replaceAll("(?m)^at .*\n", "") + faults;
     var unled = CaseFile.read("unled.case", text);
@@ -78,9 +78,10 @@ class ExemptionsTest {
   void aTraceNamesEachInvariantThatAnExemptionExcuses() throws IOException {
     String twoPrimaries =
         Files.readString(CASES.resolve("pause.case"))
-            .replaceFirst("(?m)^nodes .*", "nodes 3")
-            .replaceFirst("(?m)^disturbed_for .*", "disturbed_for 90s")
-            .replaceFirst("for \\S+ CUT_OFF", "for 80s CUT_OFF");
+                .replaceFirst("(?m)^nodes .*", "nodes 3")
+                .replaceFirst("(?m)^disturbed_for .*", "disturbed_for 90s")
+                .replaceFirst("for \\S+ CUT_OFF", "for 80s CUT_OFF")
+            + "at 40s for 20s FAILOVER_REQUEST leader+1\n";
 
     TracedRun run = CaseFile.read("pause.case", twoPrimaries).run(HaMachine.standard());
 
@@ -91,6 +92,6 @@ class ExemptionsTest {
     CheckCounts twice = new CheckCounts();
     twice.add(run.counts());
     twice.add(run.counts());
-    assertThat(twice.text()).contains(" 2 pause (S1: 2, S3: 2)", " 0 unread lsn (S2: 0)");
+    assertThat(twice.text()).contains(" 2 pause (S1: 2, S3: 2, L1: 0)", " 0 unread lsn (S2: 0)");
   }
 }

@@ -8,6 +8,7 @@ import io.matriarch.core.internal.election.Candidacy;
 import io.matriarch.core.internal.election.Closing;
 import io.matriarch.core.internal.election.Fetching;
 import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.election.Verdict;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.Intent;
@@ -21,10 +22,6 @@ import java.util.Optional;
 /** 600: the resource runs and nobody leads. */
 final class LeaderlessRules {
   private LeaderlessRules() {}
-
-  static final String UNLED =
-      "not taking over: I still stream from a primary that holds no lock;"
-          + " start its agent, or stop that server";
 
   private static final String NOT_ME = "following a different leader because I am not ";
 
@@ -69,9 +66,9 @@ final class LeaderlessRules {
           row("600.15", "A leader without store asked to be left in peace, or may have")
               .when(Fact.FAILSAFE_STANDSTILL)
               .then(s -> Plan.hold(NONE, "failsafe: a leader may be alive without the DCS")),
-          row("600.16", "A primary has outlived its agent and a pause")
+          row("600.16", "A primary may have outlived its agent and a pause")
               .when(Fact.PRIMARY_UNLED)
-              .then(s -> Plan.hold(NONE, UNLED)),
+              .then(s -> Plan.hold(NONE, unled(s))),
           row("600.17", "Nobody is elected in pause")
               .when(Fact.ELECTION_PAUSED)
               .unless(Fact.REQUEST_NAMES_ME)
@@ -181,6 +178,12 @@ final class LeaderlessRules {
               .then(s -> Plan.hold(CLAIM, "acquiring the leader lock: " + nobodyAhead(s))),
           row("600.90", "Somebody else is better")
               .then(s -> Plan.hold(NONE, because("the healthiest node", s.candidacy()))));
+
+  static String unled(Situation s) {
+    return "not taking over: "
+        + UnledPrimary.awaited(s).orElse("the last leader")
+        + " led during a pause, and its primary may still run";
+  }
 
   static Plan close(Situation s, LeaseGoal goal, String prefix) {
     return Plan.of(

@@ -176,7 +176,7 @@ final class LeadingRules {
                   s ->
                       Plan.of(
                           KEEP,
-                          new Intent.Run(new TaskSpec.Promote(s.permit().orElseThrow())),
+                          new Intent.Run(s.promotion()),
                           "promoted self to leader by acquiring session lock")),
           row("700.45", "The lease needs to be renewed first")
               .when(Fact.LEASE_HELD, Fact.RUNNING)

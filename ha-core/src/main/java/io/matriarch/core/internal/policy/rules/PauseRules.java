@@ -9,7 +9,6 @@ import static io.matriarch.core.internal.policy.Rule.row;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.Intent;
 import io.matriarch.core.internal.plan.Plan;
-import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.policy.Rule;
 import java.util.List;
 
@@ -26,7 +25,7 @@ final class PauseRules {
           row("900.01", "The leader's agent ended before it stopped its server for a switchover")
               .when(Fact.PRIMARY_UNLED)
               .unless(Fact.LEASE_HELD, Fact.PRIMARY)
-              .then(s -> Plan.hold(NONE, "PAUSE: " + LeaderlessRules.UNLED)),
+              .then(s -> Plan.hold(NONE, "PAUSE: " + LeaderlessRules.unled(s))),
           row("900.02", "Nobody leads a cluster with another cluster's data")
               .when(Fact.LEASE_HELD, Fact.DATA_FOREIGN)
               .then(
@@ -76,7 +75,7 @@ final class PauseRules {
                   s ->
                       Plan.of(
                           KEEP,
-                          new Intent.Run(new TaskSpec.Promote(s.permit().orElseThrow())),
+                          new Intent.Run(s.promotion()),
                           "PAUSE: promoted self to leader as requested")),
           row("900.17", "The member that was named may not be promoted")
               .when(Fact.LEASE_HELD, Fact.REQUEST_NAMES_ME, Fact.RUNNING, Fact.PROMOTION_REFUSED)

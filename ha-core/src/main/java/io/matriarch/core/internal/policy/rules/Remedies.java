@@ -30,7 +30,8 @@ public final class Remedies {
       500.63 550 560.70 560.80 800.38 | Start another replica, which can become the synchronous standby in the place of MEMBER.
       570 580 | Check the disks of MEMBER, then run matriarchctl restart CLUSTER MEMBER.
       600 | Start the members that are down. To go on without them, which may lose commits, run matriarchctl failover CLUSTER.
-      600.15 600.16 760 900.01 | Start the agent of the last leader, or stop its server.
+      600.15 760 | Start the agent of the last leader, or stop its server.
+      600.16 900.01 | Start the agent of the last leader. If it or its data is lost, make sure that its server is down, and run matriarchctl failover CLUSTER.
       600.28 700.15 900.25 | Remove that setting with matriarchctl edit-config.
       740 750 | Check the remote cluster, and correct standby_cluster with matriarchctl edit-config.
       800.10 | Run matriarchctl why, which shows what the leader waits for.
