@@ -6,8 +6,6 @@ import io.matriarch.core.wire.SyncCodec.Epoch;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * One timeline, told from others with its number. The winner of an election writes a new epoch into
@@ -19,8 +17,6 @@ import java.util.regex.Pattern;
  * @param stamp series, epoch and the winner's copy; empty if it has none
  */
 public record Timeline(long number, long fork, String stamp) {
-  private static final Pattern NAME = Pattern.compile("(\\d{1,18})/(\\d{1,18})/(.*)");
-  private static final Pattern STAMP = Pattern.compile("(\\S+) (\\d{1,18}) \\S*");
 
   /**
    * The timeline that this WAL ends on. A server can name the next one before it has reached that.
@@ -50,12 +46,15 @@ public record Timeline(long number, long fork, String stamp) {
   }
 
   static Optional<Timeline> named(Object name) {
-    return Optional.of(NAME.matcher(String.valueOf(name)))
-        .filter(Matcher::matches)
-        .map(
-            it ->
-                new Timeline(
-                    Long.parseLong(it.group(1)), Long.parseLong(it.group(2)), it.group(3)));
+    return Optional.of(String.valueOf(name).split("/", 3))
+        .filter(it -> it.length == 3 && isNumber(it[0]) && isNumber(it[1]))
+        .map(it -> new Timeline(Long.parseLong(it[0]), Long.parseLong(it[1]), it[2]));
+  }
+
+  private static boolean isNumber(String text) {
+    return !text.isEmpty()
+        && text.length() <= 18
+        && text.chars().allMatch(c -> c >= '0' && c <= '9');
   }
 
   /** The epoch of its stamp or adoption; empty if it is foreign, or the document has no series. */
@@ -63,9 +62,9 @@ public record Timeline(long number, long fork, String stamp) {
     return series(sync)
         .flatMap(
             epoch ->
-                Optional.of(STAMP.matcher(stamp))
-                    .filter(it -> it.matches() && it.group(1).equals(epoch.series()))
-                    .map(it -> Long.valueOf(it.group(2)))
+                Optional.of(stamp.split(" ", -1))
+                    .filter(it -> it.length == 3 && it[0].equals(epoch.series()) && isNumber(it[1]))
+                    .map(it -> Long.valueOf(it[1]))
                     .or(() -> Optional.ofNullable(epoch.adopted().get(name()))));
   }
 
