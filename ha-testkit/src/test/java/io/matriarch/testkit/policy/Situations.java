@@ -75,10 +75,10 @@ final class Situations {
   }
 
   private static int size(FactSet facts) {
-    return Long.bitCount(facts.low()) + Long.bitCount(facts.high());
+    return Long.bitCount(facts.low()) + Long.bitCount(facts.middle()) + Long.bitCount(facts.high());
   }
 
   private static FactSet minus(FactSet facts, FactSet without) {
-    return new FactSet(facts.low() & ~without.low(), facts.high() & ~without.high());
+    return facts.without(without);
   }
 }

@@ -41,7 +41,7 @@ final class CandidacyBugs {
 
   static FactSet without(Fact fact, FactSet facts) {
     FactSet gone = FactSet.of(fact);
-    return new FactSet(facts.low() & ~gone.low(), facts.high() & ~gone.high());
+    return facts.without(gone);
   }
 
   private static HaMachine electing(FactFinder planted) {

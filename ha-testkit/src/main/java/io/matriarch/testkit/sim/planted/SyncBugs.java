@@ -107,7 +107,7 @@ final class SyncBugs {
     return honest instanceof SyncFacts
         ? s -> {
           FactSet facts = honest.find(s);
-          return new FactSet(facts.low() & ~gone.low(), facts.high() & ~gone.high());
+          return facts.without(gone);
         }
         : honest;
   }
