@@ -45,7 +45,7 @@ simulate() {
     *) fail "the simulator: $*" ;;
   esac
   [[ $1 != --case || ! $(dirname "$2") -ef ha-testkit/src/test/resources/open ]] ||
-    say "This case is a known finding that is not mended yet: see docs/measurements.md#searches-for-bugs"
+    say "This case is a known finding that is not mended yet: see ha-testkit/spec/searches.md"
 }
 
 # ready_for_clusters OPTION...: with the stores that these name.
