@@ -93,7 +93,7 @@ class SlowRecoveryTest {
 
     FutureTask<Void> promotion = begin(b::promote);
 
-    assertThat(progressOf(b)).matches("at 0/[0-9A-F]+, \\d+ kB left");
+    assertThat(progressOf(b)).matches("at 0/[0-9A-F]+, at least \\d+ kB left");
     promotion.get(1, TimeUnit.MINUTES);
     assertThat(b.look().role()).isEqualTo(Role.PRIMARY);
   }
@@ -113,7 +113,7 @@ class SlowRecoveryTest {
     FutureTask<Void> rewind =
         begin(() -> a.resource.realign(request, new TestTask(Duration.ofMinutes(2))));
 
-    assertThat(progressOf(a)).matches("at 0/[0-9A-F]+, \\d+ [kM]B left");
+    assertThat(progressOf(a)).matches("at 0/[0-9A-F]+, at least \\d+ [kM]B left");
     Files.delete(slow);
     rewind.get(1, TimeUnit.MINUTES);
   }

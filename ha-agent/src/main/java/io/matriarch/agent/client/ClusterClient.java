@@ -208,6 +208,17 @@ public final class ClusterClient implements AutoCloseable {
   }
 
   /**
+   * {@return the body of a route at an address} It needs no read, and so works without the store.
+   *
+   * @param address of a member's REST API, such as {@code http://node1:8008}
+   * @param route such as {@code ha/overview}
+   * @throws ClusterException the member did not answer, or its status code is not 2xx
+   */
+  public String get(String address, String route) throws ClusterException {
+    return route().rest().get(address, route.startsWith("/") ? route.substring(1) : route);
+  }
+
+  /**
    * Reports changes until the handle or the client is closed. Does not block.
    *
    * <p>The first event is {@link ClusterEvent.Available} or {@link ClusterEvent.Unavailable}. The

@@ -8,7 +8,9 @@ import io.matriarch.agent.client.Outcome;
 import io.matriarch.cli.CtlException;
 import io.matriarch.cli.cluster.Cluster;
 import io.matriarch.core.model.NodeName;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -83,7 +85,7 @@ final class UpgradeCommand implements Runnable {
       if (version.isPresent()) {
         begin(cluster);
       } else {
-        goOn(cluster.client());
+        goOn(cluster);
       }
     } catch (ClusterException lost) {
       throw new CtlException(lost.getMessage() + "; see matriarchctl list");
@@ -121,7 +123,8 @@ final class UpgradeCommand implements Runnable {
     }
   }
 
-  private void goOn(ClusterClient client) throws ClusterException, InterruptedException {
+  private void goOn(Cluster cluster) throws ClusterException, InterruptedException {
+    ClusterClient client = cluster.client();
     MajorUpgrade last =
         client
             .upgrade()
@@ -147,18 +150,35 @@ final class UpgradeCommand implements Runnable {
       }
       session.terminal().line("Going back loses every write on the new version" + amount + ".");
       confirm("Go back to the old version?");
+      List<String> notes = afterGoingBack(cluster);
       Outcomes.require(client.takeUpgradeBack());
       if (follow(client, last.id(), Set.of(State.RETURNED, State.ABANDONED)) == State.RETURNED) {
-        once(
-            note(
-                "if you have run pgBackRest's stanza-upgrade, run it again now, or archiving fails"));
-        once(note("logical slots are dropped; create them and synchronize their consumers anew"));
+        notes.forEach(line -> once(note(line)));
       }
     } else {
       session.terminal().line(last.message());
       last.refusals().forEach(line -> once("Refused: " + line));
       last.notes().forEach(line -> once(note(line)));
     }
+  }
+
+  /** Asked beforehand, while the leader still has its slots. */
+  private static List<String> afterGoingBack(Cluster cluster) {
+    List<String> notes = new ArrayList<>();
+    if (cluster.state().config().text().contains("archive-push")) {
+      notes.add(
+          "if you have run pgBackRest's stanza-upgrade, run it again now, or archiving fails");
+    }
+    boolean withoutSlots =
+        cluster
+            .leader()
+            .map(leader -> cluster.client().statuses(cluster.state()).get(leader.name()))
+            .filter(status -> status.wal().isPresent() && status.logicalSlots().isEmpty())
+            .isPresent();
+    if (!withoutSlots) {
+      notes.add("logical slots are dropped; create them and synchronize their consumers anew");
+    }
+    return notes;
   }
 
   private static String id(Outcome begun) {

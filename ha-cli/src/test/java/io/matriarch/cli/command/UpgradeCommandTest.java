@@ -123,6 +123,25 @@ class UpgradeCommandTest {
   }
 
   @Test
+  void going_back_has_notes_only_on_what_the_cluster_uses() {
+    String status =
+        "{\"state\":\"running\",\"role\":\"primary\",\"xlog\":{\"location\":1},\"patroni\":{\"name\":\"pg0\",\"scope\":\"batman\"},\"logical_slots\":[%s]}";
+    batman
+        .api(0)
+        .answers(POST, 202, "7")
+        .answers(GET, 200, progress(OPEN.withPhase(Phase.RETURNED)))
+        .answers("GET /patroni", 200, status.formatted(""))
+        .answers("GET /patroni", 200, status.formatted("\"feed\""));
+    assertThat(run(0, "upgrade", "batman", "--back", "--force").printed()).doesNotContain("Note");
+
+    batman.write(
+        "config",
+        "{\"postgresql\":{\"parameters\":{\"archive_command\":\"pgbackrest archive-push %p\"}}}");
+    assertThat(run(0, "upgrade", "batman", "--back", "--force").printed())
+        .contains("stanza-upgrade", "logical slots are dropped");
+  }
+
+  @Test
   void an_older_leader_is_named() {
     batman.api(0).answers(POST, 501, "");
 

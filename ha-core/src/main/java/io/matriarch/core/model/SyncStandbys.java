@@ -29,7 +29,7 @@ public record SyncStandbys(boolean quorum, int count, SortedSet<String> names) {
       return "nobody";
     }
     return count > names.size()
-        ? "a replica that is not there"
+        ? "a standby that is yet to be chosen"
         : (count == names.size() ? "" : count + " of ") + String.join(", ", names);
   }
 

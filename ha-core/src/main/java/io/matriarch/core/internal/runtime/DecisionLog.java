@@ -57,7 +57,7 @@ final class DecisionLog implements StepLog {
   @Override
   public void stepped(NodeState before, Event event, Step step) {
     NodeState after = step.next();
-    failures(event);
+    failures(before, event);
     lease(before.lease(), after.lease());
     store(before, after);
     config(before, after);
@@ -130,16 +130,18 @@ final class DecisionLog implements StepLog {
     }
   }
 
-  private void failures(Event event) {
+  private void failures(NodeState before, Event event) {
     if (event instanceof TaskEvent.Finished finished) {
+      String task =
+          before.tasks().running().map(running -> running.spec().label()).orElse("an earlier one");
       if (finished.outcome() instanceof TaskEvent.Outcome.Failed failed) {
-        log.warn("task failed: {}", failed.message());
+        log.warn("task failed: {} (task: {})", failed.message(), task);
       } else if (finished.outcome() instanceof TaskEvent.Outcome.Refused refused) {
-        log.warn("task refused: {}", refused.message());
+        log.warn("task refused: {} (task: {})", refused.message(), task);
       } else if (finished.outcome() instanceof TaskEvent.Outcome.Cancelled cancelled) {
-        log.info("task ended early: {}", cancelled.reason());
+        log.info("task ended early: {} (task: {})", cancelled.reason(), task);
       } else {
-        log.info("task done");
+        log.info("task done: {}", task);
       }
     } else if (event instanceof LeaseEvent.Failed failed && !Refusals.isRefusal(failed.failure())) {
       failed(LEASE_FAILED, failed.failure());

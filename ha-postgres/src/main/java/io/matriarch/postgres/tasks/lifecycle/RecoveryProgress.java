@@ -103,9 +103,12 @@ public final class RecoveryProgress {
     return text(at, end.compareTo(control.minRecovery()) < 0 ? control.minRecovery() : end);
   }
 
-  private static String text(Lsn at, Lsn end) {
+  /** The end is that of the WAL on this disk. An archive may have much more. */
+  static String text(Lsn at, Lsn end) {
     long left = Math.max(0, end.bytes() - at.bytes());
-    return "at %s, %s left"
-        .formatted(at, left < 10 << 20 ? (left >> 10) + " kB" : FreeSpace.text(left));
+    return left < 1 << 10
+        ? "at " + at
+        : "at %s, at least %s left"
+            .formatted(at, left < 10 << 20 ? (left >> 10) + " kB" : FreeSpace.text(left));
   }
 }

@@ -23,7 +23,9 @@ import java.util.Optional;
 final class LeaderlessRules {
   private LeaderlessRules() {}
 
-  private static final String NOT_ME = "following a different leader because I am not ";
+  /** Patroni's acceptance tests look for the words from "following" to "promote". */
+  private static final String TAGGED =
+      "nobody leads yet; I will be following a different leader because I am not allowed to promote (tag nofailover)";
 
   static final List<Rule> ROWS =
       List.of(
@@ -158,12 +160,10 @@ final class LeaderlessRules {
           row("600.48", "Too far behind to lead: does a member have the missing WAL?")
               .when(Fact.MAY_CATCH_UP)
               .unless(Fact.SURVEY_DONE, Fact.SURVEY_RUNNING)
-              .then(
-                  s ->
-                      Plan.of(NONE, Intent.SURVEY, because("allowed to promote", s.eligibility()))),
+              .then(s -> Plan.of(NONE, Intent.SURVEY, because(s, s.eligibility()))),
           row("600.50", "Not fit to lead")
               .unless(Fact.ELIGIBLE)
-              .then(s -> Plan.hold(NONE, because("allowed to promote", s.eligibility()))),
+              .then(s -> Plan.hold(NONE, because(s, s.eligibility()))),
           row("600.55", "Without data nobody is ahead: claim")
               .when(Fact.STATELESS)
               .then(s -> Plan.hold(CLAIM, "acquiring the leader lock: nobody leads")),
@@ -177,7 +177,7 @@ final class LeaderlessRules {
               .when(Fact.CANDIDACY_WON)
               .then(s -> Plan.hold(CLAIM, "acquiring the leader lock: " + nobodyAhead(s))),
           row("600.90", "Somebody else is better")
-              .then(s -> Plan.hold(NONE, because("the healthiest node", s.candidacy()))));
+              .then(s -> Plan.hold(NONE, because(s, s.candidacy()))));
 
   static String unled(Situation s) {
     return "not taking over: "
@@ -211,7 +211,9 @@ final class LeaderlessRules {
         : "nobody who could lead is ahead of me; " + String.join("; ", passedOver);
   }
 
-  private static String because(String what, Verdict verdict) {
-    return NOT_ME + what + (verdict.yes() ? "" : ": " + String.join("; ", verdict.reasons()));
+  private static String because(Situation s, Verdict verdict) {
+    return s.state().settings().tags().nofailover()
+        ? TAGGED
+        : "not taking over" + (verdict.yes() ? "" : ": " + String.join("; ", verdict.reasons()));
   }
 }

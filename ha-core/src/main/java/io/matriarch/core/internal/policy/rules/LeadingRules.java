@@ -166,7 +166,7 @@ final class LeadingRules {
               .then(s -> LeaderlessRules.close(s, KEEP, "")),
           row("700.38", "The watchdog first")
               .when(Fact.LEASE_HELD, Fact.PERMIT_VALID, Fact.RUNNING, Fact.WATCHDOG_PENDING)
-              .then(s -> Plan.hold(KEEP, "arming the watchdog before promoting")),
+              .then(s -> Plan.hold(KEEP, "arming the leash or watchdog before promoting")),
           row("700.39", "Settle who led last, or the synchronous standbys, first")
               .when(Fact.LEASE_HELD, Fact.PERMIT_VALID, Fact.RUNNING, Fact.SYNC_PENDING)
               .then(s -> Plan.hold(KEEP, settling(s))),

@@ -88,7 +88,7 @@ final class RecoveryRules {
                               + " candidate")),
           row("500.28", "The watchdog first")
               .when(Fact.LEASE_HELD, Fact.PERMIT_VALID, Fact.DATA_OF_PRIMARY, Fact.WATCHDOG_PENDING)
-              .then(s -> Plan.hold(KEEP, "arming the watchdog before starting")),
+              .then(s -> Plan.hold(KEEP, "arming the leash or watchdog before starting")),
           row("500.30", "Restart the leader's primary in place")
               .when(Fact.LEASE_HELD, Fact.PERMIT_VALID, Fact.DATA_OF_PRIMARY)
               .then(
