@@ -336,7 +336,7 @@ paths:
     get:
       tags: [explanation]
       summary: Whether the cluster would survive the loss of its primary now
-      description: The node asks the store and all members, for 8 s at most, and keeps the result for 2 s. Null means not known.
+      description: The node asks the store and all members, for 9.5 s at most, and keeps the result for 2 s. Null means not known.
       responses: {"200": {description: "Verdict and findings, whatever the status.", content: {application/json: {schema: {$ref: "#/components/schemas/Check"}}}}, "503": {description: "Too many requests wait."}}
   /ha/metrics:
     get:

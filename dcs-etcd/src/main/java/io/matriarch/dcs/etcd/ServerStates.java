@@ -7,8 +7,10 @@ import io.grpc.Context;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreServers;
+import io.matriarch.core.store.StoreUnavailableException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -45,13 +47,35 @@ final class ServerStates {
                 within,
                 () -> client.getMaintenanceClient().statusMember(server.target())));
       }
+      CompletableFuture<Boolean> telling = silenceTells(states.values(), within.dividedBy(2));
       long voters = members.join().getMembers().stream().filter(one -> !one.isLearner()).count();
-      return judged((int) voters, states);
+      StoreServers judged = judged((int) voters, states);
+      if (!judged.silent().isEmpty() && !telling.join()) {
+        throw new StoreUnavailableException(
+            "all servers of etcd are late, so this machine may be busy", null);
+      }
+      return judged;
     } catch (Failure failure) {
       throw EtcdFailures.ofRead(failure, "its members");
     } catch (CompletionException | CancellationException e) {
       throw EtcdFailures.ofRead(Failure.of(e), "its members");
     }
+  }
+
+  /** A missing answer speaks against its server only if another one has come promptly. */
+  static CompletableFuture<Boolean> silenceTells(
+      Collection<? extends CompletableFuture<?>> answers, Duration promptly) {
+    CompletableFuture<Boolean> tells = new CompletableFuture<>();
+    for (CompletableFuture<?> answer : answers) {
+      var unused =
+          answer.whenComplete(
+              (status, failure) -> {
+                if (failure == null || Failure.of(failure).is(Failure.Kind.REJECTED)) {
+                  tells.complete(true);
+                }
+              });
+    }
+    return tells.completeOnTimeout(false, promptly.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   private static StoreServers judged(

@@ -96,6 +96,10 @@ final class Forecast {
     return objection
         .or(() -> needs.reason(member, Needs.Effect.PREVENTS))
         .or(() -> withFewerAnswers(member))
+        .or(
+            () ->
+                Optional.of("has not taken over for a minute or more")
+                    .filter(any -> seen.leaderName().isEmpty() && member.stuck()))
         .map(why -> cannot(member, why))
         .or(() -> needs.reason(member, Needs.Effect.MAY_PREVENT).map(why -> unknown(member, why)))
         .orElseGet(() -> fit(member, election));
@@ -198,8 +202,23 @@ final class Forecast {
 
   /** The forecast in words. */
   String verdict() {
+    return new Impasse(seen, this).verdict().orElseGet(this::prospect);
+  }
+
+  private String prospect() {
     if (seen.storeLost()) {
-      return "The members cannot read the store, so no failover is possible.";
+      List<MemberFacts> primaries =
+          seen.members().stream().filter(m -> m.peer().primary()).toList();
+      String until =
+          seen.config().paused()
+              ? "because the cluster is paused"
+              : seen.config().failsafeMode()
+                  ? "for as long as all members answer it"
+                  : "only until its lease ends";
+      return "The members cannot read the store, so no failover is possible."
+          + (primaries.isEmpty()
+              ? ""
+              : " %s stays the primary %s.".formatted(Words.names(primaries, "and"), until));
     }
     if (seen.view().isEmpty()) {
       return "The store does not answer %s, so it is not known who leads or could take over."

@@ -77,6 +77,11 @@ public record MemberFacts(
     return status.map(MemberStatus::signals).orElse(Signals.NONE);
   }
 
+  /** Its agent has waited or retried for a minute without progress. */
+  boolean stuck() {
+    return signals().has(Signal.STUCK);
+  }
+
   boolean runsPatroni() {
     return !published.native_();
   }
@@ -184,6 +189,11 @@ public record MemberFacts(
         .toList();
   }
 
+  /** A server that is down tells no segment size, so this is room for two of the usual one. */
+  boolean downOnFullDisk() {
+    return !serverRuns() && disks().stream().anyMatch(disk -> disk.freeBytes() < 32 << 20);
+  }
+
   long segmentBytes() {
     return number(server(), "segment_bytes");
   }
@@ -211,7 +221,8 @@ public record MemberFacts(
   /** It told of its agent, and of its server if that runs. */
   boolean inspected() {
     return facts.keySet().containsAll(Set.of("guarded", "trials", "machine"))
-        && (!serverRuns() || facts.containsKey("resource"));
+        && (!serverRuns()
+            || (facts.containsKey("resource") && !server().keySet().equals(Set.of("disks"))));
   }
 
   boolean unguarded() {

@@ -395,7 +395,7 @@ final class Needs {
               "not-tried",
               member,
               Effect.UNKNOWN,
-              "perhaps " + reason,
+              "was not tried in time, so it may be that it " + reason,
               "Ask again. If it stays so, check the firewall and the load of both machines.");
       case SKIPPED ->
           skip(

@@ -90,6 +90,14 @@ public record Observations(
     return view.isEmpty() && !others.isEmpty() && others.stream().allMatch(MemberFacts::lacksStore);
   }
 
+  /** No member that answers has the store or a primary. Of the silent ones nothing is known. */
+  boolean downWithoutStore() {
+    return view.isEmpty()
+        && members.stream()
+            .filter(MemberFacts::answers)
+            .allMatch(m -> m.lacksStore() && !m.peer().primary());
+  }
+
   boolean synchronous() {
     return config.synchronous().mode() != SynchronousReplication.Mode.OFF && !standbyCluster();
   }

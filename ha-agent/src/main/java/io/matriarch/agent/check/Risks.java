@@ -39,6 +39,7 @@ final class Risks {
   private static final Duration CERTIFICATE_NOTICE = Duration.ofDays(30);
   private static final String SERVER_VERSION = "server_version";
   private static final String CROSS_SITE = "synchronous_cross_site";
+  private static final String MAKE_ROOM = "Enlarge it or make room, but delete nothing in pg_wal.";
   private static final String RENEW = "Replace the file, and reload the agent.";
 
   private final Observations seen;
@@ -121,7 +122,11 @@ final class Risks {
         CRITICAL,
         known && forecast.survives().equals(Optional.of(false)) && !paused && !seen.storeFull(),
         "No member can take over: " + forecast.obstacles() + ".",
-        "Mend the other findings first, or add a replica; matriarchctl why shows what each one waits for.");
+        seen.leaderName().isEmpty()
+            ? "Start the members that are down before you think of a failover by hand."
+            : seen.replicas().isEmpty() && seen.missing().isEmpty()
+                ? "Add a replica."
+                : "Mend the other findings first; matriarchctl why shows what each replica waits for.");
     members(
         "commits-do-not-wait",
         WARNING,
@@ -202,7 +207,9 @@ final class Risks {
         WARNING,
         m -> m.signals().has(Signal.NEEDS_CLONE),
         "Only a new copy lets %s catch up, so no slot keeps WAL for it.",
-        "Run matriarchctl reinit for it, unless its archive is only away.");
+        "Unless its archive is only away, run matriarchctl reinit "
+            + seen.cluster()
+            + " with its name.");
     members(
         "replay-behind",
         WARNING,
@@ -354,7 +361,7 @@ final class Risks {
     cluster(
         "store-away",
         CRITICAL,
-        seen.storeLost(),
+        seen.storeLost() || seen.downWithoutStore(),
         "No member that answers can read the store, so none can take the leader lock.",
         "Restore the store's majority, or the network to it.");
     cluster(
@@ -428,6 +435,18 @@ final class Risks {
 
   private void wal() {
     members(
+        "disk-full",
+        CRITICAL,
+        m -> m.downOnFullDisk() && (seen.leads(m) || seen.leaderName().isEmpty()),
+        "The disk is full on %s, and PostgreSQL is down.",
+        MAKE_ROOM);
+    members(
+        "disk-full",
+        WARNING,
+        m -> m.downOnFullDisk() && !seen.leads(m) && seen.leaderName().isPresent(),
+        "The disk is full on the replica %s, and PostgreSQL is down.",
+        MAKE_ROOM);
+    members(
         "archiving-fails",
         WARNING,
         MemberFacts::archivingFails,
@@ -442,7 +461,9 @@ final class Risks {
     members(
         "disk-nearly-full",
         WARNING,
-        m -> m.disks().stream().anyMatch(disk -> disk.freeBytes() < disk.totalBytes() / 20),
+        m ->
+            !m.downOnFullDisk()
+                && m.disks().stream().anyMatch(disk -> disk.freeBytes() < disk.totalBytes() / 20),
         "The disk of the data or the WAL is more than 95% full on %s.",
         "Make room or enlarge it; slots and a failing archive keep WAL.");
     each(
@@ -579,7 +600,7 @@ final class Risks {
     cluster(
         "store-away",
         UNKNOWN,
-        seen.view().isEmpty() && !seen.storeLost(),
+        seen.view().isEmpty() && !seen.storeLost() && !seen.downWithoutStore(),
         "The store does not answer " + seen.node() + ". No member can take over while it is away.",
         "Restore the store's majority, or this member's way to it.");
     cluster(
@@ -587,7 +608,7 @@ final class Risks {
         UNKNOWN,
         seen.view().isPresent() && seen.store().isEmpty(),
         "The store did not tell of its servers in time.",
-        "Check the store with its own tools.");
+        "Ask again if the machines are busy. Otherwise check the store with its own tools.");
     cluster(
         "leader-unlisted",
         UNKNOWN,

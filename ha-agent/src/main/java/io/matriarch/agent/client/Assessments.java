@@ -12,9 +12,9 @@ import java.util.function.Supplier;
 
 /** Asks one member after the other for the report of a check. */
 final class Assessments {
-  /** A member takes up to 8 s for a check. */
+  /** A member takes up to 9.5 s for a check. */
   private static final RestCalls.Request REQUEST =
-      new RestCalls.Request("GET", "ha/check", Optional.empty(), Duration.ofSeconds(10));
+      new RestCalls.Request("GET", "ha/check", Optional.empty(), Duration.ofSeconds(15));
 
   private Assessments() {}
 

@@ -147,7 +147,7 @@ public final class ClusterClient implements AutoCloseable {
 
   /**
    * {@return whether the cluster would survive the loss of its primary, as {@code matriarchctl
-   * check} reports it} Blocks for up to 10 s for each member that it tries. A client that was given
+   * check} reports it} Blocks for up to 15 s for each member that it tries. A client that was given
    * members' addresses also gets a report while the store is away.
    *
    * @throws ClusterException the client's store cannot be read, or no member gives a report

@@ -320,6 +320,7 @@ public final class Overview {
     json.put("spare", isSpare(member));
     json.put("listed", member.listed());
     json.put("answers", member.answers());
+    json.put("store_answers", member.readsStore());
     json.put("role", RoleNames.text(member.role()));
     json.put("state", member.state());
     json.put("commits_blocked", member.commitsBlocked());

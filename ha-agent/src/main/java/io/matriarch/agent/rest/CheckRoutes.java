@@ -54,13 +54,23 @@ final class CheckRoutes implements AutoCloseable {
   private static final Duration REPORT_LIFE = Duration.ofSeconds(2);
   private static final Duration FACTS_LIFE = Duration.ofSeconds(5);
 
-  /** For the store and for PostgreSQL. */
-  private static final Duration INSPECTION = Duration.ofSeconds(2);
+  /** For the store's keys. */
+  private static final Duration READ = Duration.ofSeconds(3);
 
-  /** For a member, and for a thread that inspects. */
-  private static final Duration ANSWER = Duration.ofSeconds(3);
+  /**
+   * For the store's servers and for PostgreSQL. A busy machine needs seconds for their TLS
+   * handshakes.
+   */
+  private static final Duration INSPECTION = Duration.ofSeconds(4);
 
-  private static final Duration WHOLE = Duration.ofSeconds(8);
+  /** For a thread that inspects. */
+  private static final Duration THREAD = Duration.ofSeconds(5);
+
+  /** For a member. */
+  private static final Duration ANSWER = Duration.ofSeconds(6);
+
+  /** Clients and Prometheus wait for 10 s. */
+  private static final Duration WHOLE = Duration.ofMillis(9500);
 
   private final NodeView node;
   private final Supplier<Optional<ClusterView>> lastView;
@@ -273,7 +283,7 @@ final class CheckRoutes implements AutoCloseable {
         .thenApply(NodeStatus::view)
         .toCompletableFuture()
         .exceptionally(failure -> Optional.empty())
-        .completeOnTimeout(Optional.empty(), ANSWER.toMillis(), TimeUnit.MILLISECONDS)
+        .completeOnTimeout(Optional.empty(), READ.toMillis(), TimeUnit.MILLISECONDS)
         .thenComposeAsync(
             view ->
                 members(view.or(() -> before))
@@ -303,7 +313,7 @@ final class CheckRoutes implements AutoCloseable {
         view.stream().flatMap(known -> known.members().values().stream()).toList();
     List<MemberRecord> ours = all.stream().filter(MemberRecord::native_).toList();
     return peers
-        .statuses(all, ANSWER)
+        .statuses(all, INSPECTION)
         .thenCombine(
             peers.callAll(ours, Peers.Request.get("ha/facts", ANSWER)),
             (statuses, facts) ->
@@ -321,7 +331,7 @@ final class CheckRoutes implements AutoCloseable {
     try {
       return CompletableFuture.supplyAsync(work, threads)
           .exceptionally(failure -> unknown)
-          .completeOnTimeout(unknown, ANSWER.toMillis(), TimeUnit.MILLISECONDS);
+          .completeOnTimeout(unknown, THREAD.toMillis(), TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException allHang) {
       return CompletableFuture.completedFuture(unknown);
     }

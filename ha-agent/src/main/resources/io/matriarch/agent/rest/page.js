@@ -136,6 +136,10 @@ function otherPages() {
   return links.length > 0 && el('p', '', 'The same page on other members:', links);
 }
 
+// Without a leader and a candidate, the verdict says what to wait for and how to go on.
+const impasse = () => check?.status === 'CRITICAL' && !check.leader && check.candidates.length === 0
+  && cluster.level === 'critical';
+
 function renderBanner() {
   const [tone, lead, sentence] = summary();
   $('banner').className = tone;
@@ -147,14 +151,15 @@ function renderBanner() {
   if ($('icon').href !== icon) $('icon').href = icon;
   if (!cluster) return;
   const seen = cluster.store_last_seen, pending = cluster.members.filter(each => each.listed && each.pending_restart);
+  const nextStep = impasse() && el('p', 'next', check.verdict);
   if (isStale()) {
     show('advice', el('p', '', `Its last report: ${cluster.headline}`), otherPages());
   } else if (!cluster.store_answers) {
-    show('advice', el('p', '', seen
+    show('advice', nextStep, el('p', '', seen
       ? `${cluster.node} last read the store at ${clock(seen)}. The states below come from the members themselves.`
       : `${cluster.node} has not read the store since it started, and knows no other member.`), otherPages());
   } else {
-    show('advice',
+    show('advice', nextStep,
       cluster.level === 'ok' && check?.status === 'CRITICAL' && check.findings[0].text !== sentence
         && el('p', '', check.findings[0].text),
       cluster.upgrade !== sentence && cluster.upgrade && el('p', '', cluster.upgrade),
@@ -188,7 +193,7 @@ function takeOver(m) {
   const says = check?.members.find(each => each.name === m.name);
   if (!says || says.can_take_over === null || !m.answers || m.name === cluster.leader) return null;
   if (says.can_take_over) return chip('ok', '✓ can take over');
-  return chip('plain', `cannot take over: ${says.reason}`);
+  return chip('plain', impasse() ? 'cannot take over' : `cannot take over: ${says.reason}`);
 }
 
 function pendingChanges(m) {
@@ -313,8 +318,10 @@ function renderFindings() {
   if (!check) {
     return show('findings', el('p', 'quiet', checkFailed ? 'The check gave no answer.' : 'Checking…'));
   }
-  show('findings', el('p', 'verdict', check.verdict),
-    el('ul', '', check.findings.map(finding => el('li', `finding ${finding.status.toLowerCase()}`,
+  // In an impasse the banner has the verdict, and each card its member's reason.
+  const told = impasse() ? ['no-leader', 'no-candidate', 'member-stuck'] : [];
+  show('findings', !impasse() && el('p', 'verdict', check.verdict),
+    el('ul', '', check.findings.filter(finding => !told.includes(finding.id)).map(finding => el('li', `finding ${finding.status.toLowerCase()}`,
       el('p', '', el('span', 'toned', `${capital(finding.status.toLowerCase())}: `), finding.text),
       el('p', 'quiet', finding.remedy)))),
     check.losses.map(loss => el('p', 'quiet loss', loss.text)),

@@ -8,6 +8,7 @@ import io.matriarch.agent.client.Assessment;
 import io.matriarch.agent.client.Assessment.Finding;
 import io.matriarch.agent.config.RestSection;
 import io.matriarch.core.config.Json;
+import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.store.StoreServers;
@@ -115,6 +116,18 @@ class CheckTest {
               c.b.facts.put("guarded", false);
               c.b.settings.put("server_version", "18.0");
             }),
+        row(
+            "CRITICAL leader-down [a], CRITICAL disk-full [a]",
+            c -> {
+              c.a.status.remove("xlog");
+              c.a.disk(0, MB);
+            }),
+        row(
+            "WARNING not-streaming [b], WARNING disk-full [b]",
+            c -> {
+              c.b.status.remove("xlog");
+              c.b.disk(0, MB);
+            }),
         row("WARNING needs-clone [c]", c -> c.c.tags.put("needs_clone", true)),
         row(
             "WARNING member-stuck [c]",
@@ -168,7 +181,7 @@ class CheckTest {
             c -> withoutStore(c, c.b, c.c).a.silent()),
         row("UNKNOWN store-away []", c -> withoutStore(c, c.a, c.b)),
         row(
-            "UNKNOWN store-away [], UNKNOWN member-silent [a, c]",
+            "CRITICAL store-away [], UNKNOWN member-silent [a, c]",
             c -> {
               withoutStore(c, c.b).a.silent();
               c.c.silent();
@@ -605,6 +618,72 @@ class CheckTest {
               c.c.behind(10);
             }),
         verdict(null, "The store does not answer b", c -> c.keys.inView = false));
+  }
+
+  @TestFactory
+  Stream<DynamicTest> impasses() {
+    Map<String, String> stuck = Map.of("reason", "other WAL", "remedy", "Choose.");
+    return Stream.of(
+        verdict(
+            false,
+            "Nobody takes over until a or b is back; to go on and lose any commits that c lacks, make sure that no other primary runs, and run matriarchctl failover batman --candidate c.",
+            c -> leaderless(c.synchronous("on", 0, "b")).nodes.remove("b")),
+        verdict(
+            null, "until a or b is back", c -> leaderless(c.synchronous("on", 0, "b")).b.silent()),
+        verdict(
+            false,
+            "until a or a group of 2 among d and e is back",
+            c -> leaderless(c.synchronous("quorum", 3, "b,c,d,e"))),
+        verdict(false, "--candidate c.", c -> leaderless(c.synchronous("on", 0, "")).b.behind(1)),
+        verdict(
+            false,
+            "query b and c for your latest rows",
+            c -> leaderless(c.synchronous("on", 0, "")).b.status.put("timeline", 2)),
+        verdict(
+            false,
+            "query b and c for your latest rows",
+            c -> leaderless(c).nodes.values().forEach(n -> n.tags.put("stuck", stuck))),
+        verdict(
+            false,
+            "waits for b to get ready",
+            c -> leaderless(c.synchronous("on", 0, "b")).b.stopped()),
+        verdict(
+            false,
+            "until the last primary is back; to go on",
+            c -> leaderless(c).nodes.values().forEach(n -> n.behind(2 * MB))),
+        verdict(
+            false,
+            "remove the tag nofailover from b or c",
+            c -> leaderless(c).nodes.values().forEach(n -> n.tags.put("nofailover", true))),
+        verdict(
+            false,
+            "matriarchctl resume batman",
+            c -> leaderless(c).keys.config = "{\"pause\": true}"),
+        verdict(
+            false,
+            "until the agent of a is back",
+            c ->
+                leaderless(c).beacon =
+                    new LeaderBeacon(0, Map.of(LeaderBeacon.UNGUARDED + "a", 1L), List.of())),
+        verdict(false, "no system identifier", c -> leaderless(c).keys.systemId = ""),
+        verdict(
+            false,
+            "a stays the primary only until its lease ends",
+            c -> withoutStore(c, c.a, c.b, c.c)),
+        verdict(false, "leave the agents running", c -> withoutStore(c, c.a, c.b, c.c).a.stopped()),
+        verdict(
+            null,
+            "start a and c and the store",
+            c -> {
+              withoutStore(c, c.b).a.silent();
+              c.c.silent();
+            }));
+  }
+
+  private static CheckedCluster leaderless(CheckedCluster cluster) {
+    cluster.keys.leader = "";
+    cluster.nodes.remove("a");
+    return withoutStreams(cluster);
   }
 
   @Test

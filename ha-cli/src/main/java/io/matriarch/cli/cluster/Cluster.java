@@ -1,5 +1,6 @@
 package io.matriarch.cli.cluster;
 
+import io.matriarch.agent.client.Assessment;
 import io.matriarch.agent.client.ClusterClient;
 import io.matriarch.agent.client.ClusterException;
 import io.matriarch.agent.client.ClusterState;
@@ -95,6 +96,24 @@ public record Cluster(String name, OptionalInt group, ClusterClient client, Clus
       return client.configHistory();
     } catch (ClusterException e) {
       throw new CtlException(e.getMessage());
+    }
+  }
+
+  /**
+   * What to wait for and how to go on, if nobody leads and no member is about to. Asks the members
+   * only then.
+   */
+  public Optional<String> impasse() {
+    if (leaderName().isPresent()
+        || members().stream().noneMatch(member -> published(member).native_())) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(client.assess(state))
+          .filter(report -> report.leader().isEmpty() && report.candidates().isEmpty())
+          .map(Assessment::verdict);
+    } catch (ClusterException noReport) {
+      return Optional.empty();
     }
   }
 

@@ -3,17 +3,17 @@ package io.matriarch.cli.command;
 import io.matriarch.agent.client.Assessment;
 import io.matriarch.agent.client.Assessment.Finding;
 import io.matriarch.agent.client.Assessment.Status;
-import io.matriarch.agent.client.ClusterClient;
 import io.matriarch.agent.client.ClusterException;
 import io.matriarch.agent.rest.SpacedJson;
 import io.matriarch.cli.CtlException;
 import io.matriarch.cli.cluster.Cluster;
-import io.matriarch.cli.config.CtlConfig;
+import io.matriarch.cli.cluster.OwnAgent;
 import io.matriarch.cli.terminal.Terminal;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -55,7 +55,7 @@ final class CheckCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     try {
-      Assessment report = check(session.config());
+      Assessment report = check();
       session
           .terminal()
           .line(output == Output.JSON ? SpacedJson.text(report.document()) : text(report));
@@ -80,14 +80,13 @@ final class CheckCommand implements Callable<Integer> {
   }
 
   /** Without the store's list of members, only the agent of the configuration file is known. */
-  private Assessment check(CtlConfig config) {
+  private Assessment check() {
+    Optional<OwnAgent> agent = cluster.agent(session);
     Cluster read;
     try {
-      read = cluster.read(session);
+      read = cluster.read(session, () -> agent.filter(OwnAgent::lacksStore).isPresent());
     } catch (CtlException unread) {
-      String agent =
-          config.agent().filter(any -> cluster.isConfigured(session)).orElseThrow(() -> unread);
-      return askInstead(agent, config, unread.getMessage());
+      return askInstead(agent.orElseThrow(() -> unread), unread.getMessage());
     }
     try {
       return read.client().assess(read.state());
@@ -96,23 +95,16 @@ final class CheckCommand implements Callable<Integer> {
     }
   }
 
-  private static Assessment askInstead(String agent, CtlConfig config, String why) {
-    String none =
-        "%s; %s gives no report either, so ask another member for GET %s"
-            .formatted(why, agent + ROUTE, ROUTE);
-    try (ClusterClient client =
-        ClusterClient.builder()
-            .members(agent)
-            .scope(config.scope().orElseThrow())
-            .tls(config.access()::tls)
-            .build()) {
-      return client
-          .assess()
-          .withNotChecked(
-              "the store from here (%s); %s was asked instead".formatted(why, agent + ROUTE));
-    } catch (ClusterException | IllegalArgumentException unanswered) {
-      throw new CtlException(none);
-    }
+  private static Assessment askInstead(OwnAgent agent, String why) {
+    String route = agent.address() + ROUTE;
+    return agent
+        .assess()
+        .orElseThrow(
+            () ->
+                new CtlException(
+                    "%s; %s gives no report either, so ask another member for GET %s"
+                        .formatted(why, route, ROUTE)))
+        .withNotChecked("the store from here (%s); %s was asked instead".formatted(why, route));
   }
 
   private static String text(Assessment report) {

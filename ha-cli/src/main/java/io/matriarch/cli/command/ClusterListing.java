@@ -1,7 +1,12 @@
 package io.matriarch.cli.command;
 
+import io.matriarch.cli.cluster.Cluster;
+import io.matriarch.cli.cluster.ClusterPage;
+import io.matriarch.cli.format.Format;
 import java.util.List;
-import java.util.function.UnaryOperator;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.function.Consumer;
 
 /** Prints clusters one after another, once or again and again. */
 final class ClusterListing {
@@ -16,7 +21,7 @@ final class ClusterListing {
       List<String> named,
       WatchOptions watch,
       Runnable before,
-      UnaryOperator<String> page) {
+      Consumer<String> page) {
     List<String> scopes = named.isEmpty() ? session.config().scope().stream().toList() : named;
     if (scopes.isEmpty()) {
       session.terminal().error("Listing members: No cluster names were provided");
@@ -26,7 +31,25 @@ final class ClusterListing {
         session.terminal(),
         () -> {
           before.run();
-          scopes.forEach(scope -> session.terminal().line(page.apply(scope)));
+          scopes.forEach(page);
         });
+  }
+
+  /** Programs get the store's table or nothing. People also learn why nobody leads. */
+  static void page(
+      Session session,
+      String scope,
+      OptionalInt group,
+      Format format,
+      boolean extended,
+      Optional<String> site) {
+    Cluster cluster =
+        format.isForPeople()
+            ? session.readOrTell(scope, group, agent -> agent.table(site))
+            : session.read(scope, group);
+    session.terminal().line(ClusterPage.render(cluster, format, extended, site));
+    if (format.isForPeople()) {
+      cluster.impasse().ifPresent(session.terminal()::line);
+    }
   }
 }

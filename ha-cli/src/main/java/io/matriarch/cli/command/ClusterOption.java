@@ -1,7 +1,9 @@
 package io.matriarch.cli.command;
 
 import io.matriarch.cli.cluster.Cluster;
+import io.matriarch.cli.cluster.OwnAgent;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
@@ -20,9 +22,11 @@ final class ClusterOption {
     return session.read(session.scope(scope), group.orConfigured(session));
   }
 
-  /** Whether it is the cluster of the configuration file. */
-  boolean isConfigured(Session session) {
-    return group.named().isEmpty()
-        && session.config().scope().filter(own -> own.equals(scope.orElse(own))).isPresent();
+  Cluster read(Session session, BooleanSupplier hopeless) {
+    return session.read(session.scope(scope), group.orConfigured(session), hopeless);
+  }
+
+  Optional<OwnAgent> agent(Session session) {
+    return OwnAgent.of(session.config(), session.scope(scope), group.named());
   }
 }

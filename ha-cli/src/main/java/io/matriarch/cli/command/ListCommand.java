@@ -1,6 +1,5 @@
 package io.matriarch.cli.command;
 
-import io.matriarch.cli.cluster.ClusterPage;
 import io.matriarch.cli.format.Format;
 import java.util.List;
 import java.util.Optional;
@@ -56,6 +55,6 @@ final class ListCommand implements Runnable {
             session.terminal().line(TimeText.seconds(session.clock()));
           }
         },
-        scope -> ClusterPage.render(session.read(scope, group.named()), format, extended, site));
+        scope -> ClusterListing.page(session, scope, group.named(), format, extended, site));
   }
 }

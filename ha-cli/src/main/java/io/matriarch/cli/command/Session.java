@@ -4,6 +4,7 @@ import io.matriarch.cli.CtlException;
 import io.matriarch.cli.cluster.Cluster;
 import io.matriarch.cli.cluster.ClusterPage;
 import io.matriarch.cli.cluster.Clusters;
+import io.matriarch.cli.cluster.OwnAgent;
 import io.matriarch.cli.cluster.StoreOpener;
 import io.matriarch.cli.config.CtlConfig;
 import io.matriarch.cli.config.CtlConfigReader;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /** What all commands of one run share; each part is made when it is first needed. */
@@ -90,7 +92,47 @@ final class Session implements AutoCloseable {
 
   /** Reads a cluster, and says so once if its name is that of a member of the configured one. */
   Cluster read(String scope, OptionalInt group) {
-    Cluster cluster = clusters().read(scope, group);
+    Optional<OwnAgent> agent = OwnAgent.of(config(), scope, group);
+    try {
+      return read(scope, group, () -> false);
+    } catch (CtlException unread) {
+      throw agent.isEmpty()
+          ? unread
+          : new CtlException(
+              unread.getMessage()
+                  + "; this command needs the store, but matriarchctl check works without it and names the next step");
+    }
+  }
+
+  /**
+   * The same for a command that only shows. Without the store, it prints what the members say and
+   * what to do, and then fails all the same, since a script must not take that for the usual
+   * output.
+   */
+  Cluster readOrTell(String scope, OptionalInt group, Function<OwnAgent, String> instead) {
+    Optional<OwnAgent> agent = OwnAgent.of(config(), scope, group);
+    try {
+      return read(scope, group, () -> agent.filter(OwnAgent::lacksStore).isPresent());
+    } catch (CtlException unread) {
+      OwnAgent own = agent.orElseThrow(() -> unread);
+      if (own.members().isEmpty()) {
+        throw new CtlException(
+            "%s; nor does the agent at %s tell of the members, so run this on another member's machine"
+                .formatted(unread.getMessage(), own.address()));
+      }
+      terminal.line(instead.apply(own));
+      own.assess().ifPresent(report -> terminal.line(report.verdict()));
+      throw new CtlException(
+          "%s; the members were asked instead, so the leader lock and any newer members are not known"
+              .formatted(unread.getMessage()));
+    }
+  }
+
+  /**
+   * @param hopeless asked once if the store is slow; true ends the wait for it
+   */
+  Cluster read(String scope, OptionalInt group, BooleanSupplier hopeless) {
+    Cluster cluster = clusters().read(scope, group, hopeless);
     if (cluster.isUnknown() && unknown.add(scope)) {
       config()
           .scope()

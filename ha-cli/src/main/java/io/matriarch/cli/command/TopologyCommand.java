@@ -1,8 +1,8 @@
 package io.matriarch.cli.command;
 
-import io.matriarch.cli.cluster.ClusterPage;
 import io.matriarch.cli.format.Format;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -28,6 +28,8 @@ final class TopologyCommand implements Runnable {
         clusters,
         watch,
         () -> {},
-        scope -> ClusterPage.render(session.read(scope, group.named()), Format.TOPOLOGY, false));
+        scope ->
+            ClusterListing.page(
+                session, scope, group.named(), Format.TOPOLOGY, false, Optional.empty()));
   }
 }

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -45,8 +46,13 @@ final class WhyCommand implements Runnable {
   @Option(
       names = {"-n", "--lines"},
       paramLabel = "N",
-      description = "Lines of each journal; by default 10.")
-  private int lines = 10;
+      description = "Lines of each journal; by default 10. Implies --verbose.")
+  private Optional<Integer> lines = Optional.empty();
+
+  @Option(
+      names = {"-v", "--verbose"},
+      description = "Also each node's rule, facts, lease and journal.")
+  private boolean verbose;
 
   @Option(
       names = {"-f", "--format"},
@@ -61,8 +67,7 @@ final class WhyCommand implements Runnable {
   @Override
   public void run() {
     Optional<Cluster> own = clusterOfFirstWord();
-    Cluster cluster =
-        own.orElseGet(() -> session.read(session.scope(scope), group.orConfigured(session)));
+    Cluster cluster = own.orElseGet(() -> read(session.scope(scope)));
     List<String> names = new ArrayList<>(members);
     if (own.isPresent()) {
       names.add(scope.orElseThrow());
@@ -76,11 +81,30 @@ final class WhyCommand implements Runnable {
           case PRETTY, TOPOLOGY, TSV ->
               failover
                   ? FailoverStory.render(accounts)
-                  : accounts.stream()
-                      .map(account -> AccountText.render(account, Math.max(0, lines)))
-                      .collect(Collectors.joining("\n\n"));
+                  : verbose || lines.isPresent()
+                      ? accounts.stream()
+                          .map(
+                              account -> AccountText.render(account, Math.max(0, lines.orElse(10))))
+                          .collect(Collectors.joining("\n\n"))
+                      : brief(accounts.stream());
         };
     session.terminal().line(text);
+    if (format.isForPeople()) {
+      cluster.impasse().ifPresent(session.terminal()::line);
+    }
+  }
+
+  private Cluster read(String name) {
+    return format.isForPeople()
+        ? session.readOrTell(
+            name,
+            group.orConfigured(session),
+            agent -> brief(agent.members().stream().map(NodeAccount::surveyed)))
+        : session.read(name, group.orConfigured(session));
+  }
+
+  private static String brief(Stream<NodeAccount> accounts) {
+    return accounts.map(AccountText::brief).collect(Collectors.joining("\n"));
   }
 
   /**
@@ -94,7 +118,7 @@ final class WhyCommand implements Runnable {
                 .config()
                 .scope()
                 .filter(configured -> !configured.equals(word))
-                .map(configured -> session.read(configured, group.orConfigured(session)))
+                .map(this::read)
                 .filter(own -> own.member(word).isPresent()));
   }
 
@@ -104,7 +128,10 @@ final class WhyCommand implements Runnable {
             .filter(member -> members.isEmpty() || members.contains(member.name().value()))
             .toList();
     if (chosen.isEmpty()) {
-      throw new CtlException("Can not find a suitable member");
+      throw new CtlException(
+          "the store lists no member %sof %s; start its agent, or read that agent's log"
+              .formatted(
+                  members.isEmpty() ? "" : String.join(" or ", members) + " ", cluster.name()));
     }
     return chosen;
   }

@@ -27,6 +27,22 @@ public final class AccountText {
     return String.join("\n", text.lines);
   }
 
+  /** One line, and more only for a task or an abandoned slot. */
+  public static String brief(NodeAccount account) {
+    if (account.silence().isPresent()) {
+      return render(account, 0);
+    }
+    AccountText text = new AccountText(account);
+    text.lines.add(
+        "%s is %s, %s: %s"
+            .formatted(account.node(), text.text("role"), text.text("state"), text.text("reason")));
+    text.given("task").ifPresent(task -> text.lines.add("  busy with   " + task));
+    Json.asObject(account.explain().get("abandoned_slots"))
+        .orElse(Map.of())
+        .forEach(text::abandoned);
+    return String.join("\n", text.lines);
+  }
+
   private void write(int entries) {
     if (account.silence().isPresent()) {
       lines.add(account.node() + " " + account.silence().get());

@@ -35,6 +35,14 @@ public record NodeAccount(
         node, Optional.empty(), explain, objects(journal.get("entries")), failover);
   }
 
+  /** From an entry of {@code GET /ha/overview}, which has the reason and no more. */
+  public static NodeAccount surveyed(Map<String, Object> member) {
+    String name = String.valueOf(member.get("name"));
+    return Boolean.TRUE.equals(member.get("answers"))
+        ? of(name, member, Map.of(), Map.of())
+        : silent(name, "does not answer");
+  }
+
   /** The steps of the last change of leader. */
   List<Map<String, Object>> phases() {
     return objects(failover.get("phases"));

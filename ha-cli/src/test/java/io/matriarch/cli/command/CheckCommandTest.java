@@ -84,7 +84,7 @@ class CheckCommandTest {
     batman.store().down(true);
 
     assertThat(batman.run(terminal, "check")).isEqualTo(3);
-    assertThat(batman.api(1).requests()).containsExactly(ROUTE, "GET /cluster");
+    assertThat(batman.api(1).requests()).containsExactly("GET /ha/overview", ROUTE, "GET /cluster");
   }
 
   @Test

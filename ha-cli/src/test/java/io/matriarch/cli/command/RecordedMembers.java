@@ -108,6 +108,10 @@ final class RecordedMembers implements AutoCloseable {
 
   /** Gives leadership to a member that publishes this position. */
   void lead(String name, long position) {
+    lead(name, new LeaderBeacon(position, Map.of(), List.of()));
+  }
+
+  void lead(String name, LeaderBeacon beacon) {
     NodeName node = NodeName.of(name);
     store.removeLeader();
     try {
@@ -116,7 +120,7 @@ final class RecordedMembers implements AutoCloseable {
       if (!(result instanceof LeaseResult.Held held)) {
         throw new IllegalStateException(result.toString());
       }
-      client(name).renew(held.token(), new LeaderBeacon(position, Map.of(), List.of()), call());
+      client(name).renew(held.token(), beacon, call());
     } catch (StoreException e) {
       throw new IllegalStateException(e);
     }

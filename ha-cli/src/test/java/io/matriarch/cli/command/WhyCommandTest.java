@@ -84,7 +84,7 @@ class WhyCommandTest {
 
   @Test
   void every_node_explains_itself_or_is_shown_as_one_that_does_not() {
-    int exit = batman.run(terminal, "why");
+    int exit = batman.run(terminal, "why", "--verbose");
 
     assertThat(exit).isZero();
     assertThat(terminal.printed())
@@ -111,6 +111,18 @@ class WhyCommandTest {
 
             pg2 runs Patroni 4.1.4, which does not tell
             """);
+  }
+
+  @Test
+  void each_node_has_one_plain_line() {
+    batman.run(terminal, "why");
+
+    assertThat(terminal.printed().lines())
+        .containsExactly(
+            "pg0 is primary, running: no action. I am (pg0), the leader with the lock",
+            "  abandoned   slot old keeps 32 MB of WAL; drop it, or name it in ignore_slots",
+            "pg1 is replica, running: no action. I am (pg1), a secondary",
+            "pg2 runs Patroni 4.1.4, which does not tell");
   }
 
   @Test

@@ -116,6 +116,10 @@ public final class Inspection {
    */
   public Map<String, Object> ask(Optional<ClusterView> view, MonoTime deadline)
       throws ResourceException {
+    if (!instance.postmaster().acceptsConnections()) {
+      // A full disk is the commonest reason.
+      return Map.of("disks", disks());
+    }
     try (AdminConnection server = new AdminConnection(instance.connections(), instance.ticker())) {
       Map<String, Object> facts = server.query(deadline, SERVER, this::server).get(0);
       Map<String, String> settings = new TreeMap<>();

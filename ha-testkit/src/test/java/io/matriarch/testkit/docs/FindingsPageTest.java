@@ -108,7 +108,7 @@ class FindingsPageTest {
                         + (part.group(3) == null ? "" : "…"))
             .collect(Collectors.joining(" Or: "));
     return text.isEmpty()
-        ? "The finding names it."
+        ? "It depends on the cause, and `check` prints it."
         : text.replace("… Or: …", "…").replace("%s", "…");
   }
 }

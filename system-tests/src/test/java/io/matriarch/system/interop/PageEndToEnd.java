@@ -94,7 +94,7 @@ class PageEndToEnd {
     cluster.server().stop();
     browser.await("#headline", "waits for the store to answer");
     browser.await(".card .reason", "etcd does not answer");
-    browser.await("#findings .verdict", " ");
+    browser.await("#advice .next", "nobody takes over until the store is back");
     assertThat(browser.run("document.getElementById('pause').disabled")).isEqualTo("true");
     browser.picture("store-away");
 

@@ -140,7 +140,7 @@ class PatronictlMembersEndToEnd extends CommandLines {
         "Successfully switched over to \"" + to + "\"", "switchover", "--candidate", to, "--force");
     mixed.awaitHealthy();
 
-    assertThat(says(to + " is primary, running", "why", SCOPE, to))
+    assertThat(says(to + " is primary, running", "why", SCOPE, to, "--verbose"))
         .contains("because of  [", "lease       valid for ", "resource  writable");
     assertThat(says("Leadership moved from " + from + " to " + to, "why", "--failover"))
         .containsPattern("\\| " + from + " +\\| lease released ")

@@ -1,0 +1,159 @@
+package io.matriarch.agent.check;
+
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Position;
+import io.matriarch.core.model.Signal;
+import io.matriarch.core.upgrade.UpgradeRun;
+import io.matriarch.core.wire.SyncCodec;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * The verdict on a cluster that has no primary and gets none by itself: what waiting needs, what
+ * going on loses, and the command for that. {@code list}, {@code why} and the page repeat it.
+ */
+record Impasse(Observations seen, Forecast forecast) {
+
+  /** Empty if a member leads or may be about to. */
+  Optional<String> verdict() {
+    if (seen.view().isEmpty()) {
+      return seen.downWithoutStore() ? Optional.of(withoutStore()) : Optional.empty();
+    }
+    if (seen.leaderName().isPresent()
+        || !forecast.candidates().isEmpty()
+        || any(m -> m.peer().primary() || m.answersLate() || (m.answers() && m.runsPatroni()))) {
+      return Optional.empty();
+    }
+    return seen.upgrade()
+        .filter(run -> run.phase().standsStill())
+        .map(UpgradeRun::summary)
+        .or(() -> Optional.of(withoutLeader(seen.view().orElseThrow())));
+  }
+
+  private String withoutStore() {
+    String waits =
+        "No member that answers is a primary, and nobody takes over until the store is back: ";
+    List<MemberFacts> silent = members(m -> !m.answers());
+    if (silent.isEmpty()) {
+      return waits
+          + "start a majority of its servers, or mend the network to them, and leave the agents running.";
+    }
+    return waits
+        + ("start %s and the store's servers, or mend the network; if they are lost for good, keep them off and"
+                + " rebuild the store from a surviving server (etcd --force-new-cluster), which gives up the commits that only they have.")
+            .formatted(Words.names(silent, "and"));
+  }
+
+  private String withoutLeader(ClusterView view) {
+    if (seen.storeFull()) {
+      return "Nobody takes over until the store has room: compact and defragment etcd, then run etcdctl alarm disarm.";
+    }
+    if (seen.config().paused()) {
+      return "Nobody takes over while the cluster is paused: run matriarchctl resume %s."
+          .formatted(seen.cluster());
+    }
+    if (view.initialize().filter(id -> !id.value().isEmpty()).isEmpty() && !seen.standbyCluster()) {
+      return any(MemberFacts::serverRuns)
+          ? "Nobody takes over while the store has no system identifier: start the last primary, or write the identifier from pg_controldata into the key initialize."
+          : "Nobody leads yet: the cluster waits for its bootstrap.";
+    }
+    // These may still win or vote, so no loss is offered yet.
+    List<MemberFacts> coming =
+        members(m -> m.answers() && !m.stuck() && (!m.serverRuns() || m.lacksStore()));
+    if (!coming.isEmpty()) {
+      return "Nobody leads yet: the cluster waits for %s to get ready, and matriarchctl why shows the progress."
+          .formatted(Words.names(coming, "and"));
+    }
+    return "Nobody takes over " + waiting(view) + "; " + goingOn() + ".";
+  }
+
+  private String waiting(ClusterView view) {
+    if (view.unguardedPrimary().isPresent()) {
+      return "until the agent of %s is back, which led during a pause"
+          .formatted(view.unguardedPrimary().get());
+    }
+    Optional<SyncCodec.Sync> sync =
+        view.sync()
+            .flatMap(stored -> SyncCodec.decode(stored.value()))
+            .filter(any -> seen.synchronous());
+    if (sync.isEmpty()) {
+      boolean plannedStop = !seen.synchronous() && view.status().required().isPresent();
+      return "until the last primary is back"
+          + (plannedStop ? ", or at least for primary_start_timeout" : "");
+    }
+    List<String> standbys = absent(sync.get().standbys());
+    long lacking = sync.get().quorum() + 1 - (sync.get().standbys().size() - standbys.size());
+    List<String> awaited = new ArrayList<>(absent(List.of(sync.get().leader())));
+    if (lacking > 1 && !standbys.isEmpty()) {
+      awaited.add("a group of " + lacking + " among " + Words.list(standbys, "and"));
+    } else {
+      awaited.addAll(standbys);
+    }
+    return awaited.isEmpty() ? "by itself" : "until " + Words.list(awaited, "or") + " is back";
+  }
+
+  private List<String> absent(List<String> names) {
+    return names.stream()
+        .filter(
+            name ->
+                !name.isEmpty()
+                    && !any(m -> m.serverRuns() && m.name().value().equalsIgnoreCase(name)))
+        .toList();
+  }
+
+  private String goingOn() {
+    List<MemberFacts> running =
+        members(
+            m ->
+                m.peer().position().isPresent()
+                    && !m.lacksStore()
+                    && !m.signals().has(Signal.SPOILED));
+    List<MemberFacts> allowed = running.stream().filter(MemberFacts::mayLead).toList();
+    if (running.isEmpty()) {
+      return "no member could be promoted now, and matriarchctl why shows what each one lacks";
+    }
+    if (allowed.isEmpty()) {
+      return "to go on, remove the tag nofailover from %s, and run matriarchctl reload %s"
+          .formatted(Words.names(running, "or"), seen.cluster());
+    }
+    String command =
+        "make sure that no other primary runs, and run matriarchctl failover " + seen.cluster();
+    return furthest(allowed)
+        .map(
+            name ->
+                "to go on and lose any commits that %s lacks, %s --candidate %s"
+                    .formatted(name, command, name))
+        .orElse(
+            "to go on and lose any commits that the candidate lacks, query %s for your latest rows, %s"
+                .formatted(Words.names(allowed, "and"), command));
+  }
+
+  /**
+   * LSNs tell who has the commits only within one history. A member that the rehearsal elects and
+   * the real election does not has found other WAL.
+   */
+  private Optional<NodeName> furthest(List<MemberFacts> members) {
+    Function<MemberFacts, Position> end = m -> m.peer().position().orElseThrow();
+    boolean oneHistory =
+        members.stream().map(end).map(Position::epoch).distinct().count() == 1
+            && members.stream()
+                .noneMatch(m -> m.signals().has(Signal.TWIN_TIMELINE) || forecast.mayBeElected(m));
+    return members.stream()
+        .max(Comparator.comparing(end))
+        .map(MemberFacts::name)
+        .filter(any -> members.size() == 1 || oneHistory);
+  }
+
+  private List<MemberFacts> members(Predicate<MemberFacts> which) {
+    return seen.members().stream().filter(which).toList();
+  }
+
+  private boolean any(Predicate<MemberFacts> which) {
+    return seen.members().stream().anyMatch(which);
+  }
+}
