@@ -17,7 +17,8 @@ import org.junit.jupiter.api.Test;
 class SimulatorPageTest {
   private static final Path PAGE = Path.of("spec", "simulator.md");
   private static final Pattern LINKED_QUOTE =
-      Pattern.compile("\\[\"(.+)\"]\\((\\.\\./\\.\\./docs/[^#]+)(#.+)?\\)");
+      Pattern.compile(
+          "\\[\"(.+)\"]\\((\\.\\./\\.\\./docs/[^#]+|(?:limits|behaviour|messages)\\.md)(#.+)?\\)");
 
   @Test
   void listsEveryInvariant() throws IOException {

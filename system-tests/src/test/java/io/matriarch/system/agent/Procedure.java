@@ -9,15 +9,22 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.regex.Pattern;
 
-/** The code blocks below one heading of {@code docs/operation.md}, in their order. */
+/**
+ * The code blocks below one heading of a page, by default {@code docs/operation.md}, in their
+ * order.
+ */
 final class Procedure {
-  private static final Path PAGE = Path.of("../docs/operation.md");
+
   private static final Pattern BLOCK = Pattern.compile("(?ms)^( *)```\\w+\\n(.*?)^\\1```$");
 
   private final Deque<String> blocks = new ArrayDeque<>();
 
   Procedure(String heading) throws IOException {
-    String page = Files.readString(PAGE);
+    this("operation.md", heading);
+  }
+
+  Procedure(String file, String heading) throws IOException {
+    String page = Files.readString(Path.of("../docs", file));
     assertThat(page).contains("# " + heading + "\n");
     String section = page.split("# " + heading + "\n", 2)[1].split("\n##", 2)[0];
     BLOCK

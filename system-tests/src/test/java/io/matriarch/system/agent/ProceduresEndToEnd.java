@@ -99,10 +99,14 @@ class ProceduresEndToEnd {
 
       writeFiles(fresh);
       String[] typedTwice =
-          Stream.of(fresh.replication(), rewind(fresh), fresh.superuser())
+          Stream.of(rewind(fresh), fresh.replication(), fresh.superuser())
               .flatMap(password -> Stream.of(password, password))
               .toArray(String[]::new);
-      on(leader).run(page.next(), typedTwice);
+      // This cluster has a rewind role, which the page tells to add.
+      on(leader)
+          .run(
+              page.next().replace("-U postgres", "-U postgres -c '\\password rewinder'"),
+              typedTwice);
       onEach(cluster.nodes(), page.last());
 
       connectWith(fresh);
@@ -192,7 +196,7 @@ class ProceduresEndToEnd {
     assumeTrue(newest.isPresent(), "no PostgreSQL 18 in MATRIARCH_NEWEST_POSTGRES_BIN");
     Path place = Files.createDirectories(root.resolve("usr/lib/postgresql/18"));
     Files.createSymbolicLink(place.resolve("bin"), newest.get().directory());
-    Procedure page = new Procedure("A major release");
+    Procedure page = new Procedure("upgrade-by-hand.md", "A major upgrade by hand");
     DemoNode leader = cluster.awaitPrimary(SOON);
     execute(leader, "CREATE TABLE orders AS SELECT generate_series(1, 100) AS id");
     execute(leader, "ALTER SYSTEM SET work_mem = '7MB'");
