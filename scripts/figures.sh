@@ -1,7 +1,7 @@
 # The timings of docs/measurements.md, from one run. To be sourced after lib.sh.
 
 figures_folder=target/verify/figures
-figure_seconds=600
+figure_seconds=900
 
 # figures [PATTERN]: writes target/verify/figures.md; with a pattern, only from the parts whose names match it.
 # It needs a built tree, etcd, Patroni, PgBouncer, HAProxy, the fault tools, and two versions of PostgreSQL.
@@ -109,13 +109,14 @@ harm() {
 # Puts the two agents' reports side by side.
 headline_rows() {
   awk -F ' *[|] *' '
+    sub(/^floor of /, "", $2) { floor[$2] = $4; next }
     $3 ~ /^[0-9]+$/ && $2 !~ /^load/ {
       if (!($2 in times)) order[++rows] = $2
       times[$2] = $3
       cell[$2, FILENAME ~ /patroni.md$/] = $4
     }
     function of(what, agent) { return (what, agent) in cell ? cell[what, agent] : "not measured" }
-    END { for (i = 1; i <= rows; i++) printf "| %s | %s | %s | %s |\n", order[i], times[order[i]], of(order[i], 0), of(order[i], 1) }
+    END { for (i = 1; i <= rows; i++) printf "| %s | %s | %s | %s | %s |\n", order[i], times[order[i]], of(order[i], 0), of(order[i], 1), floor[order[i]] }
   ' "$figures_folder"/{matriarch,patroni}.md
 }
 
@@ -136,11 +137,11 @@ A cell with several trials gives their median, and the worst in parentheses. "Ov
 
 ## Beside Patroni
 
-Three nodes with asynchronous replication, no fast failover, and one server of etcd. The idle cost is taken over the cluster's
-second half minute, from the agent of the build, which is larger than the packaged one.
+Three nodes and one server of etcd. The synchronous rows have \`synchronous_mode: on\` and, for Matriarch, fast failover, as
+[the install guide](install.md) has. The first three rows are asynchronous. The agent is that of the build, which is larger than the packaged one.
 
-| What | Samples | Matriarch | Patroni |
-| --- | --- | --- | --- |
+| What | Samples | Matriarch | Patroni | PostgreSQL by a script |
+| --- | --- | --- | --- | --- |
 $(headline_rows)
 
 ## Silent faults

@@ -74,7 +74,10 @@ public final class BenchMain {
           new ArrayList<>(
               new BenchReport(options, Machine.describe(programs))
                   .lines(LocalDate.now(ZoneId.systemDefault()), results));
-      if (!options.brief() && options.release().isEmpty() && options.headline().isEmpty()) {
+      if (!options.brief()
+          && !options.endurance()
+          && options.release().isEmpty()
+          && options.headline().isEmpty()) {
         lines.addAll(FleetMain.measure(work.path(), options.stores()));
       }
       lines.forEach(System.out::println);
@@ -89,7 +92,7 @@ public final class BenchMain {
     List<Subject> subjects = new ArrayList<>();
     for (StoreKind store : options.stores()) {
       subjects.add(Subject.ours(store));
-      if (store == StoreKind.ETCD) {
+      if (store == StoreKind.ETCD && !options.endurance()) {
         Subject.findPatroni()
             .ifPresentOrElse(
                 subjects::add,

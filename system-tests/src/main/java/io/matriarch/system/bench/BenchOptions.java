@@ -17,13 +17,15 @@ import java.util.stream.Collectors;
  * @param release an unpacked release; of its programs only start times and memory are measured
  * @param headline "matriarch" or "patroni": only its idle cost, switchovers and crashes are
  *     measured
+ * @param endurance many switchovers and failovers instead, which must lose nothing
  */
 record BenchOptions(
     List<StoreKind> stores,
     Path report,
     boolean brief,
     Optional<Path> release,
-    Optional<String> headline) {
+    Optional<String> headline,
+    boolean endurance) {
   private static final List<StoreKind> ALL = List.of(StoreKind.values());
 
   /**
@@ -35,6 +37,7 @@ record BenchOptions(
     List<StoreKind> stores = ALL;
     Path report = Path.of("target", "verify", "bench.md");
     boolean brief = false;
+    boolean endurance = false;
     Optional<Path> release = Optional.empty();
     Optional<String> headline = Optional.empty();
     Iterator<String> words = arguments.iterator();
@@ -44,12 +47,13 @@ record BenchOptions(
         case "--dcs" -> stores = stores(value(word, words));
         case "--report" -> report = Path.of(value(word, words));
         case "--headline" -> headline = Optional.of(agent(value(word, words)));
+        case "--endurance" -> endurance = true;
         case "--short" -> brief = true;
         case "--release" -> release = Optional.of(Path.of(value(word, words)));
         default -> throw new TrialException("unknown option '" + word + "'");
       }
     }
-    return new BenchOptions(stores, report, brief, release, headline);
+    return new BenchOptions(stores, report, brief, release, headline, endurance);
   }
 
   /** The command that measures the same. */
@@ -57,6 +61,7 @@ record BenchOptions(
     return "./verify --bench"
         + (release.isPresent() ? " --packaged" : "")
         + headline.map(agent -> " --headline " + agent).orElse("")
+        + (endurance ? " --endurance" : "")
         + (brief ? " --short" : "")
         + (stores.equals(ALL) ? "" : " --dcs " + stores.get(0).option());
   }

@@ -66,6 +66,15 @@ public final class Writer implements AutoCloseable {
     return writer;
   }
 
+  /** Begins a second application, whose numbers this one never reaches. */
+  public Writer another() {
+    Writer other = new Writer(database, retry);
+    other.nextId = 1L << 40;
+    other.thread.setDaemon(true);
+    other.thread.start();
+    return other;
+  }
+
   public Ledger ledger() {
     return ledger;
   }

@@ -4,10 +4,12 @@ import io.matriarch.system.cluster.AgentProgram;
 import io.matriarch.system.cluster.CleanEnd;
 import io.matriarch.system.cluster.DemoCluster;
 import io.matriarch.system.cluster.DemoNode;
+import io.matriarch.system.cluster.PeerLeaseStatus;
 import io.matriarch.system.cluster.ServerPrograms;
 import io.matriarch.system.cluster.StoreKind;
 import io.matriarch.system.cluster.Timing;
 import io.matriarch.system.cluster.TrialException;
+import io.matriarch.system.cluster.Wait;
 import io.matriarch.system.cluster.WorkDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -59,7 +61,7 @@ public final class Training {
         StoreKind kind = StoreKind.named(store).orElseThrow();
         on(
             DemoCluster.prepare(
-                work.path().resolve(store), programs, Timing.DEFAULT, first ? 2 : 1, kind));
+                work.path().resolve(store), programs, Timing.DEFAULT, first ? 3 : 1, kind));
       }
       return 0;
     } finally {
@@ -87,8 +89,7 @@ public final class Training {
       ctl(primary, "list");
       if (cluster.nodes().size() > 1) {
         ctl(primary, "why", primary.name());
-        ctl(primary, "switchover", "--force");
-        cluster.awaitHealthy(LONGEST);
+        moves(cluster, primary);
       }
     } catch (TrialException e) {
       for (DemoNode node : cluster.nodes()) { // Their logs go with the directory.
@@ -98,6 +99,23 @@ public final class Training {
     } finally {
       cluster.stop();
     }
+  }
+
+  /** A synchronous switchover, then a fast failover if this machine allows one. */
+  private void moves(DemoCluster cluster, DemoNode first) throws IOException, InterruptedException {
+    first.rest().send("PATCH", "/config", "{\"synchronous_mode\": true, \"fast_failover\": true}");
+    hasPeerLease(first);
+    ctl(first, "switchover", "--force");
+    cluster.awaitHealthy(LONGEST);
+    DemoNode second = cluster.awaitPrimary(LONGEST);
+    if (hasPeerLease(second)) {
+      second.kill();
+      cluster.awaitPrimary(LONGEST);
+    }
+  }
+
+  private static boolean hasPeerLease(DemoNode leader) throws InterruptedException {
+    return Wait.within(Duration.ofSeconds(20), () -> PeerLeaseStatus.of(leader).voters() == 2);
   }
 
   private void ctl(DemoNode node, String... arguments) throws IOException, InterruptedException {
