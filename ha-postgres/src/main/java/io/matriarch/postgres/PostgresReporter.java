@@ -40,6 +40,7 @@ import io.matriarch.postgres.tasks.upgrade.MarkFile;
 import io.matriarch.postgres.timeline.LocalPosition;
 import io.matriarch.postgres.timeline.LocalTimeline;
 import io.matriarch.postgres.wal.LocalHistory;
+import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -276,6 +277,9 @@ final class PostgresReporter {
         && ReplayConflicts.exist(instance.admin(), deadline)) {
       attributes.put(ResourceReport.REPLAY_BLOCKED, true);
     }
+    if (!primary && position.filter(end -> isAtEnd(status, end)).isPresent()) {
+      attributes.put(ResourceReport.AT_END, true);
+    }
     boolean needsClone =
         !primary && !status.streaming() && reconnector.lacksWalAt(status.replayLsn());
     if (needsClone) {
@@ -317,6 +321,18 @@ final class PostgresReporter {
             || status.streaming() && replicationSlots.logical().needsRestart(),
         false,
         confirmations);
+  }
+
+  /** The start of a record that lacks its end would be streamed and confirmed beyond the fork. */
+  private boolean isAtEnd(ServerStatus status, Position end) {
+    try {
+      return status.primaryConnInfo().isEmpty()
+          && !status.streaming()
+          && status.replayLsn().bytes() >= Math.max(end.offset(), status.receiveLsn().bytes())
+          && history.highest() <= end.epoch();
+    } catch (IOException unknown) {
+      return false;
+    }
   }
 
   private void addArchiveWait(Map<String, Object> attributes) {

@@ -238,12 +238,11 @@ public final class PostgresResource
   @Override
   public void follow(FollowRequest request, TaskContext task)
       throws ResourceException, TaskCancelled {
-    interruptible(
+    withoutHint(
         () -> {
           archive.removeUnusedPlaceholders();
           archive.open();
-          if (!request.source().servers().isEmpty()
-              && !instance.files().followed().equals(Optional.of(request.source().address()))) {
+          if (!request.source().servers().isEmpty()) {
             archive.bypass();
           }
           new FollowTask(instance).run(request, task);
@@ -253,7 +252,7 @@ public final class PostgresResource
   @Override
   public void stopFollowing(String clusterConfig, TaskContext task)
       throws ResourceException, TaskCancelled {
-    interruptible(() -> new FollowTask(instance).followNobody(clusterConfig, task));
+    withoutHint(() -> new FollowTask(instance).followNobody(clusterConfig, task));
   }
 
   @Override
@@ -489,12 +488,19 @@ public final class PostgresResource
 
   private void interruptible(Task task) throws ResourceException, TaskCancelled {
     try {
+      withoutHint(task);
+    } finally {
+      hint();
+    }
+  }
+
+  /** The node looks after each task anyway, and a hint would put a second look before that one. */
+  private static void withoutHint(Task task) throws ResourceException, TaskCancelled {
+    try {
       task.run();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new TaskCancelled("interrupted");
-    } finally {
-      hint();
     }
   }
 }

@@ -111,6 +111,13 @@ public record ResourceReport(
   public static final String PROMOTING = "promoting";
 
   /**
+   * Name of the attribute of a replica that follows nobody, has replayed all that it has, and knows
+   * of no later timeline. Such a replica may be told to follow the winner of an election during its
+   * promotion, without a comparison. A resource that cannot do that leaves it out.
+   */
+  public static final String AT_END = "at_end";
+
+  /**
    * Name of the attribute of a resource that has begun to stop and will end by itself. A node whose
    * required watchdog has failed fences a primary that lacks it 2 s into a stop.
    */

@@ -96,6 +96,7 @@ public final class SyncCodec {
    * @param led only older agents write it
    * @param series what the stamps of this cluster's timelines begin with; empty from an older agent
    * @param adopted the cluster's timelines that have no such stamp, each with its epoch
+   * @param end timeline and LSN at which the leader's WAL ended before its promotion; or empty
    */
   public record Epoch(
       long number,
@@ -106,7 +107,17 @@ public final class SyncCodec {
       Optional<Position> forced,
       Optional<Position> led,
       String series,
-      Map<String, Long> adopted) {
+      Map<String, Long> adopted,
+      String end) {
+
+    /**
+     * {@return the same epoch with this end}
+     *
+     * @param text as {@code end} in the record
+     */
+    public Epoch withEnd(String text) {
+      return new Epoch(number, opening, open, copies, elected, forced, led, series, adopted, text);
+    }
 
     /**
      * An epoch as this version writes it.
@@ -127,7 +138,8 @@ public final class SyncCodec {
           Optional.empty(),
           Optional.empty(),
           series,
-          adopted);
+          adopted,
+          "");
     }
 
     /**
@@ -149,7 +161,7 @@ public final class SyncCodec {
         Optional<Position> elected,
         Optional<Position> forced,
         Optional<Position> led) {
-      this(number, opening, open, copies, elected, forced, led, "", Map.of());
+      this(number, opening, open, copies, elected, forced, led, "", Map.of(), "");
     }
 
     /**
@@ -214,6 +226,9 @@ public final class SyncCodec {
       fields.put("series", epoch.series());
       fields.put("adopted", epoch.adopted());
     }
+    if (!epoch.end().isEmpty()) {
+      fields.put("end", epoch.end());
+    }
     epoch.elected().ifPresent(rank -> fields.put("elected", List.of(rank.epoch(), rank.offset())));
     epoch.forced().ifPresent(end -> fields.put("forced", List.of(end.epoch(), end.offset())));
     epoch.led().ifPresent(end -> fields.put("led", List.of(end.epoch(), end.offset())));
@@ -265,7 +280,8 @@ public final class SyncCodec {
             EpochsCodec.rank(fields.get("forced")),
             EpochsCodec.rank(fields.get("led")),
             Fields.text(fields.get("series")),
-            adopted);
+            adopted,
+            Fields.text(fields.get("end")));
     boolean belongs =
         leader.equals(fields.get("leader"))
             && copies.size() == standbys.size() + 1

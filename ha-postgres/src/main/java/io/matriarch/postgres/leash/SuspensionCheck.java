@@ -101,7 +101,16 @@ final class SuspensionCheck {
       requireQuota(margin);
     }
 
-    if (instant.equals(MonoTime.MAX) || before.isEmpty() || !before.equals(postmaster())) {
+    boolean asExpected =
+        now.isBefore(instant)
+            && shown
+                .filter(told -> told.late().compareTo(margin.dividedBy(2)) <= 0)
+                .map(Suspension.Shown::postmaster)
+                .equals(before);
+    if (asExpected
+        || instant.equals(MonoTime.MAX)
+        || before.isEmpty()
+        || !before.equals(postmaster())) {
       return;
     }
     if (shown.filter(told -> told.postmaster() != before.get()).isPresent()) {

@@ -18,6 +18,7 @@ public final class SenderWatch implements AutoCloseable {
   private final StallProbe stalls;
   private long server;
   private boolean probing;
+  private int periods;
   private Set<Long> streaming = Set.of();
   private final Map<Long, Integer> looks = new HashMap<>();
   private Thread watcher;
@@ -72,6 +73,10 @@ public final class SenderWatch implements AutoCloseable {
 
   private synchronized boolean isNews() {
     boolean news = streaming.removeIf(sender -> !ServerProcesses.isAlive(sender));
+    // With a second stream, commits do not depend on a newcomer.
+    if (streaming.size() > 1 && ++periods % 5 != 0) {
+      return news;
+    }
     List<Long> others = ServerProcesses.children(server);
     others.removeAll(streaming);
     looks.keySet().retainAll(others);

@@ -15,8 +15,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A sync document with an epoch: {@code epoch 3 leader a [standbys b,c] [quorum 1] }. It lists the
- * copies a1, b1 and so on, has the series s, and has adopted the first timeline.
+ * A sync document with an epoch: {@code epoch 3 leader a [standbys b,c] [quorum 1] [end 0/100]}. It
+ * lists the copies a1, b1 and so on, has the series s, and has adopted the first timeline.
  */
 final class EpochCommand implements Command {
   @Override
@@ -31,7 +31,17 @@ final class EpochCommand implements Command {
         words.has("older")
             ? new Epoch(number(words, "epoch"), copies, "", Map.of())
             : new Epoch(number(words, "epoch"), copies, "s", Map.of("1/0/", 1L));
-    Sync sync = new Sync(leader, standbys, number(words, "quorum"), Optional.of(epoch));
+    Sync sync =
+        new Sync(
+            leader,
+            standbys,
+            number(words, "quorum"),
+            Optional.of(
+                epoch.withEnd(
+                    words
+                        .after("end")
+                        .map(lsn -> "1/0/@" + Words.position("1:" + lsn).offset())
+                        .orElse(""))));
     stage.store.sync(Optional.of(SyncCodec.encode(sync)));
     stage.happens(new StoreEvent.Hint());
   }

@@ -67,7 +67,9 @@ final class ReportCommand implements Command {
         new TreeMap<>(),
         OptionalInt.empty(),
         Optional.empty(),
-        words.has("stopping") ? Map.of(ResourceReport.STOPPING, true) : Map.of(),
+        words.has("stopping")
+            ? Map.of(ResourceReport.STOPPING, true)
+            : words.has("at-end") ? Map.of(ResourceReport.AT_END, true) : Map.of(),
         words.has("stuck"),
         words.has("restorable"),
         phase(words, stopped) == RunPhase.RUNNING ? confirmations : Optional.empty());

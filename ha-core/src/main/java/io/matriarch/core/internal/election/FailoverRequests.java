@@ -248,17 +248,15 @@ public final class FailoverRequests {
   }
 
   /**
-   * The leader makes its successor a synchronous standby first. It does so where the request names
-   * a site, or where its site may keep the candidate out of the set. {@code prefer_local} may keep
-   * all candidates out.
+   * The leader makes its successor a synchronous standby first. It does so where a switchover names
+   * a member or a site, and where {@code prefer_local} may keep all candidates out.
    */
   public static boolean widensSet(
       ClusterConfig config, Optional<String> leaderSite, FailoverRequest move) {
-    CrossSite rule = config.synchronous().crossSite();
     boolean keptOut =
-        move.candidate().isPresent() ? rule != CrossSite.ANY : rule == CrossSite.PREFER_LOCAL;
+        leaderSite.isPresent() && config.synchronous().crossSite() == CrossSite.PREFER_LOCAL;
     return move.leader().isPresent()
-        && (move.site().isPresent() || (leaderSite.isPresent() && keptOut));
+        && (move.candidate().isPresent() || move.site().isPresent() || keptOut);
   }
 
   /**

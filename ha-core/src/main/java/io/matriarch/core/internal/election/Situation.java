@@ -340,7 +340,7 @@ public final class Situation {
   }
 
   /** Its machine may only have been paused, and would acknowledge commits through a follower. */
-  private boolean isDeposed(NodeName leader) {
+  boolean isDeposed(NodeName leader) {
     return state
         .leadership()
         .deposed()

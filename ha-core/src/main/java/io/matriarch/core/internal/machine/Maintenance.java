@@ -28,6 +28,7 @@ import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.model.RunState;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.Retention;
 import io.matriarch.core.store.Expected;
@@ -50,24 +51,48 @@ final class Maintenance {
 
   private static final Duration LONGEST_CONFIGURING = Duration.ofSeconds(10);
 
+  private static final Duration USUAL_ELECTION = Duration.ofSeconds(1);
+
   private Maintenance() {}
 
   static void plan(Draft draft, Function<Situation, Optional<SyncStep>> synchronizing) {
     if (draft.requests.exiting() || Identity.serverIsForeign(draft.situation())) {
       return;
     }
+    boolean later = canWait(draft);
     StoreState store = draft.store;
     if (store.reachable() && store.dirtySince().isEmpty() && store.writing().isEmpty()) {
       boolean documents = store.showsOwnWrites() && draft.reached(store.noDocumentBefore());
       (documents ? synchronize(draft, synchronizing) : Optional.<Write>empty())
-          .or(() -> firstWrite(draft.situation(), documents))
+          .or(() -> later ? Optional.empty() : firstWrite(draft.situation(), documents))
           .ifPresent(write -> emit(draft, write));
     }
     configure(draft);
-    if (draft.election.isEmpty()) {
+    if (draft.election.isEmpty() && !later) {
       remember(draft);
       FollowerPlanner.plan(draft.situation()).ifPresent(retention -> retain(draft, retention));
     }
+  }
+
+  /** A replica's bookkeeping comes after the next leader's first commit, unless that takes long. */
+  private static boolean canWait(Draft draft) {
+    Situation s = draft.situation();
+    if (s.epoch().isEmpty()
+        || !s.running(Role.REPLICA)
+        || s.source().isPresent()
+        || draft
+            .maintenance
+            .announced()
+            .filter(told -> told.role() == Role.REPLICA && told.state() == RunState.RUNNING)
+            .isEmpty()) {
+      return false;
+    }
+    return draft
+        .leadership
+        .leaderlessSince()
+        .or(() -> draft.leadership.lastElection().map(won -> won.at()))
+        .filter(since -> !draft.reached(since.plus(USUAL_ELECTION)))
+        .isPresent();
   }
 
   /**
@@ -103,6 +128,7 @@ final class Maintenance {
     if (step.isPresent()
         && step.get() instanceof SyncStep.Order order
         && seen
+        && (s.otherLeader().isEmpty() || !canWait(draft))
         && draft.reached(draft.sync.orderAt())) {
       Call call = draft.call(MAINTENANCE_TIMEOUT);
       long id = draft.newId();

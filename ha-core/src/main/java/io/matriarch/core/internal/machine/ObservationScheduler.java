@@ -84,6 +84,14 @@ final class ObservationScheduler {
   private static MonoTime readDue(Draft draft) {
     StoreState store = draft.store;
     MonoTime gap = store.readAt().plus(smallestGap(draft));
+    if (store.writing().filter(write -> write.request().id() == draft.sync.openWrite()).isPresent()
+        && draft.situation().running(Role.REPLICA)
+        && draft.situation().epoch().isPresent()
+        && draft.lease instanceof LeaseState.Held) {
+      // Only a read after the winner's write lets it promote, and an earlier one would be in the
+      // way.
+      gap = MonoTime.later(gap, store.writes().askedAt().plus(SHORTEST_REREAD));
+    }
     if (store.dirtySince().isPresent()) {
       return gap;
     }

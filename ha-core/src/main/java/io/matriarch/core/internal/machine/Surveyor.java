@@ -1,15 +1,19 @@
 package io.matriarch.core.internal.machine;
 
 import io.matriarch.core.internal.effect.PeerEffect;
+import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Fetching;
 import io.matriarch.core.internal.election.Hangs;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.event.PeerEvent;
+import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.policy.FailsafeFacts;
+import io.matriarch.core.internal.state.Returning;
 import io.matriarch.core.internal.state.SurveyState;
 import io.matriarch.core.internal.state.TaskSlot;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
@@ -41,11 +45,23 @@ final class Surveyor {
   private static final Duration AFTER_TAKE_OVER = Duration.ofSeconds(3);
   private static final Duration SOON = Duration.ofSeconds(1);
 
+  /** Questions would only delay a candidate that was named. */
+  private static final Duration HEAD_START = Duration.ofMillis(300);
+
   private Surveyor() {}
 
   static void ask(Draft draft) {
     SurveyState last = draft.survey;
     if (last.running() || (last.id() != 0 && !draft.reached(again(draft)))) {
+      return;
+    }
+    Situation s = draft.situation();
+    if (s.epoch().isPresent()
+        && s.running(Role.REPLICA)
+        && s.leader().isEmpty()
+        && s.lease().isEmpty()
+        && FailoverRequests.namesAnother(s)
+        && !s.leaderlessFor(HEAD_START)) {
       return;
     }
     Optional<NodeName> formerLeader = formerLeader(draft);
@@ -203,6 +219,20 @@ final class Surveyor {
     draft.store.view().ifPresent(view -> members.putAll(view.members()));
     members.remove(draft.settings.name());
     takenOverFrom(draft.situation()).ifPresent(members::remove);
+    if (draft.situation().epoch().isPresent()
+        && draft.situation().lease().isPresent()
+        && (draft
+                .tasks
+                .running()
+                .filter(task -> task.spec() instanceof TaskSpec.Stop stop && stop.handingOver())
+                .isPresent()
+            || draft.switchover.returning().filter(Returning::handingOver).isPresent())) {
+      draft
+          .situation()
+          .move()
+          .flatMap(FailoverRequest::candidate)
+          .ifPresent(named -> members.keySet().retainAll(Set.of(named)));
+    }
     members
         .values()
         .removeIf(

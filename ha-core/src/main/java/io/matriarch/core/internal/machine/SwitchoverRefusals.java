@@ -5,6 +5,7 @@ import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.CommandResult.Outcome;
 import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.internal.election.SwitchoverPreflight;
+import io.matriarch.core.internal.election.Upstream;
 import io.matriarch.core.internal.state.Pending.Moving;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
@@ -83,15 +84,25 @@ final class SwitchoverRefusals {
     if (mismatch && moving.at().isEmpty()) {
       return failed("leader name does not match");
     }
+    boolean barred =
+        candidate
+            .flatMap(view::member)
+            .filter(it -> !SwitchoverPreflight.mayConfirm(it.tags()) || Upstream.cascades(it, view))
+            .isPresent();
     Optional<SyncCodec.Sync> sync =
         view.sync()
             .map(Versioned::value)
             .flatMap(SyncCodec::decode)
-            .filter(s -> s.quorum() == 0 && !widensSet);
+            .filter(s -> s.quorum() == 0 && (!widensSet || barred));
     if (moving.switchover()
         && candidate.isPresent()
         && sync.filter(s -> !s.lists(candidate.get())).isPresent()) {
-      return failed("candidate name does not match with sync_standby");
+      String why =
+          barred
+              ? " cannot become a synchronous standby; remove its tag nosync, nostream or replicatefrom"
+              : " is no synchronous standby, and this leader cannot make it one; name a synchronous standby";
+      return failed("candidate name does not match with sync_standby")
+          .map(it -> it.because(CommandResult.Cause.NO_CANDIDATE, List.of(candidate.get() + why)));
     }
     if (candidate.isPresent() && view.member(candidate.get()).isEmpty()) {
       return failed("candidate does not exists");

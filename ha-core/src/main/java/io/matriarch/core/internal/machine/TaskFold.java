@@ -121,7 +121,9 @@ final class TaskFold {
     ordered(draft, task, outcome);
     draft.resource = draft.resource.retaining(draft.resource.retaining(), MonoTime.MIN);
     draft.resource = draft.resource.outdated(draft.now);
-    draft.store = draft.store.old();
+    if (!(done && task.spec() instanceof TaskSpec.Detach)) {
+      draft.store = draft.store.old();
+    }
   }
 
   /** Whose history the copy has now. What another replica had is still to be compared. */

@@ -113,6 +113,8 @@ public enum Fact {
   FOLLOWS_LEADER,
   /** That leader was away for a moment and is back, and the replica is seen not to stream yet. */
   SOURCE_RETURNED,
+  /** This replica can turn to the winner of the election before that is promoted. */
+  WINNER_FOLLOWABLE,
   /** It has not streamed from that leader for a while. */
   STALLED,
   /** Realigning is allowed and can work with this copy. */

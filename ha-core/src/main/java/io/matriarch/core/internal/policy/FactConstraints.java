@@ -19,6 +19,7 @@ import static io.matriarch.core.internal.plan.Fact.STREAM_AWAITED;
 import static io.matriarch.core.internal.plan.Fact.SYNC_SUPERSEDED;
 import static io.matriarch.core.internal.policy.Clause.whenever;
 
+import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.FactSet;
 import java.util.List;
 import java.util.Optional;
@@ -121,6 +122,7 @@ public final class FactConstraints {
           whenever(STALLED).then(ALIVE),
           whenever(STALLED).oneOf(FOLLOWS_LEADER, FOLLOWS_REMOTE),
           whenever(SOURCE_RETURNED).then(FOLLOWS_LEADER, RUNNING),
+          whenever(Fact.WINNER_FOLLOWABLE).then(LEADER_KNOWN, RUNNING),
           whenever(DIVERGED).then(DIVERGENCE_KNOWN),
           // A verdict is about the other node that leads now.
           whenever(DIVERGENCE_KNOWN).then(LEADER_KNOWN, REPORT_KNOWN),

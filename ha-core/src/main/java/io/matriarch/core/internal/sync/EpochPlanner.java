@@ -2,6 +2,7 @@ package io.matriarch.core.internal.sync;
 
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.election.Copy;
+import io.matriarch.core.internal.election.EarlyStream;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.Timeline;
 import io.matriarch.core.model.Epochs;
@@ -12,6 +13,7 @@ import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
 import io.matriarch.core.wire.SyncCodec.Epoch;
 import io.matriarch.core.wire.SyncCodec.Sync;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -108,7 +110,21 @@ public final class EpochPlanner {
     if (adopted.size() > MOST_ADOPTED) {
       adopted.values().remove(Collections.min(adopted.values()));
     }
-    return new Epoch(number, copies, last.series(), adopted);
+    return new Epoch(number, copies, last.series(), adopted).withEnd(EarlyStream.end(s));
+  }
+
+  /**
+   * An election orders the listed members by epochs, and also those that a promotion would list.
+   */
+  static boolean ranksAll(Situation s, Sync sync, Collection<String> wanted) {
+    return sync.epoch()
+        .filter(epoch -> !epoch.copies().containsValue(""))
+        .filter(
+            epoch ->
+                s.running(Role.PRIMARY)
+                    || (!epoch.series().isEmpty()
+                        && wanted.stream().noneMatch(name -> published(s, name).isEmpty())))
+        .isPresent();
   }
 
   /** This leader's document needs a new epoch, though its standbys stay the same. */
@@ -122,9 +138,14 @@ public final class EpochPlanner {
         s.running(Role.REPLICA)
             && s.copy().flatMap(own -> own.rank(sync)).orElse(0L) >= sync.number();
     return spent
+        || sync.epoch().isEmpty()
         || !sync.epoch()
             .equals(
-                Optional.of(new Epoch(sync.number(), next.copies(), next.series(), next.adopted())))
+                sync.epoch()
+                    .map(
+                        last ->
+                            new Epoch(last.number(), next.copies(), next.series(), next.adopted())
+                                .withEnd(last.end())))
         || remembered(s).anyMatch(epochs -> epochs.closed() >= sync.number());
   }
 

@@ -51,6 +51,7 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
 
   /**
    * @param streams it streams, or else is expected to
+   * @param listed the document names it, and this node is yet to be promoted
    * @param confirmed up to where it has confirmed
    * @param silent it streams and confirms nothing
    * @param suspect it was replaced a short time ago. One that confirms again before that keeps its
@@ -60,6 +61,7 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
       MemberRecord member,
       boolean streams,
       boolean awaited,
+      boolean listed,
       long confirmed,
       boolean silent,
       boolean suspect) {
@@ -78,6 +80,7 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
         .thenComparing(Candidate::suspect)
         .thenComparing(c -> -c.member().tags().syncPriority())
         .thenComparing(c -> !c.awaited())
+        .thenComparing(c -> !c.listed())
         .thenComparing(c -> -c.confirmed())
         .thenComparing(c -> c.member().name());
   }
@@ -103,6 +106,7 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
                 member,
                 streams,
                 awaited.contains(name),
+                opening && s.sync().filter(sync -> sync.lists(member.name())).isPresent(),
                 confirmed,
                 progress.isSilent(name),
                 !awaited.contains(name) && !s.reached(progress.suspectUntil(name))));

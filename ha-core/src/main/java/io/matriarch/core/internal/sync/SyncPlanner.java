@@ -84,13 +84,15 @@ public final class SyncPlanner {
 
   /**
    * What a former primary waited for, or a copy brought along, is not to hold after a promotion.
-   * While nobody leads, or a switchover names it, a replica prepares for its own, so that it does
-   * not take time then. A listed one, and any in strict mode, always waits for somebody: a server
-   * can be slow to switch waiting on.
+   * While it is listed, nobody leads, or a switchover names it, a replica prepares for its own, so
+   * that it does not take time then. A listed one, and any in strict mode, always waits for
+   * somebody: a server can be slow to switch waiting on.
    */
   private static Optional<SyncStep> following(Situation s, Confirmations seen) {
     boolean named = FailoverRequests.namesMe(s);
-    if (!named && isTurningToNewLeader(s)) {
+    // A promotion that an earlier process began keeps the setting that goes with its document.
+    if ((!named && isTurningToNewLeader(s))
+        || s.report().orElseThrow().attributes().containsKey(ResourceReport.PROMOTING)) {
       return Optional.empty();
     }
     // In pause too, if the lock names it: an earlier process may have begun to promote it.
@@ -104,7 +106,11 @@ public final class SyncPlanner {
     return order(
         seen,
         s.sync()
-            .filter(sync -> s.leader().isEmpty() ? s.eligibility().yes() : named)
+            .filter(
+                sync ->
+                    s.leader().isEmpty()
+                        ? s.eligibility().yes()
+                        : named || (listed && sync.epoch().isPresent()))
             .map(sync -> set(s, sync, seen).opening())
             .orElse(idle));
   }
@@ -319,7 +325,9 @@ public final class SyncPlanner {
                 .toList()),
         standbys.misplaced(),
         config.strict(),
-        listed.epoch().filter(epoch -> !epoch.copies().containsValue("")).isPresent());
+        // With too few standbys, a higher quorum would leave nobody to follow a failed promotion.
+        EpochPlanner.ranksAll(s, listed, standbys.active())
+            && (s.running(Role.PRIMARY) || standbys.chosen().size() >= config.standbys()));
   }
 
   /** Only members that know of epochs tell a stop from a new copy. */

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * @param leaving members that are about to lose their data
  * @param misplaced members that must not confirm commits alone, because of their site
  * @param strict commits wait even if nobody could confirm them
- * @param ranked an election orders all listed members by epochs, not by timeline numbers
+ * @param ranked an election orders all listed and wanted members by epochs, not by timeline numbers
  */
 record SyncSet(
     String self,
@@ -51,21 +51,41 @@ record SyncSet(
   /** The server is to wait for these. */
   record Setting(SyncStandbys standbys) implements Write {}
 
-  /**
-   * The next write before a promotion. The former members stay listed, so a promotion that fails
-   * locks nobody out. The server opens waiting for all of them: one may have a timeline of its own,
-   * whose LSNs prove nothing, and must leave the document before a commit is acknowledged.
-   */
+  /** The next write before a promotion. */
   Optional<Write> beforePromotion() {
     if (!ownDocument()) {
-      return Optional.of(document(listed.quorum(), others()));
+      return Optional.of(first());
     }
     return inForce.equals(opening()) ? Optional.empty() : Optional.of(new Setting(opening()));
   }
 
+  /**
+   * The winner's first document. It lists the wanted standbys at once, so that their confirmations
+   * are enough for the first commit. Each newcomer may lack earlier commits, and so adds one to the
+   * quorum. The former members stay listed, so that a promotion that fails locks nobody out.
+   */
+  private Document first() {
+    SortedSet<String> names = union(others(), wanted.names());
+    long past = listed.quorum() + names.size() - others().size();
+    Document wide = document(Math.max(past, lackingUnder(wanted, names)), names);
+    return needsOnlyWanted(wide.sync()) ? wide : document(listed.quorum(), others());
+  }
+
+  /**
+   * Without ranks, a listed member may have a twin of the new timeline, and must miss no commit.
+   */
+  private boolean needsOnlyWanted(Sync document) {
+    SortedSet<String> names = SyncStandbys.names(document.standbys());
+    return ranked
+        && document.quorum() < names.size()
+        && lackingUnder(wanted, names) <= document.quorum();
+  }
+
   /** Whom the server waits for when it opens. */
   SyncStandbys opening() {
-    return allOf(union(others(), wanted.names()));
+    return needsOnlyWanted(ownDocument() ? listed : first().sync())
+        ? wanted
+        : allOf(union(others(), wanted.names()));
   }
 
   /** The next write of a running primary; absent if all is settled, or a replica is awaited. */

@@ -148,7 +148,7 @@ final class EpochModel {
   private final Flaw flaw;
   private final List<int[]> orders = new ArrayList<>();
   private final Map<Question, Set<Written>> plans = new HashMap<>();
-  private final Map<Written, Set<Written>> preparations = new HashMap<>();
+  private final Map<Map.Entry<Written, Integer>, Set<Written>> preparations = new HashMap<>();
   private final Map<Ballot, List<Win>> ballots = new HashMap<>();
 
   private final Map<Request, Optional<Vote>> votes = new HashMap<>();
@@ -420,7 +420,16 @@ final class EpochModel {
     }
     Document d = s.document;
     Written before = new Written(d.leader(), d.voters(), d.quorum(), 0, 0);
-    Written claimed = prepared(before, self).iterator().next();
+    preparations.computeIfAbsent(Map.entry(before, self), any -> prepared(before, self)).stream()
+        .map(w -> new Written(self, w.voters(), w.quorum(), 0, 0))
+        .distinct()
+        .forEach(claimed -> promote(s, win, claimed));
+  }
+
+  private void promote(State s, Win win, Written claimed) {
+    int self = win.winner();
+    String own = s.wals[self];
+    Document d = s.document;
     State dies =
         s.next(() -> "%s wins (%s), %s".formatted(NAMES.get(self), win.votes(), lists(claimed)));
     dies.elections++;
@@ -436,8 +445,8 @@ final class EpochModel {
       }
     }
     reach(dies);
-    Written owned = new Written(self, claimed.voters(), claimed.quorum(), 0, 0);
-    for (Written w : preparations.computeIfAbsent(owned, any -> prepared(owned, self))) {
+    for (Written w :
+        preparations.computeIfAbsent(Map.entry(claimed, self), any -> prepared(claimed, self))) {
       State next = dies.next(() -> NAMES.get(self) + " is promoted, " + waits(w));
       next.wals[self] = own + (char) ('A' + next.elections);
       next.primaries[self] = new Primary(w.awaited(), w.count(), 0, ALL);
@@ -457,8 +466,8 @@ final class EpochModel {
 
   private Set<Written> prepared(Written before, int self) {
     Set<Written> all = new LinkedHashSet<>();
-    int wanted = before.documentLeader() == self ? others(self) : 0;
-    for (SyncSet set : sets(new Question(before, 0, 0, 0, wanted), self)) {
+
+    for (SyncSet set : sets(new Question(before, 0, 0, 0, others(self)), self)) {
       all.add(set.beforePromotion().map(write -> SyncModel.after(before, write)).orElse(before));
     }
     return all;

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,6 +22,9 @@ public final class Checkpoints implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Checkpoints.class);
   private static final Duration CONNECT = Duration.ofSeconds(3);
   private static final Duration LONGEST = Duration.ofHours(1);
+
+  /** The checkpoint after a promotion leaves the disk to the first commits for this long. */
+  private static final Duration FIRST_COMMITS = Duration.ofMillis(200);
 
   private final Instance instance;
   private final AtomicReference<Thread> background = new AtomicReference<>();
@@ -77,6 +81,7 @@ public final class Checkpoints implements AutoCloseable {
 
   private void checkpointAfterPromotion() {
     try {
+      LockSupport.parkNanos(FIRST_COMMITS.toNanos());
       checkpoint(instance.in(LONGEST));
     } catch (SQLException e) {
       if (!closed) {

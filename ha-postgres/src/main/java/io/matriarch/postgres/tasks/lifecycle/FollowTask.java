@@ -62,7 +62,7 @@ public final class FollowTask {
     MonoTime limit = MonoTime.earlier(task.deadline(), instance.in(APPLIED_WITHIN));
     boolean again = before == instance.kind() && isApplied(wanted, limit, task);
     // Also if nothing has changed: a server that pauses between two attempts to connect wakes up.
-    instance.postmaster().signal(Signal.HUP);
+    reload();
     if (again) {
       return;
     }

@@ -13,6 +13,13 @@ final class PromotionRequest {
   private static final Duration BY_CONNECTION_WITHIN = Duration.ofMillis(100);
   private static final Duration FIRST_PAUSE = Duration.ofMillis(15);
 
+  /** Each session reads the files at a reload, so recovery that works gets none. */
+  private static final String WAKE =
+      """
+      SELECT pg_reload_conf() FROM pg_stat_activity
+      WHERE backend_type = 'startup' AND wait_event_type IN ('Timeout', 'Activity', 'IPC')
+      """;
+
   private final Instance instance;
   private final Path file;
   private Duration pause = FIRST_PAUSE;
@@ -57,7 +64,11 @@ final class PromotionRequest {
   void keepAwake() {
     MonoTime now = instance.ticker().now();
     if (now.hasReached(wakeAt) && instance.data().hasStandbySignal()) {
-      instance.postmaster().signal(Signal.HUP);
+      try {
+        instance.admin().query(instance.in(BY_CONNECTION_WITHIN), WAKE, row -> true);
+      } catch (SQLException notLetIn) {
+        instance.postmaster().signal(Signal.HUP);
+      }
       pause = pause.multipliedBy(2);
       wakeAt = now.plus(pause);
     }

@@ -10,6 +10,8 @@ import io.matriarch.postgres.os.Poll;
 import io.matriarch.postgres.sql.SwitchoverQuery;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +26,29 @@ final class StopPreparation {
   private static final int ROUNDS = 4;
   private static final Duration CATCH_UP_WITHIN = Duration.ofSeconds(30);
   private static final Duration ASK_WITHIN = Duration.ofSeconds(2);
+
+  /**
+   * A new stream starts at the beginning of its segment, once for each timeline. A server that
+   * archives begins a new segment in its shutdown anyway.
+   */
+  private static final String NEW_SEGMENT =
+      """
+      SELECT CASE WHEN pg_is_in_recovery() OR current_setting('archive_mode') <> 'off'
+                    OR current_setting('synchronous_standby_names') = '' THEN NULL
+                  WHEN (pg_walfile_name_offset(pg_current_wal_insert_lsn())).file_offset > 1048576
+                  THEN pg_switch_wal() END
+      """;
+
+  /** An advisory lock must last as long as others can write. A few sessions do not delay a stop. */
+  private static final String END_IDLE_SESSIONS =
+      """
+      WITH idle AS MATERIALIZED (
+        SELECT pid FROM pg_stat_activity
+        WHERE backend_type = 'client backend' AND state = 'idle' AND NOT pg_is_in_recovery()
+          AND state_change < now() - interval '1 s' AND application_name NOT ILIKE 'matriarch%'
+          AND pid NOT IN (SELECT pid FROM pg_locks WHERE pid IS NOT NULL))
+      SELECT pid, pg_terminate_backend(pid) FROM idle WHERE (SELECT count(*) FROM idle) > 20
+      """;
 
   private final Instance instance;
   private final Checkpoints checkpoints;
@@ -48,12 +73,41 @@ final class StopPreparation {
       if (!checkpoints.before(limit, task)) {
         return;
       }
+      if (!task.successors().isEmpty()) {
+        attempt(NEW_SEGMENT);
+      }
       long unsaved = catchUp(limit, task);
       // What was written meanwhile gets less only if saving is faster than writing.
       if (unsaved <= LITTLE_BYTES || unsaved > before / 2) {
         return;
       }
       before = unsaved;
+    }
+  }
+
+  /**
+   * Ends the idle sessions while the others still write. PostgreSQL takes a millisecond or two for
+   * each.
+   */
+  void endIdleSessions() throws ResourceException, TaskCancelled, InterruptedException {
+    List<String> left = new ArrayList<>(attempt(END_IDLE_SESSIONS));
+    Poll.until(
+        () -> {
+          left.removeIf(pid -> ProcessHandle.of(Long.parseLong(pid)).isEmpty());
+          return left.isEmpty();
+        },
+        instance.in(ASK_WITHIN),
+        instance.ticker());
+  }
+
+  private List<String> attempt(String sql) {
+    try {
+      return instance
+          .admin()
+          .query(instance.in(ASK_WITHIN), sql, row -> String.valueOf(row.getString(1)));
+    } catch (SQLException e) {
+      LOG.warn("cannot prepare the stop: {}", e.getMessage());
+      return List.of();
     }
   }
 

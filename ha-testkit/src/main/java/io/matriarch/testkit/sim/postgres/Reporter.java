@@ -77,6 +77,12 @@ public final class Reporter {
     if (server.phase() == ServerPhase.STOPPING && !server.writable() && !server.suspended()) {
       all.put(ResourceReport.STOPPING, true);
     }
+    if (server.phase() == ServerPhase.RUNNING
+        && server.standby()
+        && server.receiver().source().isEmpty()
+        && !server.replay().behind()) {
+      all.put(ResourceReport.AT_END, true);
+    }
     if (server.promoting()) {
       all.put(ResourceReport.PROMOTING, true);
     }

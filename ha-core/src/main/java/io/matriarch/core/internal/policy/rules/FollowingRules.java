@@ -4,6 +4,7 @@ import static io.matriarch.core.internal.plan.LeaseGoal.NONE;
 import static io.matriarch.core.internal.policy.Rule.row;
 
 import io.matriarch.core.internal.election.Closing;
+import io.matriarch.core.internal.election.EarlyStream;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.Upstream;
 import io.matriarch.core.internal.plan.Fact;
@@ -33,6 +34,15 @@ final class FollowingRules {
                               + "), a candidate; the leader is ("
                               + s.leaderName()
                               + ")")),
+          row("800.08", "The winner has all that this copy has: stream during its promotion")
+              .when(Fact.WINNER_FOLLOWABLE)
+              .unless(Fact.DIVERGENCE_KNOWN, Fact.REALIGN_FAILED)
+              .then(
+                  s ->
+                      Plan.of(
+                          NONE,
+                          new Intent.Run(EarlyStream.next(s).orElseThrow()),
+                          "following new leader (" + s.leaderName() + ")")),
           row("800.10", "The leader is not ready to be followed")
               .unless(Fact.SOURCE_KNOWN)
               .then(

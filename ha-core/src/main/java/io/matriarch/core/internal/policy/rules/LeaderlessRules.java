@@ -29,6 +29,22 @@ final class LeaderlessRules {
 
   static final List<Rule> ROWS =
       List.of(
+          row("600.09", "This node was named, and needs no votes: close the epoch during the claim")
+              .when(Fact.CLOSE_DUE, Fact.REQUEST_NAMES_ME, Fact.INITIALIZED)
+              .unless(
+                  Fact.CLAIM_UNPROVEN,
+                  Fact.CLAIM_BACKOFF,
+                  Fact.PRIMARY,
+                  Fact.PRIMARY_UNLED,
+                  Fact.PROMISE_FORGOTTEN,
+                  Fact.FAILSAFE_STANDSTILL,
+                  Fact.PROMOTION_REFUSED,
+                  Fact.MODE_NOT_BUILT,
+                  Fact.REALIGN_FAILED)
+              .then(
+                  s ->
+                      close(
+                          s, CLAIM, "acquiring the leader lock as the requested candidate, and ")),
           row("600.10", "The claim's outcome is open")
               .when(Fact.CLAIM_OPEN)
               .then(s -> Plan.hold(CLAIM, "claiming the leader lock")),

@@ -1,0 +1,142 @@
+package io.matriarch.testkit.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.matriarch.core.internal.effect.Effect;
+import io.matriarch.core.internal.effect.LeaseEffect;
+import io.matriarch.core.internal.effect.PeerEffect;
+import io.matriarch.core.internal.effect.ResourceEffect;
+import io.matriarch.core.internal.effect.StoreEffect;
+import io.matriarch.core.internal.effect.TaskEffect;
+import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.event.Occurrence;
+import io.matriarch.core.internal.machine.HaMachine;
+import io.matriarch.core.internal.machine.LeaseManager;
+import io.matriarch.core.internal.machine.Step;
+import io.matriarch.core.internal.plan.TaskSpec;
+import io.matriarch.core.internal.policy.rules.HaPolicy;
+import io.matriarch.core.internal.state.NodeState;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Role;
+import io.matriarch.testkit.sim.fault.Fault;
+import io.matriarch.testkit.sim.fault.PlannedFault;
+import io.matriarch.testkit.sim.fault.Replication;
+import io.matriarch.testkit.sim.fault.Swarm;
+import io.matriarch.testkit.sim.run.SeedRun;
+import io.matriarch.testkit.store.StoreFlavour;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Counts hold the speed of a synchronous switchover and of a fast failover, since times cannot. */
+class CriticalPathTest {
+  /**
+   * The counts are the medians of five runs, from the read that shows no leader to the promotion.
+   */
+  @ParameterizedTest
+  @CsvSource({
+    "SWITCHOVER, SYNC, 5, 0",
+    "SWITCHOVER, QUORUM, 4, 1",
+    "NODE_CRASH, SYNC, 5, 1",
+    "NODE_CRASH, QUORUM, 5, 1"
+  })
+  void fewCallsPrecedeThePromotionAndNoneTheFirstCommit(
+      Fault fault, Replication mode, int storeCalls, int surveys) {
+    List<Counting> runs = new ArrayList<>();
+    for (long seed = 1; seed <= 5; seed++) {
+      Counting machine = new Counting();
+      assertThat(SeedRun.of(seed, swarm(fault, mode), machine).violation()).isEmpty();
+      runs.add(machine);
+    }
+    assertThat(runs).allMatch(run -> run.committed, "commits without a further call");
+    assertThat(median(runs, run -> run.storeCalls)).isBetween(1, storeCalls);
+    assertThat(median(runs, run -> run.surveys)).isLessThanOrEqualTo(surveys);
+  }
+
+  private static int median(
+      List<Counting> runs, Function<Counting, Map<NodeName, Integer>> counts) {
+    return runs.stream()
+        .map(run -> counts.apply(run).getOrDefault(run.winner, 0))
+        .sorted()
+        .toList()
+        .get(runs.size() / 2);
+  }
+
+  /**
+   * Drops the winner's calls and orders from its promotion until a standby has confirmed a commit.
+   */
+  private static final class Counting extends HaMachine {
+    final Map<NodeName, Integer> storeCalls = new HashMap<>();
+    final Map<NodeName, Integer> surveys = new HashMap<>();
+    NodeName winner;
+    boolean committed;
+
+    Counting() {
+      super(HaPolicy.standard(), new LeaseManager());
+    }
+
+    @Override
+    public Step step(NodeState before, Occurrence occurrence) {
+      Step step = super.step(before, occurrence);
+      Situation s = new Situation(step.next(), step.next().now());
+      List<Effect> effects = new ArrayList<>(step.effects());
+      if (winner == null
+          && s.epoch().isPresent()
+          && s.running(Role.REPLICA)
+          && s.otherLeader().isEmpty()) {
+        effects.forEach(effect -> count(s.self(), effect));
+      } else if (s.self().equals(winner) && !committed) {
+        committed = s.state().sync().required() > 0;
+        effects.removeIf(
+            it ->
+                it instanceof StoreEffect
+                    || it instanceof PeerEffect
+                    || it instanceof ResourceEffect.WaitFor);
+      }
+      return new Step(step.next(), effects, step.wakeAt(), step.guard());
+    }
+
+    private void count(NodeName node, Effect effect) {
+      if (effect instanceof StoreEffect || effect instanceof LeaseEffect) {
+        storeCalls.merge(node, 1, Integer::sum);
+      } else if (effect instanceof PeerEffect) {
+        surveys.merge(node, 1, Integer::sum);
+      } else if (effect instanceof TaskEffect.Start start
+          && start.spec() instanceof TaskSpec.Promote) {
+        winner = node;
+      }
+    }
+  }
+
+  private static Swarm swarm(Fault fault, Replication mode) {
+    Duration half = Duration.ofSeconds(30);
+    Duration loop = Duration.ofSeconds(10);
+    return new Swarm(
+        3,
+        StoreFlavour.values()[0],
+        true,
+        half,
+        loop,
+        loop,
+        1_048_576,
+        false,
+        false,
+        mode,
+        true,
+        half,
+        0,
+        0,
+        Duration.ofMillis(200),
+        512,
+        1,
+        half.multipliedBy(2),
+        List.of(
+            new PlannedFault(
+                half, half, fault, fault == Fault.SWITCHOVER ? 0 : PlannedFault.LEADER)));
+  }
+}
