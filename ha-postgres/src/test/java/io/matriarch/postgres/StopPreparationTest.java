@@ -7,7 +7,12 @@ import io.matriarch.core.resource.ResourceReport.RunPhase;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskStage;
+import java.nio.file.Files;
+import java.sql.Connection;
+import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -63,6 +68,33 @@ class StopPreparationTest {
     end.get(10, TimeUnit.SECONDS);
     assertThat(a.look().cleanShutdown()).isTrue();
     assertThat(b.ask("SELECT count(*) FROM u")).isEqualTo("1");
+  }
+
+  @Test
+  void idleSessionsEndBeforeTheStopUnlessTheyHoldALock() throws Exception {
+    a = harness.node("a").primary();
+    List<Connection> idle = new ArrayList<>();
+    while (idle.size() < 30) {
+      idle.add(a.connect());
+    }
+    try (Statement statement = idle.get(0).createStatement()) {
+      statement.execute("SELECT pg_advisory_lock(1)");
+    }
+    await()
+        .atMost(SOON)
+        .until(
+            () ->
+                a.ask(
+                        "SELECT count(*) >= 30 FROM pg_stat_activity WHERE state_change < now() - interval '1 s' AND application_name NOT ILIKE 'matriarch%'")
+                    .equals("t"));
+
+    a.resource.stop(StopMode.GRACEFUL, new TestTask());
+
+    assertThat(
+            Files.readAllLines(a.config.serverLog()).stream()
+                .takeWhile(line -> !line.contains("received fast shutdown")))
+        .filteredOn(line -> line.contains("terminating connection"))
+        .hasSize(29);
   }
 
   @Test

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A cluster that a released version made gets today's agents one by one, under load, while its
@@ -132,17 +133,18 @@ class UpgradeEndToEnd {
     }
   }
 
-  /** Leadership passes from an agent without epochs to one with them, and back. */
-  @Test
-  void synchronousFailoversInAMixedClusterLoseNoWrite() throws Exception {
-    Optional<String> released = released().stream().filter(r -> r.endsWith("f63307b")).findAny();
-    assumeTrue(released.isPresent(), "not in this clone: the version f63307b, built by ./verify");
-    AgentProgram todays = AgentProgram.launcher();
+  /** Leadership passes from an older agent to today's and back, and once more after the upgrade. */
+  @ParameterizedTest
+  @ValueSource(strings = {"f63307b", "3efb9341"})
+  void synchronousFailoversInAMixedClusterLoseNoWrite(String version) throws Exception {
+    Optional<String> released = released().stream().filter(r -> r.endsWith(version)).findAny();
+    assumeTrue(
+        released.isPresent(), "not in this clone: the version " + version + ", built by ./verify");
     mixed =
         MixedCluster.prepare(
             new Timing(8, 1, 3),
             StoreKind.ETCD,
-            List.of(agentOf(released.orElseThrow()), todays, todays));
+            Collections.nCopies(3, agentOf(released.orElseThrow())));
     DemoNode old = mixed.node(0);
     MixedCluster.edit(List.of(old), "restapi:", "tags: {sync_priority: 3}\nrestapi:");
     MixedCluster.edit(List.of(mixed.node(1)), "restapi:", "tags: {sync_priority: 2}\nrestapi:");
@@ -151,8 +153,11 @@ class UpgradeEndToEnd {
     mixed.awaitPrimary(old, SOON);
     mixed.startAll();
     try (Load load = Load.on(mixed.cluster())) {
+      exchangeInPause(List.of(mixed.node(1)));
       failOver(old, mixed.node(1), load);
       failOver(mixed.node(1), old, load);
+      exchangeInPause(List.of(mixed.node(2), old));
+      failOver(old, mixed.node(1), load);
 
       assertThat(load.audit(Optional.empty()).lost()).isEmpty();
     }

@@ -8,7 +8,7 @@
  * promises more only when replicas have confirmed that mark.
  *
  * <p>A standby stays listed until a successor has confirmed, and commits wait for both meanwhile. A
- * new leader keeps the former members listed in the same way, and opens waiting for all of them.
+ * new leader keeps the former members listed too. Without epochs it opens waiting for all of them.
  * Votes count only for the version of the document that they were given under.
  *
  * <p>{@code SyncSetTest} searches every state of planner and votes in clusters of up to four nodes.
