@@ -6,6 +6,8 @@ import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.maintenance.MemberRecordFactory;
 import io.matriarch.core.internal.plan.Decision;
+import io.matriarch.core.internal.plan.Intent;
+import io.matriarch.core.internal.plan.Plan;
 import io.matriarch.core.internal.state.FailsafeState;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.LeaseTimes;
@@ -126,6 +128,11 @@ final class StatusBuilder implements Supplier<NodeStatus> {
                         .filter(report -> report.running().alive())
                         .flatMap(ResourceReport::problem))
             .or(() -> SyncPlanner.blocked(situation))
+            .or(
+                () ->
+                    decision
+                        .flatMap(d -> lastFailure(d.plan(), state))
+                        .map(text -> "the last attempt failed: " + text))
             .filter(text -> !reason.contains(text))
             .map(text -> reason + "; " + text)
             .orElse(reason),
@@ -138,6 +145,18 @@ final class StatusBuilder implements Supplier<NodeStatus> {
         awaiting(state),
         situation.lease().map(held -> held.times().validUntil()).orElse(MonoTime.MIN),
         wakeAt);
+  }
+
+  /** Why the task that the plan asks for has failed before. */
+  static Optional<String> lastFailure(Plan plan, NodeState state) {
+    return plan.intent() instanceof Intent.Run run
+        ? state
+            .tasks()
+            .failures()
+            .filter(last -> last.of(run.spec().getClass()))
+            .map(TaskSlot.Failures::message)
+            .filter(text -> !plan.reason().contains(text))
+        : Optional.empty();
   }
 
   private static String task(TaskSlot.Running task) {

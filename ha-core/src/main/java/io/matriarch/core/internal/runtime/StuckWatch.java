@@ -12,7 +12,6 @@ import io.matriarch.core.internal.plan.Plan;
 import io.matriarch.core.internal.policy.rules.Remedies;
 import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.internal.state.NodeState;
-import io.matriarch.core.internal.state.TaskSlot;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Signal;
 import io.matriarch.core.resource.ResourceReport;
@@ -149,12 +148,8 @@ final class StuckWatch {
   private String reason(NodeState state) {
     Plan plan = waiting.orElseThrow().plan();
     Optional<String> cause =
-        plan.intent() instanceof Intent.Run run
-            ? state
-                .tasks()
-                .failures()
-                .filter(last -> last.of(run.spec().getClass()))
-                .map(TaskSlot.Failures::message)
+        plan.intent() instanceof Intent.Run
+            ? StatusBuilder.lastFailure(plan, state)
             : state.resource().report().flatMap(ResourceReport::problem);
     return DutyLog.worded(plan.reason(), state)
         + cause.filter(text -> !plan.reason().contains(text)).map(text -> "; " + text).orElse("");
