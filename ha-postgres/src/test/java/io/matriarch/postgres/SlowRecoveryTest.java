@@ -60,7 +60,7 @@ class SlowRecoveryTest {
     FutureTask<Void> start = begin(() -> a.resource.start(request, task));
 
     String[] progress = progressOf(a).split("[ ,]+", -1);
-    long shownEnd = Lsn.parse(progress[1]).bytes() + Long.parseLong(progress[2]) * 1024;
+    long shownEnd = Lsn.parse(progress[1]).bytes() + Long.parseLong(progress[4]) * 1024;
     assertThat(shownEnd).isBetween(end.bytes() - 1024, end.bytes() + 16 * 1024);
     start.get(1, TimeUnit.MINUTES);
     assertThat(task.stage(TaskStage.Kind.ADVANCED)).isPresent();

@@ -8,6 +8,7 @@ import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.event.ResourceEvent;
 import io.matriarch.core.internal.event.TaskEvent;
+import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.plan.Decision;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.FactSet;
@@ -16,6 +17,7 @@ import io.matriarch.core.internal.plan.LeaseGoal;
 import io.matriarch.core.internal.plan.Plan;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.policy.Rule;
+import io.matriarch.core.internal.state.GuardOrders;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.TaskSlot;
 import io.matriarch.core.model.ClusterId;
@@ -87,6 +89,11 @@ class StuckWatchTest {
         .singleElement()
         .asString()
         .contains("under 500.65; no room", "matriarchctl reinit demo b");
+    assertThat(
+            StatusBuilder.build(new Step(state, List.of(), state.now(), GuardOrders.NONE))
+                .why()
+                .reason())
+        .endsWith("the last attempt failed: no room");
   }
 
   @Test
