@@ -243,7 +243,7 @@ public final class PostgresResource
           archive.removeUnusedPlaceholders();
           archive.open();
           if (!request.source().servers().isEmpty()) {
-            archive.bypass();
+            gate.beforeFollowing();
           }
           new FollowTask(instance).run(request, task);
         });

@@ -14,6 +14,7 @@ import io.matriarch.core.resource.StartRequest;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.TaskStage;
 import io.matriarch.postgres.archive.ArchiveCommand;
+import io.matriarch.postgres.parameters.ConfigurationFiles;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -438,6 +439,27 @@ class ArchiveTest {
     b.retainFor("c");
     c.resource.follow(new FollowRequest(b.asSource(), c.cluster), new TestTask());
     until(c::streams);
+  }
+
+  @Test
+  void aReplicaThatStreamsDuringThePromotionDoesNotAskTheArchiveAtTheSwitch() throws Exception {
+    TestNode b = replicaOf(a, "b");
+    TestNode c = replicaOf(a, "c");
+    b.retainFor("c");
+    a.stop(StopMode.FAST);
+    c.resource.stopFollowing(c.cluster, new TestTask());
+    until(() -> c.look().attributes().containsKey(ResourceReport.AT_END));
+    c.resource.follow(new FollowRequest(b.asSource(), c.cluster), new TestTask());
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .during(Duration.ofSeconds(1))
+        .until(() -> c.look().streaming());
+    Path gate = c.config.dataDir().resolve(ConfigurationFiles.ARCHIVE_GIVEN_UP);
+    assertThat(gate).exists();
+
+    b.promote();
+
+    until(() -> c.look().position().orElseThrow().epoch() == 2 && Files.notExists(gate));
   }
 
   @Test

@@ -6,6 +6,7 @@ import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Versioned;
+import io.matriarch.core.wire.SyncCodec;
 import java.util.Arrays;
 
 /** Whether the leader, of whatever make, counts a node among its synchronous standbys. */
@@ -36,7 +37,15 @@ public enum SyncMembership {
     }
     return switch (config.synchronous().mode()) {
       case OFF -> NONE;
-      case ON -> SYNC;
+      // Around a promotion the document has a quorum, and vouches for no single member.
+      case ON ->
+          view.sync()
+                  .map(Versioned::value)
+                  .flatMap(SyncCodec::decode)
+                  .filter(sync -> sync.epoch().isPresent() && sync.quorum() > 0)
+                  .isPresent()
+              ? NONE
+              : SYNC;
       case QUORUM -> QUORUM;
     };
   }

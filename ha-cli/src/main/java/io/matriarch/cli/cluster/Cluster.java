@@ -158,12 +158,20 @@ public record Cluster(String name, OptionalInt group, ClusterClient client, Clus
     return state.config().synchronous().mode() != Mode.OFF;
   }
 
-  /** True if the synchronous state names the member, as its leader or as a standby. */
+  /**
+   * True if the synchronous state names the member, as its leader or as a standby. In mode {@code
+   * on}, the quorum around a promotion vouches for no standby.
+   */
   public boolean inSync(Member member) {
     return view()
         .sync()
         .flatMap(stored -> SyncCodec.decode(stored.value()))
         .filter(sync -> sync.lists(member.name()))
+        .filter(
+            sync ->
+                state.config().synchronous().mode() == Mode.QUORUM
+                    || sync.epoch().isEmpty()
+                    || sync.provesComplete(member.name()))
         .isPresent();
   }
 }

@@ -37,6 +37,8 @@ public final class ArchiveGate implements AutoCloseable {
 
   private static final Duration WORTH_TELLING = Duration.ofSeconds(2);
 
+  private static final Duration LONG_PROMOTION = Duration.ofMinutes(1);
+
   private final Instance instance;
   private final Path mark;
 
@@ -50,6 +52,12 @@ public final class ArchiveGate implements AutoCloseable {
   private Optional<ProcessHandle> killed = Optional.empty();
   private volatile boolean waits;
 
+  /** The replica's timeline while it may be sent to a member that is yet to be promoted; else 0. */
+  private long atEndOf;
+
+  private long heldOn;
+  private MonoTime heldUntil = MonoTime.MIN;
+
   public ArchiveGate(Instance instance) {
     this.instance = instance;
     this.mark = instance.data().path().resolve(ConfigurationFiles.ARCHIVE_GIVEN_UP);
@@ -58,6 +66,16 @@ public final class ArchiveGate implements AutoCloseable {
   /** Takes in a look, and returns at once. */
   public synchronized void seen(ResourceReport report) {
     streaming = report.streaming();
+    if (report.sourceAddress().isEmpty()) {
+      atEndOf =
+          report.attributes().containsKey(ResourceReport.AT_END)
+              ? report.position().orElseThrow().epoch()
+              : 0;
+    }
+    if (report.history().stream()
+        .anyMatch(fork -> fork.epoch() >= heldOn && report.replayed().orElse(0) > fork.offset())) {
+      heldUntil = MonoTime.MIN;
+    }
     if (report.running().alive() && (report.role() == Role.REPLICA && !streaming || isClosed())) {
       watch();
     }
@@ -74,6 +92,20 @@ public final class ArchiveGate implements AutoCloseable {
       streaming = false;
       shut();
     }
+  }
+
+  /**
+   * Likewise for a new source. If that is yet to be promoted, its stream on the old timeline keeps
+   * the gate closed: at the switch, recovery would wait for the archive, and could get WAL from
+   * beyond the fork.
+   */
+  public synchronized void beforeFollowing() {
+    if (atEndOf > 0) {
+      heldOn = atEndOf;
+      heldUntil = instance.in(LONG_PROMOTION);
+      atEndOf = 0;
+    }
+    bypass();
   }
 
   /**
@@ -175,7 +207,9 @@ public final class ArchiveGate implements AutoCloseable {
     } else if (isClosed()) {
       waits = false;
       command.ifPresent(this::kill);
-      if (!promoting && (streaming || standsStill(now))) {
+      if (streaming && now.isBefore(heldUntil)) {
+        movedAt = now;
+      } else if (!promoting && (streaming || standsStill(now))) {
         open();
       }
     } else {
