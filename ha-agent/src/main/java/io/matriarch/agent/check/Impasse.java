@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The verdict on a cluster that has no primary and gets none by itself: what waiting needs, what
@@ -38,15 +39,21 @@ record Impasse(Observations seen, Forecast forecast) {
   private String withoutStore() {
     String waits =
         "No member that answers is a primary, and nobody takes over until the store is back: ";
-    List<MemberFacts> silent = members(m -> !m.answers());
+    List<String> silent =
+        Stream.concat(
+                members(m -> !m.answers()).stream().map(MemberFacts::name), seen.missing().stream())
+            .map(NodeName::value)
+            .distinct()
+            .sorted()
+            .toList();
     if (silent.isEmpty()) {
       return waits
           + "start a majority of its servers, or mend the network to them, and leave the agents running.";
     }
     return waits
-        + ("start %s and the store's servers, or mend the network; if they are lost for good, keep them off and"
-                + " rebuild the store from a surviving server (etcd --force-new-cluster), which gives up the commits that only they have.")
-            .formatted(Words.names(silent, "and"));
+        + ("start %s and the store's servers, or mend the network; if the store's majority is lost for good, keep its machines off and"
+                + " rebuild the store from a surviving server (etcd --force-new-cluster), which gives up the commits that only the lost members have.")
+            .formatted(Words.list(silent, "and"));
   }
 
   private String withoutLeader(ClusterView view) {
@@ -77,10 +84,7 @@ record Impasse(Observations seen, Forecast forecast) {
       return "until the agent of %s is back, which led during a pause"
           .formatted(view.unguardedPrimary().get());
     }
-    Optional<SyncCodec.Sync> sync =
-        view.sync()
-            .flatMap(stored -> SyncCodec.decode(stored.value()))
-            .filter(any -> seen.synchronous());
+    Optional<SyncCodec.Sync> sync = sync();
     if (sync.isEmpty()) {
       boolean plannedStop = !seen.synchronous() && view.status().required().isPresent();
       return "until the last primary is back"
@@ -144,9 +148,20 @@ record Impasse(Observations seen, Forecast forecast) {
             && members.stream()
                 .noneMatch(m -> m.signals().has(Signal.TWIN_TIMELINE) || forecast.mayBeElected(m));
     return members.stream()
-        .max(Comparator.comparing(end))
+        .max(Comparator.comparing(end).thenComparing(this::isListed))
         .map(MemberFacts::name)
         .filter(any -> members.size() == 1 || oneHistory);
+  }
+
+  private boolean isListed(MemberFacts member) {
+    return sync().filter(sync -> sync.lists(member.name())).isPresent();
+  }
+
+  private Optional<SyncCodec.Sync> sync() {
+    return seen.view()
+        .flatMap(ClusterView::sync)
+        .flatMap(stored -> SyncCodec.decode(stored.value()))
+        .filter(any -> seen.synchronous());
   }
 
   private List<MemberFacts> members(Predicate<MemberFacts> which) {

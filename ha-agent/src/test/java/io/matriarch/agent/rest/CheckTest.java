@@ -421,6 +421,12 @@ class CheckTest {
   }
 
   @Test
+  void withBackupsTheWayToADroppedTableIsNamed() {
+    assertThat(changed(c -> c.keys.config = "{\"backup\": {\"full\": \"weekly\"}}").notChecked())
+        .anyMatch(line -> line.contains("matriarchctl restore batman"));
+  }
+
+  @Test
   void whatWasNotTriedIsSaid() {
     Assessment report =
         changed(
@@ -665,11 +671,23 @@ class CheckTest {
             c ->
                 leaderless(c).beacon =
                     new LeaderBeacon(0, Map.of(LeaderBeacon.UNGUARDED + "a", 1L), List.of())),
+        verdict(
+            false,
+            "--candidate c.",
+            c ->
+                leaderless(c.synchronous("on", 0, "c")).nodes.values().forEach(n -> n.behind(200))),
         verdict(false, "no system identifier", c -> leaderless(c).keys.systemId = ""),
         verdict(
             false,
             "a stays the primary only until its lease ends",
             c -> withoutStore(c, c.a, c.b, c.c)),
+        verdict(
+            false,
+            "start a and d and the store",
+            c -> {
+              withoutStore(c, c.b, c.c).a.silent();
+              c.missing = List.of(NodeName.of("d"));
+            }),
         verdict(false, "leave the agents running", c -> withoutStore(c, c.a, c.b, c.c).a.stopped()),
         verdict(
             null,

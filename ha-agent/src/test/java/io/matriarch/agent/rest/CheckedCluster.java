@@ -131,6 +131,7 @@ final class CheckedCluster {
   final Map<String, Node> nodes = new TreeMap<>(Map.of("a", a, "b", b, "c", c));
   final Statuses keys = Statuses.primary().with(s -> s.leader = "a").with(s -> s.optime = END);
   Optional<StoreServers> store = Optional.of(StoreServers.of(3));
+  List<NodeName> missing = List.of();
   LeaderBeacon beacon = LeaderBeacon.EMPTY.withPosition(END);
 
   /** With everything confirmed up to 100 bytes before the end. */
@@ -211,7 +212,7 @@ final class CheckedCluster {
             view,
             status.config(),
             members,
-            List.of(),
+            missing,
             store,
             NOW));
   }
