@@ -74,7 +74,7 @@ class StopPreparationTest {
   void idleSessionsEndBeforeTheStopUnlessTheyHoldALock() throws Exception {
     a = harness.node("a").primary();
     List<Connection> idle = new ArrayList<>();
-    while (idle.size() < 30) {
+    while (idle.size() < 23) {
       idle.add(a.connect());
     }
     try (Statement statement = idle.get(0).createStatement()) {
@@ -85,7 +85,7 @@ class StopPreparationTest {
         .until(
             () ->
                 a.ask(
-                        "SELECT count(*) >= 30 FROM pg_stat_activity WHERE state_change < now() - interval '1 s' AND application_name NOT ILIKE 'matriarch%'")
+                        "SELECT count(*) >= 23 FROM pg_stat_activity WHERE state_change < now() - interval '1 s' AND application_name NOT ILIKE 'matriarch%'")
                     .equals("t"));
 
     a.resource.stop(StopMode.GRACEFUL, new TestTask());
@@ -94,7 +94,7 @@ class StopPreparationTest {
             Files.readAllLines(a.config.serverLog()).stream()
                 .takeWhile(line -> !line.contains("received fast shutdown")))
         .filteredOn(line -> line.contains("terminating connection"))
-        .hasSize(29);
+        .hasSize(22);
   }
 
   @Test

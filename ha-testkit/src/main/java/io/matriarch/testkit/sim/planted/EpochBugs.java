@@ -12,7 +12,6 @@ import io.matriarch.core.internal.policy.rules.HaPolicy;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.sync.SyncStep;
 import io.matriarch.core.model.Epochs;
-import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.HistoryEntry;
@@ -37,8 +36,8 @@ final class EpochBugs {
             () -> new Misreading(without(Fact.CLOSE_DUE), EpochBugs::seemsClosed),
             "S13"),
         PlantedBug.inCluster(
-            "the highest timeline number outranks every epoch",
-            () -> new Misreading(HaMachine.standard(), EpochBugs::rankedByTimeline),
+            "copies of one timeline have different ranks",
+            () -> new Misreading(HaMachine.standard(), EpochBugs::rankedByCopy),
             "S13"),
         PlantedBug.inCluster(
             "a leader does not adopt its timeline",
@@ -87,14 +86,15 @@ final class EpochBugs {
         .withEpochs(report.epochs().and(new Epochs("", 0, sync.number(), Optional.empty())));
   }
 
-  /** Each timeline seems to have a stamp with its number, a foreign one too. */
-  private static ResourceReport rankedByTimeline(Sync sync, ResourceReport report) {
-    Position end = report.position().orElseThrow();
-    String stamp = sync.epoch().orElseThrow().series() + " " + end.epoch() + " any";
-    List<HistoryEntry> history =
-        report.history().stream()
-            .map(fork -> new HistoryEntry(fork.epoch(), 0, fork.reason(), fork.at(), stamp))
-            .toList();
+  /** Each timeline seems to have a stamp whose epoch comes from the copy's name. */
+  private static ResourceReport rankedByCopy(Sync sync, ResourceReport report) {
+
+    String stamp =
+        sync.epoch().orElseThrow().series()
+            + " "
+            + Math.floorMod(report.epochs().copy().hashCode(), 10_000)
+            + " any";
+    List<HistoryEntry> history = List.of(new HistoryEntry(0, 0, "", "", stamp));
     return report.sourceAddress().isPresent() ? report : withoutSource(report, history);
   }
 
