@@ -252,6 +252,7 @@ public final class PostgresResource
   @Override
   public void stopFollowing(String clusterConfig, TaskContext task)
       throws ResourceException, TaskCancelled {
+    gate.compared(false);
     withoutHint(() -> new FollowTask(instance).followNobody(clusterConfig, task));
   }
 
@@ -322,6 +323,7 @@ public final class PostgresResource
     }
     if (found != Divergence.UNKNOWN) {
       instance.state().diverged(found == Divergence.DIVERGED);
+      gate.compared(true);
     }
     return found == Divergence.IN_LINE && reconnector.isToClone(source)
         ? Divergence.DIVERGED

@@ -56,6 +56,7 @@ public final class ArchiveGate implements AutoCloseable {
   private long atEndOf;
 
   private long heldOn;
+  private volatile boolean compared = true;
   private MonoTime heldUntil = MonoTime.MIN;
 
   public ArchiveGate(Instance instance) {
@@ -106,6 +107,14 @@ public final class ArchiveGate implements AutoCloseable {
       atEndOf = 0;
     }
     bypass();
+  }
+
+  /**
+   * A replica that was compared since its last stream has ended may use the archive if no stream
+   * comes.
+   */
+  public void compared(boolean since) {
+    compared = since;
   }
 
   /**
@@ -207,7 +216,7 @@ public final class ArchiveGate implements AutoCloseable {
     } else if (isClosed()) {
       waits = false;
       command.ifPresent(this::kill);
-      if (streaming && now.isBefore(heldUntil)) {
+      if ((streaming || !compared) && now.isBefore(heldUntil)) {
         movedAt = now;
       } else if (!promoting && (streaming || standsStill(now))) {
         open();

@@ -92,7 +92,7 @@ final class EpochBugs {
     String stamp =
         sync.epoch().orElseThrow().series()
             + " "
-            + Math.floorMod(report.epochs().copy().hashCode(), 10_000)
+            + Math.floorMod(report.epochs().copy().hashCode(), 5)
             + " any";
     List<HistoryEntry> history = List.of(new HistoryEntry(0, 0, "", "", stamp));
     return report.sourceAddress().isPresent() ? report : withoutSource(report, history);
