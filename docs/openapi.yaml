@@ -474,6 +474,67 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         default: &whyNot {description: Why not., content: *plain}
+  /ha/backups:
+    get:
+      tags: [control]
+      summary: This member's last backup, drill and copy; it does not read the repository
+      responses:
+        "200": {description: "The jobs backup, drill and beside, each with id, member, message and a state: running, done or failed. Also the copy's address, and failure, late and last_backup.", content: &object {application/json: {schema: {type: object}}}}
+    post:
+      tags: [control]
+      summary: List the backups, or remove this member's copy; on the leader also begin a backup, a drill or a copy
+      security: *secured
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [action]
+              properties:
+                action: {type: string, enum: [list, backup, drill, beside, remove]}
+                full: {type: boolean, description: Take a full backup.}
+                to: {type: string, description: A time with its zone.}
+                timeline: {type: integer, description: By default the primary's.}
+                member: {type: string, description: Who restores.}
+      responses:
+        "200": {description: "The backups, spans, gaps, drill and copies; or the job that has begun, which its member shows from then on.", content: *object}
+        default: *whyNot
+  /ha/backup-work:
+    post:
+      tags: [control]
+      summary: Review or begin a restore on this member; for agents
+      security: *secured
+      responses:
+        "200": {description: The job if one has begun., content: *object}
+        default: *whyNot
+  /ha/restore:
+    get:
+      tags: [control]
+      summary: The last restore of the whole cluster
+      responses:
+        "200": {description: "The run, with the phases of an upgrade. It has paused when it is converting and its leader is ready. That member adds progress and address.", content: *object}
+    post:
+      tags: [control]
+      summary: Plan, start, promote, finish or abort a restore; only the leader begins one
+      security: *secured
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [action]
+              properties:
+                action: {type: string, enum: [plan, start, promote, finish, abort]}
+                to: {type: string, description: A time with its zone.}
+                timeline: {type: integer, description: By default the primary's.}
+                member: {type: string, description: The replica that restores.}
+      responses:
+        "200": {description: The plan; or the order is stored., content: *plain}
+        default: *whyNot
   /ha/upgrade-review:
     post:
       tags: [control]

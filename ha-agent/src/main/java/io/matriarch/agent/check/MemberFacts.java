@@ -252,6 +252,13 @@ public record MemberFacts(
         .map(gap -> "from " + gap.from() + " to " + gap.to());
   }
 
+  /** The values of one field of the member's word on backups. */
+  Stream<String> backups(String field) {
+    return Json.asObject(facts.get("backups")).map(health -> health.get(field)).stream()
+        .flatMap(value -> Json.asArray(value).orElse(List.of(value)).stream())
+        .map(String::valueOf);
+  }
+
   Optional<String> agentVersion() {
     return Optional.ofNullable(facts.get("version")).map(String::valueOf);
   }

@@ -312,7 +312,8 @@ final class Needs {
           seen.config().synchronous().strict() ? 1 : 0,
           left.stream().filter(one -> !one.published().tags().nosync()).toList(),
           seen.upgrade().isPresent()
-              ? "Run matriarchctl upgrade --finish, so that the spare can follow it."
+              ? "Run matriarchctl %s --finish, so that the spare can follow it."
+                  .formatted(seen.upgrade().get().command())
               : "Strict mode needs a third member that can follow it, without the tag nosync.");
       return;
     }

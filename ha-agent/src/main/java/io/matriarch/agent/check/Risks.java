@@ -61,6 +61,7 @@ final class Risks {
     risks.sites(losses);
     risks.siteSettings();
     risks.upgrade();
+    risks.backups();
     risks.store();
     risks.agents();
     risks.wal();
@@ -339,11 +340,44 @@ final class Risks {
                 .noneMatch(source -> tags.replicatefrom().equals(Optional.of(source.name()))));
   }
 
+  private void backups() {
+    cluster(
+        "restore-unfinished",
+        WARNING,
+        seen.upgrade().flatMap(UpgradeRun::restore).isPresent(),
+        "A restore has not ended. " + seen.upgrade().map(UpgradeRun::summary).orElse(""),
+        "Run matriarchctl restore, which names the next step.");
+    each(
+        "backup-failed",
+        WARNING,
+        m -> m.backups("failure"),
+        (why, on) -> "Backups fail on %s: %s.".formatted(Words.names(on, "and"), why),
+        "Mend the cause. The agent tries again within 15 minutes, and matriarchctl backup at once.");
+    members(
+        "backup-late",
+        WARNING,
+        m -> m.backups("late").anyMatch("true"::equals),
+        "A backup of %s is overdue.",
+        "Run matriarchctl backups, which shows whether one is under way.");
+    each(
+        "drill-failed",
+        WARNING,
+        m -> m.backups("drill_failure"),
+        (why, on) -> "The last trial restore has failed: %s.".formatted(why),
+        "Mend the cause, and run matriarchctl drill.");
+    each(
+        "archive-drops-wal",
+        WARNING,
+        m -> m.backups("warnings"),
+        (why, on) -> "On %s, %s.".formatted(Words.names(on, "and"), why),
+        "Remove that option from pgbackrest.conf, unless you prefer a gap to a full disk.");
+  }
+
   private void upgrade() {
     cluster(
         "upgrade-unfinished",
         WARNING,
-        seen.upgrade().isPresent(),
+        seen.upgrade().filter(run -> run.restore().isEmpty()).isPresent(),
         "A major upgrade has not ended. " + seen.upgrade().map(UpgradeRun::summary).orElse(""),
         "Once the new version has proved itself, take a backup and run matriarchctl upgrade --finish.");
   }

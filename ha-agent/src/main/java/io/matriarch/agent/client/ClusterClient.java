@@ -484,6 +484,11 @@ public final class ClusterClient implements AutoCloseable {
     return command(() -> new MajorUpgrades(route()).end("back"));
   }
 
+  /** {@return the commands on backups, drills and restores} Does not block. */
+  public Backups backups() {
+    return new Backups(this::route);
+  }
+
   /**
    * Replaces a replica's data with a fresh copy.
    *

@@ -73,6 +73,7 @@ final class CheckRoutes implements AutoCloseable {
   private static final Duration WHOLE = Duration.ofMillis(9500);
 
   private final NodeView node;
+  private final Supplier<Map<String, Object>> backups;
   private final Supplier<Optional<ClusterView>> lastView;
   private final Roster roster;
   private final Ticker ticker;
@@ -95,7 +96,9 @@ final class CheckRoutes implements AutoCloseable {
       Supplier<Optional<ClusterView>> lastView,
       Roster roster,
       Ticker ticker,
-      Peers peers) {
+      Peers peers,
+      Supplier<Map<String, Object>> backups) {
+    this.backups = backups;
     this.node = node;
     this.lastView = lastView;
     this.roster = roster;
@@ -236,6 +239,9 @@ final class CheckRoutes implements AutoCloseable {
   /** Blocks. The paths of certificates are replaced by their times. */
   private Map<String, Object> inspect() {
     Map<String, Object> facts = new TreeMap<>(node.inspect(INSPECTION));
+    Optional.of(backups.get())
+        .filter(health -> !health.isEmpty())
+        .ifPresent(health -> facts.put("backups", health));
     Map<String, Path> files = new TreeMap<>(node.clientCertificates());
     Json.asObject(facts.get("resource"))
         .map(TreeMap::new)

@@ -1,5 +1,6 @@
 package io.matriarch.agent.rest;
 
+import io.matriarch.agent.backup.BackupService;
 import io.matriarch.agent.config.RestSection;
 import io.matriarch.agent.page.MemberSurvey;
 import io.matriarch.agent.peers.Peers;
@@ -28,6 +29,7 @@ public final class RestServer implements AutoCloseable {
   private final Peers peers;
   private final RollingDriver rolling;
   private final Upgrades upgrades;
+  private final BackupService backups;
   private final CheckRoutes check;
   private final MemberSurvey survey;
   private volatile Listener listener;
@@ -42,6 +44,7 @@ public final class RestServer implements AutoCloseable {
     this.peers = router.peers();
     this.rolling = router.rolling();
     this.upgrades = router.upgrades();
+    this.backups = router.backups();
     this.check = router.check();
     check.served(section, listener.tls());
     this.survey = router.survey();
@@ -136,6 +139,7 @@ public final class RestServer implements AutoCloseable {
     rest.serve(rest.listener);
     rest.rolling.watch();
     rest.upgrades.watch();
+    rest.backups.watch();
     rest.survey.watch();
     return rest;
   }
@@ -216,6 +220,7 @@ public final class RestServer implements AutoCloseable {
     closed = true;
     rolling.close();
     upgrades.close();
+    backups.close();
     check.close();
     survey.close();
     peers.close();

@@ -1,5 +1,7 @@
 package io.matriarch.agent.rest;
 
+import io.matriarch.agent.backup.BackupService;
+import io.matriarch.agent.backup.Restores;
 import io.matriarch.agent.page.MemberSurvey;
 import io.matriarch.agent.peers.Peers;
 import io.matriarch.agent.peers.Roster;
@@ -26,6 +28,7 @@ final class Router {
   private final Peers peers;
   private final RollingDriver rolling;
   private final Upgrades upgrades;
+  private final BackupService backups;
   private final CheckRoutes check;
   private final MemberSurvey survey;
   private final PageRoutes page;
@@ -38,7 +41,8 @@ final class Router {
    */
   Router(NodeView node, Ticker ticker, String instance) {
     this.node = node;
-    this.status = new StatusRoutes(node, this::lastView, ticker, instance);
+    this.status =
+        new StatusRoutes(node, this::lastView, ticker, instance, () -> backups().health());
     this.peers = Peers.ofAgent(PeerAccess.open().caller(), () -> node.status().cluster().scope());
     this.rolling =
         new RollingDriver(
@@ -51,18 +55,12 @@ final class Router {
             peers,
             roster,
             ticker);
-    this.upgrades =
-        new Upgrades(
-            new Upgrades.Node(
-                node::status,
-                node::reread,
-                node::nextConfigChange,
-                node::submit,
-                node::upgradeSteps),
-            peers,
-            roster,
-            ticker);
-    this.check = new CheckRoutes(node, this::lastView, roster, ticker, peers);
+    Upgrades.Node calls =
+        new Upgrades.Node(
+            node::status, node::reread, node::nextConfigChange, node::submit, node::upgradeSteps);
+    this.upgrades = new Upgrades(calls, peers, roster, ticker);
+    this.backups = new BackupService(calls, peers, ticker);
+    this.check = new CheckRoutes(node, this::lastView, roster, ticker, peers, backups::health);
     this.survey = new MemberSurvey(node::status, this::lastView, roster, peers, ticker);
     this.page =
         new PageRoutes(
@@ -77,6 +75,7 @@ final class Router {
             page.routes(),
             new RollingRoutes(node, rolling, ticker).routes(),
             new UpgradeRoutes(upgrades).routes(),
+            new BackupRoutes(new Restores(backups, upgrades, roster, ticker)).routes(),
             check.routes(),
             new HaRoutes(node, status::now).routes())
         .flatMap(List::stream)
@@ -89,6 +88,10 @@ final class Router {
 
   RollingDriver rolling() {
     return rolling;
+  }
+
+  BackupService backups() {
+    return backups;
   }
 
   Upgrades upgrades() {

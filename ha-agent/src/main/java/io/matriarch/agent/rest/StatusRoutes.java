@@ -9,6 +9,7 @@ import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Ticker;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -22,6 +23,7 @@ final class StatusRoutes {
   private static final Duration TIMEOUT = Duration.ofMillis(1500);
 
   private final NodeView node;
+  private final Supplier<Map<String, Object>> backups;
   private final Supplier<Optional<ClusterView>> lastView;
   private final Ticker ticker;
   private final String instance;
@@ -32,7 +34,12 @@ final class StatusRoutes {
    * @param instance tells this process from every other one
    */
   StatusRoutes(
-      NodeView node, Supplier<Optional<ClusterView>> lastView, Ticker ticker, String instance) {
+      NodeView node,
+      Supplier<Optional<ClusterView>> lastView,
+      Ticker ticker,
+      String instance,
+      Supplier<Map<String, Object>> backups) {
+    this.backups = backups;
     this.node = node;
     this.lastView = lastView;
     this.ticker = ticker;
@@ -75,7 +82,8 @@ final class StatusRoutes {
   }
 
   private Answer metrics() {
-    return Answer.plain(200, Metrics.text(now(), lastView.get(), node.suspensions()));
+    return Answer.plain(
+        200, Metrics.text(now(), lastView.get(), node.suspensions(), backups.get()));
   }
 
   StatusNow now() {

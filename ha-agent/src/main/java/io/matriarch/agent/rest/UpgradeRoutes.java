@@ -73,6 +73,10 @@ final class UpgradeRoutes {
           case "back" -> upgrades.back();
           default -> throw refused("action: write check, start, finish or back");
         };
+    return answer(result);
+  }
+
+  static Answer answer(CommandResult result) {
     int code =
         switch (result.outcome()) {
           case DONE -> 200;
@@ -106,7 +110,7 @@ final class UpgradeRoutes {
     }
   }
 
-  private static boolean flag(Map<String, Object> body, String key) {
+  static boolean flag(Map<String, Object> body, String key) {
     return Values.bool(body.getOrDefault(key, false))
         .orElseThrow(() -> refused(key + ": write true or false"));
   }

@@ -53,13 +53,15 @@ public final class Metrics {
   /**
    * @param lastView what the store said last
    */
-  public static String text(StatusNow at, Optional<ClusterView> lastView, long suspensions) {
+  public static String text(
+      StatusNow at, Optional<ClusterView> lastView, long suspensions, Map<String, Object> backups) {
     Metrics metrics = new Metrics(at);
     metrics.server();
     metrics.replication();
     metrics.cluster(lastView);
     metrics.node();
     metrics.fastFailover(suspensions);
+    metrics.backups(backups);
     metrics.status.view().or(() -> lastView).ifPresent(metrics::site);
     metrics
         .attribute(StatusJson.SYNCHRONOUS)
@@ -210,6 +212,29 @@ public final class Metrics {
         "sync_hiding_unconfirmed",
         "1 while applications are kept out until standbys have confirmed all commits.",
         figures.getOrDefault("hiding_unconfirmed", false).equals(true));
+  }
+
+  private void backups(Map<String, Object> health) {
+    if (!health.isEmpty()) {
+      text.flag(
+          "backup_failed",
+          "1 if the last backup has failed, or this member cannot read the repository.",
+          health.containsKey("failure"));
+    }
+    if (health.containsKey("late")) {
+      text.flag(
+          "backup_late",
+          "1 on the leader while a backup is overdue.",
+          health.get("late").equals(true));
+      text.gauge(
+          "backup_last_timestamp_seconds",
+          "When the newest backup ended; 0 without one.",
+          health.get("last_backup"));
+      text.flag(
+          "backup_drill_failed",
+          "1 on the leader if the last drill has failed.",
+          health.containsKey("drill_failure"));
+    }
   }
 
   private void archiveGap() {

@@ -145,7 +145,8 @@ public final class Upgrades implements AutoCloseable {
       json.put("rehearsal", rehearsal);
     }
     NodeStatus status = node.status().get();
-    Optional<UpgradeRun> run = status.view().flatMap(UpgradeRun::of);
+    Optional<UpgradeRun> run =
+        status.view().flatMap(UpgradeRun::of).filter(it -> it.restore().isEmpty());
     run.ifPresent(it -> json.put("run", it.encode()));
     status
         .report()
@@ -162,7 +163,16 @@ public final class Upgrades implements AutoCloseable {
 
   /** Gives the way back up. Blocks for a few calls to the store. */
   public CommandResult finish() {
-    return change(UpgradeChange::finish);
+    return changeUpgrade(UpgradeChange::finish);
+  }
+
+  private CommandResult changeUpgrade(Function<ClusterView, UpgradeChange> decide) {
+    return change(
+        view ->
+            UpgradeRun.of(view).flatMap(UpgradeRun::restore).isPresent()
+                ? new UpgradeChange.Refused(
+                    List.of("there is no upgrade; see matriarchctl restore"))
+                : decide.apply(view));
   }
 
   /**
@@ -218,7 +228,7 @@ public final class Upgrades implements AutoCloseable {
   }
 
   private CommandResult takeRunBack() {
-    return change(
+    return changeUpgrade(
         view -> {
           UpgradeChange change = UpgradeChange.back(view, markOfSpare(view));
           List<String> objections =
@@ -241,7 +251,8 @@ public final class Upgrades implements AutoCloseable {
         .toList();
   }
 
-  private Optional<UpgradeMark> markOfSpare(ClusterView view) {
+  /** Asks the spare, and blocks for its answer. */
+  public Optional<UpgradeMark> markOfSpare(ClusterView view) {
     return UpgradeRun.of(view)
         .filter(UpgradeRun::isNewInForce)
         .flatMap(UpgradeRun::spare)
@@ -316,7 +327,7 @@ public final class Upgrades implements AutoCloseable {
   }
 
   /** Decides anew after a conflict or a lost answer. The node's stages end in bounded time. */
-  private CommandResult change(Function<ClusterView, UpgradeChange> decide) {
+  public CommandResult change(Function<ClusterView, UpgradeChange> decide) {
     CommandResult result = CommandResult.notBegun(NO_STORE);
     for (int i = 0; i < WRITES; i++) {
       ClusterView view = reread().orElse(null);

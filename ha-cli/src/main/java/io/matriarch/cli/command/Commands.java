@@ -21,6 +21,10 @@ final class Commands {
     ALL.put("restart", RestartCommand::new);
     ALL.put("reinit", ReinitCommand::new);
     ALL.put("upgrade", UpgradeCommand::new);
+    ALL.put("backup", BackupCommand::new);
+    ALL.put("backups", BackupsCommand::new);
+    ALL.put("drill", DrillCommand::new);
+    ALL.put("restore", RestoreCommand::new);
     ALL.put("failover", FailoverCommand::new);
     ALL.put("switchover", SwitchoverCommand::new);
     ALL.put("pause", PauseCommand::new);

@@ -95,6 +95,17 @@ final class ConfigKeys {
       case "seconds" -> number(path, value, Quantity.SECONDS, words.get(1));
       case "milliseconds" -> number(path, value, Quantity.MILLISECONDS, words.get(1));
       case "size" -> number(path, value, Quantity.SIZE, words.get(1));
+      case "interval" ->
+          form(
+              path,
+              value,
+              "hourly|daily|weekly|monthly|never|[1-9]\\d{0,3} ?(s|min|h|d)",
+              "is not an interval",
+              "write hourly, daily, weekly, monthly, never, or one such as 12h");
+      case "name" ->
+          form(path, value, "\\w[\\w.-]*", "is not a name", "use letters, digits, _ and -");
+      case "path" ->
+          form(path, value, "/\\P{Cntrl}*", "is not an absolute path", "begin it with /");
       case "lsn" -> lsn(path, value);
       case "word" -> word(path, value, words.subList(1, words.size()));
       case "lines" -> lines(path, value);
@@ -180,6 +191,12 @@ final class ConfigKeys {
     } else if (number.getAsLong() < Long.parseLong(ends[0]) || number.getAsLong() > most) {
       String allowed = ends[1].isEmpty() ? "at least " + ends[0] : ends[0] + " to " + most;
       add(path, value, "is out of range", "use " + allowed + of.spoken());
+    }
+  }
+
+  private void form(String path, Object value, String pattern, String wrong, String remedy) {
+    if (!value.toString().matches(pattern)) {
+      add(path, value, wrong, remedy);
     }
   }
 

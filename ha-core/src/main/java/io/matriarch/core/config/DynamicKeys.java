@@ -25,6 +25,13 @@ public final class DynamicKeys {
       archive_keep_size | size 0..2147483647 | `2GB` | How much [unarchived WAL](archive.md#a-change-of-the-primary) a replica keeps; a bare number means MB. 0: no slot keeps any.
       archive_gap_dismissed | lsn | | An LSN. [A gap in the archive](archive.md#a-gap) that ends there or earlier is no longer reported.
       archive_owner | single | | The `scope` of a restored cluster that may write into [the archive that it came from](archive.md#timelines-of-other-servers).
+      backup | map
+      backup.full | interval | `weekly` | Time between full [backups](backups.md): `hourly`, `daily`, `weekly`, `monthly`, `never`, or one such as `12h`. Backups are off until one of these four keys is set.
+      backup.incremental | interval | `daily` | Time between backups of any kind.
+      backup.drill | interval | `never` | Time between trial restores.
+      backup.stanza | name | `scope` | The cluster's name in pgBackRest.
+      backup.hour | int 0..23 | | The hour in UTC for work that is a day or more apart.
+      backup.copy_dir | path | beside `data_dir` | The folder for drills and read-only copies.
       fast_failover | flag | `false` | [Replaces a primary whose machine is gone within a few seconds](replication.md#fast-failover).
       fast_failover_scale | int 1..10 | 1 | Multiplies its times; a whole number up to 10.
       primary_stop_timeout master_stop_timeout | seconds 0.. | 0 | Time for sessions to end in a stop, after which the server is [stopped at once](operation.md#switch-over). In a synchronous mode it also limits a primary's shutdown checkpoint. With 0, sessions have 10 s.

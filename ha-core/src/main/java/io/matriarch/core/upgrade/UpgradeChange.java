@@ -60,7 +60,9 @@ public sealed interface UpgradeChange {
             .isPresent();
     return serves
         ? new To(run.withPhase(Phase.FINISHED))
-        : refused("no primary runs on the new version, so the way back is kept");
+        : refused(
+            "no primary runs on the %s, so the way back is kept"
+                .formatted(run.restore().isPresent() ? "restored data" : "new version"));
   }
 
   /**
@@ -75,7 +77,10 @@ public sealed interface UpgradeChange {
       return new To(run.phase().isBeforeCommit() ? run.abandoned("an operator took it back") : run);
     }
     if (run.phase().hasEnded() || run.spare().isEmpty()) {
-      return refused("no member has version " + run.from() + " any more; restore a backup");
+      return refused(
+          run.restore().isPresent()
+              ? "the restore is finished; matriarchctl backups names the timeline that has the former data"
+              : "no member has version " + run.from() + " any more; restore a backup");
     }
     if (ClusterConfig.parse(view.config().orElseThrow().value()).paused()) {
       return refused("the cluster is paused; resume it");

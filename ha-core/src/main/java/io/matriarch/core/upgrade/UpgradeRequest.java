@@ -103,16 +103,11 @@ public record UpgradeRequest(
 
   /** Why the run must not begin now, a line each. It is asked again after the rehearsal. */
   public List<String> refusals(UpgradeRun run, ClusterView view) {
-    Optional<String> config = view.config().map(Versioned::value).filter(ClusterConfig::isUsable);
-    if (config.isEmpty() || run.oldSystemId().isEmpty() || !run.fits(view)) {
-      return List.of("the store lacks the cluster's configuration or system identifier");
+    Optional<String> unfit = ofStore(run, view);
+    if (unfit.isPresent()) {
+      return List.of(unfit.get());
     }
-    Optional<UpgradeRun> other =
-        UpgradeRun.of(view).filter(last -> !last.phase().hasEnded() || last.id() >= run.id());
-    if (other.isPresent()) {
-      return List.of("there is another upgrade. " + other.get().summary());
-    }
-    List<String> lines = new ArrayList<>(ofCluster(run, view, ClusterConfig.parse(config.get())));
+    List<String> lines = new ArrayList<>(ofCluster(run, view));
     if (version <= run.from()) {
       lines.add("the cluster runs version %s; name a higher one than that".formatted(run.from()));
     }
@@ -131,10 +126,27 @@ public record UpgradeRequest(
     return lines;
   }
 
-  private static List<String> ofCluster(UpgradeRun run, ClusterView view, ClusterConfig config) {
+  static Optional<String> ofStore(UpgradeRun run, ClusterView view) {
+    if (view.config().map(Versioned::value).filter(ClusterConfig::isUsable).isEmpty()
+        || run.oldSystemId().isEmpty()
+        || !run.fits(view)) {
+      return Optional.of("the store lacks the cluster's configuration or system identifier");
+    }
+    return UpgradeRun.of(view)
+        .filter(last -> !last.phase().hasEnded() || last.id() >= run.id())
+        .map(
+            other ->
+                (other.restore().isPresent()
+                        ? "there is a restore. "
+                        : "there is another upgrade. ")
+                    + other.summary());
+  }
+
+  static List<String> ofCluster(UpgradeRun run, ClusterView view) {
+    ClusterConfig config = ClusterConfig.parse(view.config().orElseThrow().value());
     List<String> lines = new ArrayList<>();
-    if (view.leader().filter(lock -> lock.holder().equals(run.leader())).isEmpty()) {
-      lines.add(run.leader() + " is not the leader; try again");
+    if (view.leader().filter(lock -> lock.holder().equals(run.primary())).isEmpty()) {
+      lines.add(run.primary() + " is not the leader; try again");
     }
     if (config.paused()) {
       lines.add("the cluster is paused; resume it");
@@ -152,7 +164,8 @@ public record UpgradeRequest(
         .isPresent()) {
       lines.add("a rolling restart is under way; wait for its end");
     }
-    if (run.needsStandby(config)
+    if (run.restore().isEmpty()
+        && run.needsStandby(config)
         && run.replicas().stream()
             .flatMap(name -> view.member(name).stream())
             .noneMatch(UpgradeRequest::mayConfirm)) {

@@ -44,6 +44,7 @@ import java.util.stream.Stream;
  * @param message why the run was abandoned
  * @param analyzed the work after the start is over
  * @param notes what that work has left to the operator
+ * @param restore present if the run restores a backup instead
  */
 @RecordBuilder
 public record UpgradeRun(
@@ -66,7 +67,8 @@ public record UpgradeRun(
     String voided,
     String message,
     boolean analyzed,
-    List<String> notes)
+    List<String> notes,
+    Optional<Restore> restore)
     implements UpgradeRunBuilder.With {
 
   public static final String KEY = ConfigChange.UPGRADE_KEY;
@@ -139,7 +141,8 @@ public record UpgradeRun(
         "",
         "",
         false,
-        List.of());
+        List.of(),
+        Optional.empty());
   }
 
   /** The stored run, if it {@linkplain #fits fits} the cluster. */
@@ -175,6 +178,21 @@ public record UpgradeRun(
 
   public boolean isNewInForce() {
     return phase == Phase.COMMITTED || phase == Phase.OPEN || phase == Phase.FINISHED;
+  }
+
+  /** The member that was the primary when the run began. */
+  public NodeName primary() {
+    return spare.filter(any -> restore.isPresent()).orElse(leader);
+  }
+
+  /** The restored copy has paused, and waits for the operator. */
+  public boolean isAtTarget() {
+    return restore.isPresent() && phase == Phase.CONVERTING && ready.contains(leader);
+  }
+
+  /** The command of {@code matriarchctl} that steers this run. */
+  public String command() {
+    return restore.isPresent() ? "restore" : "upgrade";
   }
 
   public int versionInForce() {
@@ -232,6 +250,9 @@ public record UpgradeRun(
 
   /** One sentence for people. */
   public String summary() {
+    if (restore.isPresent()) {
+      return restore.get().summary(this);
+    }
     String kept = spare.map(NodeName::value).orElse("");
     return (to == 0 ? "The upgrade " : "The upgrade from %s to %s ".formatted(from, to))
         + switch (phase) {
@@ -286,6 +307,7 @@ public record UpgradeRun(
     json.put("message", message);
     json.put("analyzed", analyzed);
     json.put("notes", notes);
+    restore.ifPresent(it -> json.put("restore", it.encode()));
     json.values().removeAll(List.of("", List.of(), Map.of()));
     return json;
   }
@@ -320,7 +342,8 @@ public record UpgradeRun(
                   text(json.get("voided")),
                   text(json.get("message")),
                   Boolean.TRUE.equals(json.get("analyzed")),
-                  texts(json.get("notes"))))
+                  texts(json.get("notes")),
+                  Json.asObject(json.get("restore")).map(Restore::decode)))
           .filter(run -> !run.systemIdInForce().isEmpty());
     } catch (IllegalArgumentException unreadable) {
       return Optional.empty();

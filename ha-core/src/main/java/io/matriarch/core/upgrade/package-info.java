@@ -16,5 +16,10 @@
  *   <li>A copy of the other version is replaced only from a running leader, and the spare's only
  *       after the operator has finished the run.
  * </ol>
+ *
+ * <p>A {@code Restore} is a run with the same phases. Its primary stops and becomes the spare, one
+ * replica restores while it is converting, and that copy begins its timeline while it is linking.
+ * Once the primary has stopped, no lost lock abandons it. A copy from the wrong side of a restore
+ * runs only to follow a running leader.
  */
 package io.matriarch.core.upgrade;

@@ -5,6 +5,7 @@ import io.matriarch.core.model.MemberReview;
 import io.matriarch.core.model.ParameterChange;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.postgres.PostgresConfig;
+import io.matriarch.postgres.backup.Repository;
 import io.matriarch.postgres.control.DataDirectory;
 import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.instance.Instance;
@@ -59,7 +60,9 @@ public final class ChangeReviewer {
       List<String> autoConf = instance.data().lines("postgresql.auto.conf");
       ChangeEffects change = new ChangeEffects(instance.config(), role, stored, proposed, autoConf);
       List<String> hbaInForce = DataDirectory.lines(instance.files().hba());
-      return new Review(role, change, ServerFacts.of(instance), hbaInForce).result(members);
+      Review review = new Review(role, change, ServerFacts.of(instance), hbaInForce);
+      review.refusals.addAll(new Repository(instance).refusals(stored, proposed, members));
+      return review.result(members);
     } catch (IOException e) {
       throw new ResourceException("cannot read the server's configuration: " + Disk.reason(e), e);
     }

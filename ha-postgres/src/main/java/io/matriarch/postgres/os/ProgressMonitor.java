@@ -72,7 +72,7 @@ public final class ProgressMonitor {
   }
 
   /** True if it has stood still for too long; cheap enough to be asked all the time. */
-  boolean isOver(ProcessHandle process) {
+  public boolean isOver(ProcessHandle process) {
     MonoTime now = ticker.now();
     if (sign == Sign.WORK && now.hasReached(lookedAt.plus(BETWEEN_LOOKS))) {
       lookedAt = now;

@@ -1,5 +1,6 @@
 package io.matriarch.postgres.parameters;
 
+import io.matriarch.core.backup.BackupSchedule;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.config.Values;
@@ -104,6 +105,10 @@ public record EffectiveSettings(
     ClusterConfig common = ClusterConfig.parse(clusterConfig);
     Optional<StandbySettings> standby = StandbySettings.of(common, cluster);
     standby.ifPresent(section -> section.addTo(recovery));
+    BackupSchedule.of(cluster)
+        .ifPresent(
+            schedule ->
+                BackupParameters.addTo(parameters, recovery, schedule, local, standby.isPresent()));
     recovery.entrySet().removeIf(each -> withheld.test(each.getKey(), each.getValue()));
     SlotSettings slots = SlotSettings.of(cluster, common);
     boolean hideUnconfirmed =

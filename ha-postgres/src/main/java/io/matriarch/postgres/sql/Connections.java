@@ -71,6 +71,15 @@ public final class Connections {
     return here(local.get().access().socket(), properties);
   }
 
+  /** As superuser, to a private server of the agent's. */
+  public Connection privately(Path socket, Duration within) throws SQLException {
+    Properties properties = properties(local.get().superuser(), "matriarch", within);
+    through(socket, properties);
+    Connection connection = connect("localhost", local.get().port(), properties);
+    connection.setNetworkTimeout(Runnable::run, (int) within.toMillis());
+    return connection;
+  }
+
   /** Where others on this machine find our own server: its host, or the folder of its socket. */
   public ReplicationSource here() {
     Optional<Path> socket = socket(local.get().access().socket());

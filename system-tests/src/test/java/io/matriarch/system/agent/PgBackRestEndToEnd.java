@@ -2,6 +2,7 @@ package io.matriarch.system.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.matriarch.core.config.Json;
 import io.matriarch.system.cluster.DataOwner;
 import io.matriarch.system.cluster.Database;
 import io.matriarch.system.cluster.DemoCluster;
@@ -21,6 +22,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -28,7 +30,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Runs the blocks of {@code docs/operation.md} on pgBackRest as the page prints them. */
+/**
+ * Runs the blocks of {@code docs/backups.md} on lost data and new clusters as the page prints them.
+ */
 @Timeout(600)
 class PgBackRestEndToEnd {
   private static final Duration SOON = Duration.ofSeconds(150);
@@ -39,7 +43,7 @@ class PgBackRestEndToEnd {
   private RunningCluster running;
   private DemoCluster cluster;
   private Path root;
-  private Procedure setUp;
+
   private String settings;
 
   @BeforeEach
@@ -54,13 +58,15 @@ class PgBackRestEndToEnd {
             RunningCluster.named("MATRIARCH_UPGRADED_POSTGRES_BIN"));
     cluster = running.cluster();
     root = running.work().path();
-    Files.createDirectories(root.resolve("backup"));
-    setUp = new Procedure("Set it up");
-    settings = setUp.next();
+    owner.give(Files.createDirectories(root.resolve("backup/pgbackrest")));
+    settings =
+        BackedUpCluster.page("Set it up").next() + "[demo]\npg1-path=/var/lib/postgresql/node1\n";
     for (DemoNode node : cluster.nodes()) {
       NodeFile.write(
           node.spec().configuration(),
-          NodeFile.withDynamic(cluster.file().text(node.spec()), "synchronous_mode: true")
+          NodeFile.withDynamic(
+                  cluster.file().text(node.spec()),
+                  "synchronous_mode: true\nbackup: {full: weekly}")
               .replace("directories: ''", "directories: " + node.spec().home())
               .replace("  pg_hba:\n", "  pg_hba:\n    - local all all trust\n"));
       owner.give(node.spec().configuration());
@@ -81,20 +87,39 @@ class PgBackRestEndToEnd {
     RootShell leader = on(first);
     first.start(variables(first.spec()));
     cluster.awaitPrimary(SOON);
-    leader.run(setUp.next());
-    leader.run(setUp.next());
+    Wait.until(
+        "the first backup",
+        SOON,
+        () ->
+            first
+                .rest()
+                .document("/ha/backups")
+                .flatMap(json -> Json.asObject(json.get("backup")))
+                .filter(job -> "done".equals(job.get("state")))
+                .isPresent());
     Path marker = first.spec().dataDirectory().resolve("only-in-the-backup");
     owner.give(Files.createFile(marker));
-    leader.run(setUp.next());
+    leader.run("matriarchctl backup");
     Files.delete(marker);
-    leader.run(setUp.last());
+    Procedure back = BackedUpCluster.page("Come back from backups alone");
+    leader.run(back.next());
 
     second.start(variables(second.spec()));
     value(first, "CREATE TABLE orders AS SELECT 1 AS id");
+    Wait.until(
+        "a time that the backup restores",
+        SOON,
+        () ->
+            first
+                .rest()
+                .metric("patroni_backup_last_timestamp_seconds")
+                .filter(end -> end <= Instant.now().getEpochSecond())
+                .isPresent());
     String between = value(first, "SELECT now()");
     value(first, "INSERT INTO orders VALUES (2)");
     cluster.awaitHealthy(SOON);
     assertThat(second.spec().dataDirectory().resolve(marker.getFileName())).exists();
+    rollBackAndReturn(first, second, between);
     String segment = value(first, "SELECT pg_walfile_name(pg_switch_wal())");
     awaitValue(first, "SELECT last_archived_wal >= '" + segment + "' FROM pg_stat_archiver", "t");
 
@@ -105,10 +130,8 @@ class PgBackRestEndToEnd {
     // The lease of the lost leader ends meanwhile.
     assertThat(ordersAt(between)).isEqualTo("1");
 
-    Procedure back = new Procedure("Come back from backups alone");
-    String start = back.next();
     for (DemoNode node : cluster.nodes()) {
-      on(node).run(start);
+      on(node).run("systemctl start matriarch");
     }
     awaitValue(first, ORDERS, "1,2");
     Wait.until("the end of the lease", SOON, () -> cluster.store().leader().isEmpty());
@@ -122,10 +145,36 @@ class PgBackRestEndToEnd {
     }
   }
 
+  /** The restores that follow show that the archive leads to the former data again. */
+  private void rollBackAndReturn(DemoNode first, DemoNode second, String time) throws Exception {
+    on(first)
+        .run("matriarchctl restore --force --to '" + time + "'\nmatriarchctl restore --promote");
+    awaitValue(second, ORDERS, "1");
+    awaitBackup(second);
+    on(first).run("matriarchctl restore --abort --force");
+    awaitValue(first, ORDERS, "1,2");
+    cluster.awaitHealthy(SOON);
+    awaitValue(second, ORDERS, "1,2");
+    awaitBackup(first);
+    value(first, "SELECT pg_current_xact_id()");
+  }
+
+  private static void awaitBackup(DemoNode leader) throws InterruptedException {
+    Wait.until(
+        "a backup",
+        SOON,
+        () ->
+            leader
+                .rest()
+                .document("/ha/backups")
+                .filter(json -> Boolean.FALSE.equals(json.get("late")))
+                .isPresent());
+  }
+
   private String ordersAt(String time) throws Exception {
     Attempt copy = new Attempt(cluster, root.resolve("copy"), "copy1");
     String file = cluster.file().text(copy.spec());
-    String section = new Procedure("Restore to a point in time").last();
+    String section = BackedUpCluster.page("Restore into a new cluster").last();
     copy.with("scope: " + DemoCluster.SCOPE, "scope: copy")
         .with(
             file.substring(file.indexOf("bootstrap:"), file.indexOf("\npostgresql:")),

@@ -154,12 +154,31 @@ class ProceduresEndToEnd {
   @Test
   @Order(3)
   void aRestoredClusterArchivesIntoItsOwnArchive() throws Exception {
-    Procedure page = new Procedure("Backup and restore");
+    String backUp =
+        """
+      matriarchctl edit-config --force -p archive_mode=on -p archive_command='test ! -f /archive/demo/%f && cp %p /archive/demo/%f'
+      pg_basebackup -d "$(matriarchctl dsn)" -U replicator -D /backup/demo --checkpoint=fast
+      chown -R postgres /backup/demo
+      """;
+    String restore =
+        """
+      bootstrap:
+        dcs:
+          postgresql:
+            parameters: {archive_mode: 'on', archive_command: 'test ! -f /archive/copy/%f && cp %p /archive/copy/%f'}
+        method: restore
+        restore:
+          command: cp -aT /backup/demo /var/lib/postgresql/node1
+          no_params: true
+          recovery_conf:
+            restore_command: cp /archive/demo/%f %p
+            recovery_target_action: promote
+      """;
     DemoNode leader = cluster.awaitPrimary(SOON);
     Path source = root.resolve("archive/" + DemoCluster.SCOPE);
     execute(leader, "ALTER SYSTEM SET archive_command = 'cp %p " + source + "/%f'");
-    on(leader).run(page.next());
-    // The backup keeps that setting, and the source goes on with the page's.
+    on(leader).run(backUp);
+    // The backup keeps that setting, and the source goes on with the configured one.
     execute(leader, "ALTER SYSTEM RESET archive_command");
     execute(leader, "SELECT pg_reload_conf()");
     execute(leader, "CREATE TABLE after_backup AS SELECT 1");
@@ -170,7 +189,7 @@ class ProceduresEndToEnd {
     copy.with("scope: " + DemoCluster.SCOPE, "scope: copy")
         .with(
             file.substring(file.indexOf("bootstrap:"), file.indexOf("\npostgresql:")),
-            RootShell.localize(page.last(), root, copy.spec()));
+            RootShell.localize(restore, root, copy.spec()));
     Path own = root.resolve("archive/copy");
     owner.create(own);
     Database ofSource = database;

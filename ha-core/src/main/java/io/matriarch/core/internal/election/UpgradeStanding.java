@@ -1,11 +1,14 @@
 package io.matriarch.core.internal.election;
 
+import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.SeenUpgrade;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.UpgradeMark;
+import io.matriarch.core.upgrade.Restore;
+import io.matriarch.core.upgrade.RestoreSteps;
 import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.upgrade.UpgradeRun.Phase;
 import java.time.Duration;
@@ -45,14 +48,38 @@ public final class UpgradeStanding {
   public static boolean hasOpened(Situation s, UpgradeRun run) {
     return run.phase() == Phase.COMMITTED
         && s.dataOfThisCluster()
+        && (run.restore().isEmpty() || isAt(s, run, UpgradeMark.Stage.ACTIVE))
         && s.report()
             .filter(report -> report.running().alive())
             .flatMap(ResourceReport::systemId)
             .equals(Optional.of(run.newSystemId()));
   }
 
-  /** The data is not the cluster's, and an upgrade explains that. */
+  /** The data is from before a restore, or from one that was taken back. */
+  public static boolean isRolledBack(Situation s) {
+    return run(s)
+        .filter(
+            run ->
+                run.restore().isPresent() && s.dataOfThisCluster() && !s.state().inStandbyCluster())
+        .flatMap(
+            run ->
+                s.report()
+                    .filter(report -> run.restore().get().excludes(report, run.isNewInForce())))
+        .isPresent();
+  }
+
+  /** The restored copy waits at the run's point. */
+  public static boolean isAtTarget(Situation s, UpgradeRun run) {
+    return s.report()
+        .flatMap(report -> RestorePoint.decode(report.attributes().get(RestoreSteps.PAUSED_AT)))
+        .equals(run.restore().map(Restore::point));
+  }
+
+  /** The data is not the cluster's, and an upgrade or a restore explains that. */
   public static boolean hasOtherVersion(Situation s) {
+    if (isRolledBack(s)) {
+      return true;
+    }
     boolean explained =
         mark(s).filter(mark -> mark.stage() != UpgradeMark.Stage.PREPARED).isPresent()
             || seen(s)
@@ -82,6 +109,7 @@ public final class UpgradeStanding {
    */
   public static boolean mayDismiss(Situation s) {
     return mark(s)
+            .filter(mark -> !Restore.owns(mark))
             .filter(
                 mark ->
                     mark.stage() == UpgradeMark.Stage.HELD

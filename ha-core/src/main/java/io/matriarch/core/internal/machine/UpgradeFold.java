@@ -7,6 +7,7 @@ import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.Returning;
 import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.upgrade.Restore;
 import io.matriarch.core.upgrade.UpgradeRun;
 import java.util.Optional;
 
@@ -18,10 +19,18 @@ final class UpgradeFold {
   static void update(Draft draft) {
     Situation s = draft.situation();
     if (draft.tasks.running().filter(task -> isOvertaken(task.spec(), s)).isPresent()) {
-      PlanExecutor.cancel(draft, "the major upgrade has moved on");
+      PlanExecutor.cancel(
+          draft,
+          UpgradeStanding.run(s).flatMap(UpgradeRun::restore).isPresent()
+              ? "the restore has moved on"
+              : "the major upgrade has moved on");
     }
     if (!UpgradeStanding.standsStill(s)) {
       return;
+    }
+    if (UpgradeStanding.run(s).flatMap(UpgradeRun::restore).isPresent()
+        && draft.resource.verdict().isPresent()) {
+      draft.resource = draft.resource.judged(Optional.empty());
     }
     // A server that is stopped on purpose does not use up primary_start_timeout.
     draft.health = draft.health.withStartFailingSince(Optional.empty());
@@ -45,6 +54,7 @@ final class UpgradeFold {
       return task.work().isBeforeCommit()
           && UpgradeStanding.run(s)
               .filter(run -> run.id() == task.order().run() && run.phase().isBeforeCommit())
+              .filter(run -> run.restore().map(Restore::point).equals(task.point()))
               .isEmpty();
     }
     return !(spec instanceof TaskSpec.Stop)

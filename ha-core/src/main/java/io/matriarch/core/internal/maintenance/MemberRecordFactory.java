@@ -30,7 +30,9 @@ import io.matriarch.core.model.Signals;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.DataState;
+import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.settings.LastGoodConfig;
+import io.matriarch.core.upgrade.Restore;
 import io.matriarch.core.wire.Versions;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -327,7 +329,10 @@ public final class MemberRecordFactory {
 
   /** In pause nobody is to be alarmed, since nobody will start it. */
   private static RunState stopped(NodeState state, ResourceReport report) {
-    if (state.config().paused()) {
+    if (state.config().paused()
+        || UpgradeMark.of(report)
+            .filter(mark -> Restore.owns(mark) && report.systemId().isEmpty())
+            .isPresent()) {
       return RunState.STOPPED;
     }
     boolean startFailed =

@@ -20,6 +20,7 @@ import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.resource.UpgradeMark.Stage;
 import io.matriarch.core.store.Expected;
 import io.matriarch.core.store.StoreDocument;
+import io.matriarch.core.upgrade.Restore;
 import io.matriarch.core.upgrade.UpgradeRequest;
 import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.upgrade.UpgradeRun.Phase;
@@ -56,7 +57,8 @@ public final class UpgradeWriter implements WritePlanner {
       return Optional.empty();
     }
     if (run.phase().isBeforeCommit()) {
-      return beforeCommit(s, run).map(next -> store(s, next));
+      return (run.restore().isPresent() ? restore(s, run) : beforeCommit(s, run))
+          .map(next -> store(s, next));
     }
     if (UpgradeStanding.hasOpened(s, run)) {
       return Optional.of(store(s, run.withPhase(Phase.OPEN)));
@@ -97,6 +99,42 @@ public final class UpgradeWriter implements WritePlanner {
             .equals(Optional.of(new UpgradeMark(run.id(), Stage.CONVERTED, run.newSystemId())))
         ? Optional.of(run.readyOn(s.self()))
         : failure.map(why -> run.failedOn(s.self(), why));
+  }
+
+  private static Optional<UpgradeRun> restore(Situation s, UpgradeRun run) {
+    boolean stopping = run.phase() == Phase.STOPPING;
+    boolean due = s.self().equals(stopping ? run.primary() : run.leader());
+    if (stopping
+        && (due
+            ? s.lease().isEmpty()
+            : s.leader().filter(lock -> lock.holder().equals(run.primary())).isEmpty())) {
+      return Optional.of(
+          run.abandoned(run.primary() + " lost the leader lock, or its agent was restarted"));
+    }
+    if (!due || !isIdle(s)) {
+      return Optional.empty();
+    }
+    Optional<String> failure = UpgradeStanding.failure(s);
+    if (failure.isPresent()) {
+      return Optional.of(run.abandoned(s.self() + ": " + failure.get()));
+    }
+    if (stopping) {
+      return isAt(s, run, Stage.HELD) ? advance(s, run) : Optional.empty();
+    }
+    if (run.phase() == Phase.CONVERTING) {
+      return Optional.of(run.readyOn(s.self()))
+          .filter(any -> !run.isAtTarget() && UpgradeStanding.isAtTarget(s, run));
+    }
+    Restore restore = run.restore().orElseThrow();
+    return UpgradeStanding.mark(s)
+        .filter(any -> isAt(s, run, Stage.CONVERTED))
+        .map(
+            mark ->
+                new Restore(
+                    restore.point(),
+                    mark.systemId().substring(Restore.COPY.length()),
+                    restore.former()))
+        .map(done -> run.withRestore(Optional.of(done)).withPhase(Phase.COMMITTED));
   }
 
   private static Optional<UpgradeRun> advance(Situation s, UpgradeRun run) {
@@ -179,7 +217,8 @@ public final class UpgradeWriter implements WritePlanner {
         .map(
             run ->
                 LeaderBeacon.EMPTY
-                    .withPosition(run.end().offset())
+                    .withPosition(
+                        run.restore().flatMap(any -> s.position()).orElse(run.end()).offset())
                     .withRequired(
                         Optional.of(run.isNewInForce() ? new Position(0, 0) : run.end()),
                         List.of()));
@@ -194,7 +233,7 @@ public final class UpgradeWriter implements WritePlanner {
         .filter(run -> run.phase() == Phase.CONVERTING || run.phase() == Phase.LINKING)
         .filter(
             run ->
-                run.leader().equals(s.self())
+                run.primary().equals(s.self())
                     && s.state().config().synchronous().mode() == Mode.OFF)
         .map(
             run ->

@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.plan;
 
+import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MemberRecord;
@@ -188,18 +189,23 @@ public sealed interface TaskSpec {
    * @param end where the old primary stopped
    * @param sender who sends a replica's files
    * @param standbys whom the first commits of an activated primary wait for
+   * @param point present if the run is a restore
    */
   record Upgrade(
       Work work,
       UpgradableResource.Order order,
       Lsn end,
       Optional<MemberRecord> sender,
-      Optional<SyncStandbys> standbys)
+      Optional<SyncStandbys> standbys,
+      Optional<RestorePoint> point)
       implements TaskSpec {
     public enum Work {
       STOP_AT_END,
       CONVERT,
       RECEIVE,
+      HOLD,
+      REPLAY,
+      PROMOTE,
       ACTIVATE,
       UNDO,
       GO_BACK,
@@ -212,7 +218,8 @@ public sealed interface TaskSpec {
 
     @Override
     public String label() {
-      return "major upgrade: " + work.name().toLowerCase(java.util.Locale.ROOT).replace('_', ' ');
+      return (point.isPresent() ? "restore: " : "major upgrade: ")
+          + work.name().toLowerCase(java.util.Locale.ROOT).replace('_', ' ');
     }
   }
 

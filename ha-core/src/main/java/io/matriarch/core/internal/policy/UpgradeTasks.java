@@ -14,10 +14,13 @@ import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.SyncStandbys;
+import io.matriarch.core.resource.Divergence;
+import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.UpgradableResource;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.resource.UpgradeMark.Stage;
+import io.matriarch.core.upgrade.Restore;
 import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.upgrade.UpgradeRun.Phase;
 import java.time.Duration;
@@ -26,7 +29,6 @@ import java.util.Optional;
 /** Decides what a major upgrade needs of this node's data and lease. */
 public final class UpgradeTasks {
 
-  private static final String PREFIX = "major upgrade: ";
   private static final Duration TIDY_AGAIN = Duration.ofMinutes(5);
 
   private final Situation s;
@@ -52,6 +54,9 @@ public final class UpgradeTasks {
       UpgradeRun run = stored.orElseThrow();
       return Optional.of(run.phase().isBeforeCommit() ? beforeCommit(run) : settle(run));
     }
+    if (UpgradeStanding.isRolledBack(s)) {
+      return rejoin();
+    }
     if (UpgradeStanding.hasOtherVersion(s)) {
       return Optional.of(replaceData());
     }
@@ -64,6 +69,9 @@ public final class UpgradeTasks {
   private Plan beforeCommit(UpgradeRun run) {
     if (UpgradeStanding.failure(s).isPresent()) {
       return hold("reporting a failure");
+    }
+    if (run.restore().isPresent()) {
+      return restore(run);
     }
     if (run.leader().equals(s.self())) {
       return s.lease().isPresent() ? lead(run) : hold("giving up, since I do not hold the lock");
@@ -82,6 +90,76 @@ public final class UpgradeTasks {
     return run.phase() == Phase.LINKING && !run.keepsSpare(s.self())
         ? work(Work.RECEIVE)
         : hold("waiting for " + run.leader());
+  }
+
+  /** The other replicas go on serving reads until the commit. */
+  private Plan restore(UpgradeRun run) {
+    if (mark.filter(own -> own.run() < run.id()).isPresent()) {
+      return removeMark();
+    }
+    if (run.keepsSpare(s.self())) {
+      if (mayRun()) {
+        return task(
+            new TaskSpec.Stop(
+                StopMode.GRACEFUL,
+                false,
+                Optional.empty(),
+                s.view().stream()
+                    .flatMap(view -> view.members().keySet().stream())
+                    .filter(name -> !name.equals(s.self()))
+                    .toList()),
+            "stopping the primary");
+      }
+      return run.phase() == Phase.STOPPING && !isAt(s, run, Stage.HELD)
+          ? work(Work.HOLD)
+          : hold("I keep the former data as the way back");
+    }
+    if (!run.leader().equals(s.self())
+        || run.phase() == Phase.STOPPING
+        || isAt(s, run, Stage.CONVERTED)) {
+      return hold("waiting for its commit");
+    }
+    if (run.phase() == Phase.LINKING) {
+      return work(Work.PROMOTE);
+    }
+    return UpgradeStanding.isAtTarget(s, run) ? hold("paused at the target") : work(Work.REPLAY);
+  }
+
+  /** Under a running leader the ordinary rules rewind the copy. Without one it must not run. */
+  private Optional<Plan> rejoin() {
+    if (s.lease().isPresent() || !isReleased()) {
+      return Optional.of(standAside());
+    }
+    if (s.source().isEmpty()) {
+      return Optional.of(
+          mayRun()
+              ? stop()
+              : hold("my data is on a history that was given up; waiting for a leader"));
+    }
+    if (mark.isPresent()) {
+      return Optional.of(removeMark());
+    }
+    ResourceReport report = s.report().orElseThrow();
+    boolean diverged =
+        s.state()
+            .resource()
+            .verdict()
+            .filter(verdict -> verdict.divergence() == Divergence.DIVERGED)
+            .isPresent();
+    boolean clones =
+        report.spoiled()
+            || (diverged
+                && (!report.realignPossible()
+                    || stored
+                        .flatMap(UpgradeRun::restore)
+                        .orElseThrow()
+                        .isFarBehind(s.position().orElseThrow())));
+    return clones && !s.state().leftAlone()
+        ? Optional.of(
+            task(
+                new TaskSpec.Reinitialize(s.leaderRequest(), isRebuildOrdered(), true),
+                "cloning " + s.leaderName()))
+        : Optional.empty();
   }
 
   private Plan lead(UpgradeRun run) {
@@ -116,13 +194,23 @@ public final class UpgradeTasks {
       return stop();
     }
     if (!UpgradeStanding.maySettle(s, run)) {
-      return s.lease().isPresent()
-          ? release()
-          : hold("waiting for a leader on version " + run.versionInForce());
+      return s.lease().isPresent() ? release() : hold("waiting for a leader on " + inForce(run));
     }
     return s.lease().isEmpty() && s.view().isPresent() && s.otherLeader().isEmpty()
-        ? Plan.hold(LeaseGoal.CLAIM, PREFIX + "claiming the leader lock")
-        : hold("the leader rewrites the store for version " + run.versionInForce());
+        ? Plan.hold(LeaseGoal.CLAIM, prefix() + "claiming the leader lock")
+        : hold("the leader rewrites the store for " + inForce(run));
+  }
+
+  private static String inForce(UpgradeRun run) {
+    return run.restore()
+        .map(any -> run.isNewInForce() ? "the restored data" : "the former data")
+        .orElse("version " + run.versionInForce());
+  }
+
+  private String prefix() {
+    return stored.flatMap(UpgradeRun::restore).isPresent() || mark.filter(Restore::owns).isPresent()
+        ? "restore: "
+        : "major upgrade: ";
   }
 
   private Plan replaceData() {
@@ -162,7 +250,12 @@ public final class UpgradeTasks {
     return hold(
         stored
             .filter(run -> run.keepsSpare(s.self()))
-            .map(run -> "I keep version " + run.from() + " as the way back")
+            .map(
+                run ->
+                    (run.restore().isPresent()
+                            ? "I keep the former data"
+                            : "I keep version " + run.from())
+                        + " as the way back")
             .orElse(
                 "the store does not know the upgrade that my data is part of; put the store's keys back, or reinitialize me"));
   }
@@ -227,7 +320,8 @@ public final class UpgradeTasks {
                 id, stored.map(UpgradeRun::to).orElse(0), s.state().config().text()),
             new Lsn(stored.map(run -> run.end().offset()).orElse(0L)),
             stored.filter(any -> work == Work.RECEIVE).flatMap(run -> s.member(run.leader())),
-            standbys);
+            standbys,
+            stored.flatMap(UpgradeRun::restore).map(Restore::point));
     return Plan.of(goal(), new Intent.Run(spec), spec.label());
   }
 
@@ -236,15 +330,15 @@ public final class UpgradeTasks {
   }
 
   private Plan task(TaskSpec spec, String why) {
-    return Plan.of(goal(), new Intent.Run(spec), PREFIX + why);
+    return Plan.of(goal(), new Intent.Run(spec), prefix() + why);
   }
 
   private Plan hold(String why) {
-    return Plan.hold(goal(), PREFIX + why);
+    return Plan.hold(goal(), prefix() + why);
   }
 
-  private static Plan release() {
-    return Plan.hold(LeaseGoal.RELEASE, PREFIX + "released leader key: my data cannot lead");
+  private Plan release() {
+    return Plan.hold(LeaseGoal.RELEASE, prefix() + "released leader key: my data cannot lead");
   }
 
   private LeaseGoal goal() {

@@ -26,6 +26,7 @@ import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
 import io.matriarch.core.resource.TaskStage;
 import io.matriarch.core.resource.UpgradableResource;
+import io.matriarch.core.upgrade.RestoreSteps;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -177,6 +178,10 @@ final class TaskRunner implements AutoCloseable {
       case CONVERT -> steps.convert(spec.order(), spec.end(), task);
       case RECEIVE -> receive(steps, spec, task);
       case ACTIVATE -> steps.activate(spec.order(), spec.standbys(), task);
+      case HOLD -> ((RestoreSteps) steps).hold(spec.order(), task);
+      case REPLAY -> ((RestoreSteps) steps).restore(spec.order(), spec.point().orElseThrow(), task);
+      case PROMOTE ->
+          ((RestoreSteps) steps).promote(spec.order(), spec.point().orElseThrow(), task);
       case UNDO -> steps.undo(task);
       case GO_BACK -> steps.goBack(spec.order(), task);
       case FINISH -> steps.finish(task);

@@ -11,7 +11,7 @@ import java.sql.Statement;
 import java.util.List;
 
 /** Creates the roles that a cluster needs beside its superuser. */
-final class InitialRoles {
+public final class InitialRoles {
   /** Passwords must not get into the server's log. */
   private static final List<String> QUIET =
       List.of(
@@ -26,6 +26,22 @@ final class InitialRoles {
 
   InitialRoles(PostgresConfig config) {
     this.config = config;
+  }
+
+  /** Gives the agent's roles in restored data their present passwords. */
+  public static void renew(PostgresConfig config, Connection connection) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      quiet(statement);
+      for (Credentials role : List.of(config.rewind(), config.replication(), config.superuser())) {
+        if (role.password().isPresent()) {
+          setRole(
+              connection,
+              statement,
+              role,
+              role.equals(config.replication()) ? "LOGIN REPLICATION" : "LOGIN");
+        }
+      }
+    }
   }
 
   /** Gives the superuser its password, where the data may know another one. */

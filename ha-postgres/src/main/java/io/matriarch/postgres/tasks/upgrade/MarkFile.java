@@ -4,6 +4,8 @@ import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.resource.UpgradeMark.Stage;
+import io.matriarch.core.upgrade.Restore;
+import io.matriarch.core.upgrade.RestoreSteps;
 import io.matriarch.postgres.control.DataPlace;
 import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.instance.Instance;
@@ -24,6 +26,7 @@ public final class MarkFile {
   private final Instance instance;
   private volatile Optional<UpgradeMark> mark = Optional.empty();
   private volatile boolean loaded;
+  private volatile Supplier<Optional<String>> pausedAt = Optional::empty;
 
   public MarkFile(Instance instance) {
     this.instance = instance;
@@ -40,12 +43,18 @@ public final class MarkFile {
     }
   }
 
-  private static ResourceReport marked(ResourceReport report, UpgradeMark mark) {
+  /** Tells where a restored copy waits, for as long as its server runs. */
+  void pausedAt(Supplier<Optional<String>> point) {
+    pausedAt = point;
+  }
+
+  private ResourceReport marked(ResourceReport report, UpgradeMark mark) {
     Map<String, Object> attributes = new LinkedHashMap<>(report.attributes());
     attributes.put(UpgradeMark.ATTRIBUTE, mark.text());
+    pausedAt.get().ifPresent(point -> attributes.put(RestoreSteps.PAUSED_AT, point));
     return new ResourceReport(
         report.data(),
-        report.problem(),
+        isRestoring(mark) ? Optional.of("the data are being restored") : report.problem(),
         report.systemId(),
         report.running(),
         report.role(),
@@ -71,15 +80,23 @@ public final class MarkFile {
         report.epochs());
   }
 
-  /** True while the data directory holds parts of both versions. */
+  /** True while the data directory holds parts of both versions, or a restore has its content. */
   public boolean isActivating() throws ResourceException {
-    return isAt(Stage.ACTIVATING);
+    return isAt(Stage.ACTIVATING) || isRestoring();
+  }
+
+  boolean isRestoring() throws ResourceException {
+    return read().filter(MarkFile::isRestoring).isPresent();
+  }
+
+  private static boolean isRestoring(UpgradeMark mark) {
+    return mark.systemId().startsWith(Restore.COPY) && mark.stage() != Stage.ACTIVE;
   }
 
   /** A server or a rewind on the old copy would change the tables that the new one shares. */
   public void refuseIfHeld() throws ResourceException {
     if (isAt(Stage.HELD, Stage.CONVERTED, Stage.ACTIVATING)) {
-      throw new ResourceException("the data are held for a major upgrade");
+      throw new ResourceException("the data are held for a major upgrade or a restore");
     }
   }
 

@@ -1,5 +1,7 @@
 package io.matriarch.postgres.tasks.upgrade;
 
+import io.matriarch.core.backup.BackupTool;
+import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.SyncStandbys;
@@ -8,12 +10,14 @@ import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
 import io.matriarch.core.resource.TaskStage;
-import io.matriarch.core.resource.UpgradableResource;
 import io.matriarch.core.resource.UpgradableResource.Order;
 import io.matriarch.core.resource.UpgradableResource.Review;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.resource.UpgradeMark.Stage;
+import io.matriarch.core.upgrade.Restore;
+import io.matriarch.core.upgrade.RestoreSteps;
 import io.matriarch.postgres.archive.ArchiveCommand;
+import io.matriarch.postgres.backup.Repository;
 import io.matriarch.postgres.control.ControlFile;
 import io.matriarch.postgres.control.ControlFileReader;
 import io.matriarch.postgres.control.DataPlace;
@@ -49,7 +53,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The steps of a major upgrade on PostgreSQL. Each checks the mark first. Thread safe. */
-public final class UpgradeSteps implements UpgradableResource.Steps {
+public final class UpgradeSteps implements RestoreSteps {
   private static final Logger LOG = LoggerFactory.getLogger(UpgradeSteps.class);
 
   static final Duration ASKING = Duration.ofSeconds(15);
@@ -79,6 +83,7 @@ public final class UpgradeSteps implements UpgradableResource.Steps {
   private final Runnable beforeExchange;
   private final Catalogs catalogs;
   private final OldArchive oldArchive;
+  private final InPlaceRestore inPlace;
   private final ReentrantLock workspaceLock = new ReentrantLock();
   private final ReentrantLock scratchLock = new ReentrantLock();
   private final AtomicBoolean tidied = new AtomicBoolean();
@@ -101,6 +106,7 @@ public final class UpgradeSteps implements UpgradableResource.Steps {
     this.memberSlots = memberSlots;
     this.beforeExchange = beforeExchange;
     this.catalogs = new Catalogs(instance);
+    this.inPlace = new InPlaceRestore(instance, marks, stop, beforeExchange);
     this.oldArchive = new OldArchive(instance.data().path());
   }
 
@@ -122,6 +128,35 @@ public final class UpgradeSteps implements UpgradableResource.Steps {
       thread.setDaemon(true);
       thread.start();
     }
+  }
+
+  @Override
+  public BackupTool backups() {
+    return new Repository(instance);
+  }
+
+  @Override
+  public String progress() {
+    return inPlace.progress();
+  }
+
+  @Override
+  public void hold(Order order, TaskContext task) throws ResourceException, TaskCancelled {
+    locked(workspaceLock, work -> marks.write(order.run(), Stage.HELD, Restore.SPARE));
+  }
+
+  @Override
+  public void restore(Order order, RestorePoint point, TaskContext task)
+      throws ResourceException, TaskCancelled {
+    locked(
+        workspaceLock, work -> inPlace.pauseAt(order, point, task, advancing(task, "restoring")));
+  }
+
+  @Override
+  public void promote(Order order, RestorePoint point, TaskContext task)
+      throws ResourceException, TaskCancelled {
+    locked(
+        workspaceLock, work -> inPlace.promoteAt(order, point, task, advancing(task, "restoring")));
   }
 
   @Override
@@ -392,6 +427,10 @@ public final class UpgradeSteps implements UpgradableResource.Steps {
             return;
           }
           String systemId = require(order, Stage.CONVERTED, Stage.ACTIVATING).systemId();
+          if (marks.isRestoring()) {
+            inPlace.activate(order, systemId);
+            return;
+          }
           if (!marks.isActivating()) {
             requireUntouched(work);
             marks.write(order.run(), Stage.ACTIVATING, systemId);
@@ -439,7 +478,9 @@ public final class UpgradeSteps implements UpgradableResource.Steps {
           if (marks.isAt(Stage.ACTIVATING, Stage.ACTIVE)) {
             throw new ResourceException("the new copy is activated, which cannot be undone");
           }
-          if (marks.isAt(Stage.CONVERTED)) {
+          if (marks.isRestoring()) {
+            inPlace.discard();
+          } else if (marks.isAt(Stage.CONVERTED)) {
             // Half a copy must be neither sent nor activated. The shadow makes room for the mark.
             Directories.delete(work.folder().resolve(SHADOW));
             marks.write(marks.read().orElseThrow().run(), Stage.HELD, "");
@@ -455,7 +496,10 @@ public final class UpgradeSteps implements UpgradableResource.Steps {
     locked(
         workspaceLock,
         work -> {
-          if (marks.isAt(Stage.HELD)) {
+          if (marks.read().filter(Restore::owns).isPresent()) {
+            // A promotion makes this history the archive's newest again.
+            instance.data().createStandbySignal();
+          } else if (marks.isAt(Stage.HELD)) {
             if (instance.postmaster().alive()) {
               stop.run(StopMode.FAST, task);
             }

@@ -54,7 +54,7 @@ final class Workspace {
    * What the agent and backups have noted about the old copy. The names of the logical slots stay,
    * so that a lost slot is not made again behind its consumer's back.
    */
-  private static final String NOTES =
+  static final String NOTES =
       "pgsql_tmp\\.matriarch\\..*|matriarch\\.(archive_.*|former_slots)"
           + "|backup_manifest|(backup_label|tablespace_map)\\.old|postmaster\\.opts";
 

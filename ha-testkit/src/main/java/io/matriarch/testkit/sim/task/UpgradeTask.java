@@ -39,6 +39,7 @@ final class UpgradeTask extends SimTask {
       }
       case RECEIVE ->
           complete(() -> sender().isPresent(), () -> folder.receive(run, sender().orElseThrow()));
+      case HOLD, REPLAY, PROMOTE -> failed("the simulator has no backups");
       case ACTIVATE -> {
         folder.reach(run, Stage.ACTIVATING);
         server.waitFor(spec.standbys());

@@ -112,7 +112,12 @@ class UpgradeSimTest {
                     ? new TaskEffect.Start(
                         start.id(),
                         new TaskSpec.Upgrade(
-                            task.work(), task.order(), task.end(), task.sender(), Optional.empty()),
+                            task.work(),
+                            task.order(),
+                            task.end(),
+                            task.sender(),
+                            Optional.empty(),
+                            task.point()),
                         start.deadline())
                     : effect));
   }

@@ -17,7 +17,7 @@ public final class Remedies {
       """
       100 140 150 200 250 | Check the disks of MEMBER. If its processes cannot be killed, reboot its machine.
       100.25 130 260 450 | Bring the store back; matriarchctl check names the servers that do not answer.
-      230 | Run matriarchctl upgrade CLUSTER, which shows what the upgrade waits for.
+      230 | Run matriarchctl list, which shows what the upgrade or the restore waits for.
       300 310 | Correct data_dir on MEMBER, or mount its volume, and restart its agent.
       320 700.90 | Stop the other agent with this name, or rename one of the two.
       400 500.72 500.73 500.74 500.75 600.25 | Start the last primary, or wait for the member that creates the cluster; matriarchctl list shows it.

@@ -1,0 +1,137 @@
+package io.matriarch.agent.backup;
+
+import io.matriarch.core.backup.BackupTool;
+import io.matriarch.core.backup.Job;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.TaskCancelled;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The last job of each kind on this member, each on a thread of its own. They are kept on its disk.
+ * Thread safe.
+ */
+final class Jobs {
+  private static final Logger LOG = LoggerFactory.getLogger(Jobs.class);
+  private static final Duration ENDING = Duration.ofSeconds(30);
+
+  interface Work {
+    /** Returns the result as a sentence. */
+    String run(Consumer<String> progress) throws ResourceException, TaskCancelled;
+  }
+
+  private final Map<String, Job> last = new ConcurrentHashMap<>();
+  private final Map<String, Thread> threads = new ConcurrentHashMap<>();
+  private final Map<String, String> cancelled = new ConcurrentHashMap<>();
+  private final BackupTool tool;
+
+  Jobs(BackupTool tool) {
+    this.tool = tool;
+    Json.object(tool.kept())
+        .orElse(Map.of())
+        .forEach(
+            (kind, json) ->
+                Job.decode(json)
+                    .ifPresent(
+                        job ->
+                            last.put(
+                                kind,
+                                job.state() == Job.State.RUNNING
+                                    ? job.with(Job.State.FAILED, "the agent was restarted")
+                                    : job)));
+  }
+
+  Optional<Job> get(String kind) {
+    return Optional.ofNullable(last.get(kind));
+  }
+
+  boolean runs(String kind) {
+    return get(kind).filter(job -> job.state() == Job.State.RUNNING).isPresent();
+  }
+
+  Map<String, Object> encode() {
+    Map<String, Object> json = new TreeMap<>();
+    last.forEach((kind, job) -> json.put(kind, job.encode()));
+    return json;
+  }
+
+  synchronized void put(String kind, Optional<Job> job) {
+    if (!get(kind).equals(job)) {
+      last.compute(kind, (same, old) -> job.orElse(null));
+      tool.keep(Json.compact(encode()));
+    }
+  }
+
+  /** Returns the job of this kind that runs already, if there is one. */
+  synchronized Job start(String kind, Instant now, NodeName member, Work work) {
+    if (runs(kind)) {
+      return last.get(kind);
+    }
+    Job job = new Job(now.toEpochMilli(), member.value(), Job.State.RUNNING, "beginning");
+    cancelled.remove(kind);
+    put(kind, Optional.of(job));
+    Thread thread = new Thread(() -> run(kind, job, work), "backup-" + kind);
+    thread.setDaemon(true);
+    threads.put(kind, thread);
+    thread.start();
+    return job;
+  }
+
+  private void run(String kind, Job job, Work work) {
+    Job end = job.with(Job.State.FAILED, "it failed unexpectedly; see the agent's log");
+    try {
+      end =
+          job.with(
+              Job.State.DONE,
+              work.run(
+                  line ->
+                      last.computeIfPresent(
+                          kind,
+                          (same, now) ->
+                              now.state() == Job.State.RUNNING
+                                  ? now.with(now.state(), line)
+                                  : now)));
+      LOG.info("{}: {}", kind, end.message());
+    } catch (ResourceException | TaskCancelled e) {
+      end =
+          job.with(Job.State.FAILED, cancelled.getOrDefault(kind, String.valueOf(e.getMessage())));
+      LOG.warn("{} failed: {}", kind, end.message());
+    } catch (RuntimeException e) {
+      LOG.error("{} failed unexpectedly", kind, e);
+    } finally {
+      // An interrupted thread cannot write a file.
+      Thread.interrupted();
+      put(kind, Optional.of(end));
+    }
+  }
+
+  /** Returns at once. A second interruption would cut the job's cleaning up short. */
+  void cancel(String kind, String why) {
+    Thread thread = threads.get(kind);
+    if (thread != null && runs(kind) && cancelled.putIfAbsent(kind, why) == null) {
+      thread.interrupt();
+    }
+  }
+
+  void awaitEnd(String kind) throws ResourceException {
+    try {
+      if (threads.containsKey(kind)) {
+        threads.get(kind).join(ENDING.toMillis());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    if (runs(kind)) {
+      throw new ResourceException("the copy is still being removed; try again");
+    }
+  }
+}

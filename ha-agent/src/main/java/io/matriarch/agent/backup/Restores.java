@@ -1,0 +1,190 @@
+package io.matriarch.agent.backup;
+
+import io.matriarch.agent.peers.Roster;
+import io.matriarch.agent.upgrade.Upgrades;
+import io.matriarch.core.api.CommandResult;
+import io.matriarch.core.api.NodeStatus;
+import io.matriarch.core.backup.BackupTool;
+import io.matriarch.core.backup.RestorePoint;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Ticker;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.TaskCancelled;
+import io.matriarch.core.upgrade.RestoreChange;
+import io.matriarch.core.upgrade.UpgradeChange;
+import io.matriarch.core.upgrade.UpgradeRun;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.function.Function;
+
+/**
+ * Plans a restore of the whole cluster, and stores the operator's orders in its run. Thread safe;
+ * all but {@link #progress} block.
+ */
+public record Restores(BackupService backups, Upgrades runs, Roster roster, Ticker ticker) {
+  public static final String ROUTE = "ha/restore";
+
+  /** The stored run, and how far this member is with it. */
+  public Map<String, Object> progress() {
+    Map<String, Object> json = new TreeMap<>();
+    NodeStatus status = backups.status();
+    json.put("store_answers", status.view().isPresent());
+    status
+        .view()
+        .flatMap(Restores::run)
+        .ifPresent(
+            run -> {
+              json.put("run", run.encode());
+              backups
+                  .steps()
+                  .filter(any -> run.leader().equals(status.name()) && run.phase().isBeforeCommit())
+                  .ifPresent(
+                      steps -> {
+                        json.put("progress", steps.progress());
+                        steps
+                            .backups()
+                            .address(BackupTool.Use.IN_PLACE)
+                            .filter(any -> run.isAtTarget())
+                            .ifPresent(address -> json.put("address", address));
+                      });
+            });
+    return json;
+  }
+
+  private static Optional<UpgradeRun> run(ClusterView view) {
+    return UpgradeRun.of(view).filter(run -> run.restore().isPresent());
+  }
+
+  /**
+   * Begins a restore on the leader, or gives the one under way another target on any member with
+   * data.
+   *
+   * @param planOnly nothing is stored, and the text tells what would happen
+   */
+  public CommandResult start(
+      Instant time, OptionalLong timeline, Optional<NodeName> named, boolean planOnly)
+      throws ResourceException, TaskCancelled {
+    ClusterView view = backups.view();
+    UpgradeRun open = UpgradeRun.of(view).filter(run -> !run.phase().hasEnded()).orElse(null);
+    if (open != null) {
+      if (open.restore().isEmpty()
+          || open.phase() != UpgradeRun.Phase.CONVERTING
+          || named.filter(name -> !name.equals(open.leader())).isPresent()) {
+        throw new ResourceException(open.summary());
+      }
+      return retarget(open, time, timeline, planOnly);
+    }
+    Instant now = ticker.wallClock();
+    long id =
+        Math.max(now.toEpochMilli(), UpgradeRun.stored(view).map(last -> last.id() + 1).orElse(1L));
+    RestorePoint point = backups.locate(time, timeline, now);
+    for (MemberRecord member : view.members().values()) {
+      // A member that does not know of restores would elect the old data.
+      backups.call(member, Map.of("action", "ping"));
+    }
+    NodeName member = backups.choose(point, BackupTool.Use.IN_PLACE, named).name();
+    NodeStatus status = backups.status();
+    int version =
+        status
+                .report()
+                .map(ResourceReport::version)
+                .orElse(OptionalInt.empty())
+                .orElseThrow(() -> new ResourceException("the primary does not answer; try again"))
+            / 10_000;
+    Function<ClusterView, UpgradeChange> begin =
+        read -> RestoreChange.begin(read, id, version, status.name(), member, point);
+    if (begin.apply(view) instanceof UpgradeChange.Refused refused) {
+      throw new ResourceException(String.join("; ", refused.reasons()));
+    }
+    return planOnly
+        ? CommandResult.done(String.join("\n", plan(view, member, point, now)))
+        : runs.change(begin);
+  }
+
+  private CommandResult retarget(
+      UpgradeRun run, Instant time, OptionalLong timeline, boolean planOnly)
+      throws ResourceException, TaskCancelled {
+    long wanted = timeline.orElse(run.end().epoch());
+    // The primary has archived a commit after the time that the run's id stands for.
+    RestorePoint point =
+        backups
+            .tool()
+            .catalog(wanted, 0)
+            .pointAt(
+                time,
+                Optional.of(Instant.ofEpochMilli(run.id()))
+                    .filter(any -> wanted == run.end().epoch()));
+    return planOnly
+        ? CommandResult.done(
+            "%s goes to %s instead, and pauses again."
+                .formatted(run.leader(), RestorePoint.text(time)))
+        : change(now -> RestoreChange.retarget(now, point));
+  }
+
+  private List<String> plan(ClusterView view, NodeName member, RestorePoint point, Instant now) {
+    NodeStatus status = backups.status();
+    Duration lost = Duration.between(point.time(), now);
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        "Every commit after %s is lost: those of the last %s h %s min %s s."
+            .formatted(
+                RestorePoint.text(point.time()),
+                lost.toHours(),
+                lost.toMinutesPart(),
+                lost.toSecondsPart()));
+    lines.add(
+        "Writes stop until you promote or abort. %s keeps the present data until you finish."
+            .formatted(status.name()));
+    lines.add(
+        "%s replaces its data with the backup %s (%s MB), replays, and pauses."
+            .formatted(member, point.backup(), point.bytes() >> 20));
+    lines.add(
+        "Unlogged tables will be empty. Standby clusters and subscriptions must be set up anew.");
+    backups
+        .attribute("logical_slots")
+        .ifPresent(names -> lines.add("These logical slots will be gone: " + names));
+    if (status.config().synchronous().strict()) {
+      lines.add(
+          "In strict mode, commits wait "
+              + (view.members().size() > 2
+                  ? "until a replica has followed."
+                  : "until you finish, since no other replica is left."));
+    }
+    roster.note(view);
+    roster
+        .missing()
+        .forEach(away -> lines.add(away.name() + " is away, and follows when it returns."));
+    return lines;
+  }
+
+  public CommandResult promote() {
+    return change(RestoreChange::promote);
+  }
+
+  public CommandResult finish() {
+    return runs.change(view -> run(view).isPresent() ? UpgradeChange.finish(view) : none());
+  }
+
+  public CommandResult abort() {
+    return runs.change(
+        view -> run(view).isPresent() ? UpgradeChange.back(view, runs.markOfSpare(view)) : none());
+  }
+
+  private CommandResult change(Function<UpgradeRun, UpgradeChange> decide) {
+    return runs.change(view -> run(view).map(decide).orElseGet(Restores::none));
+  }
+
+  private static UpgradeChange none() {
+    return new UpgradeChange.Refused(List.of("no restore is known; begin with --to TIME"));
+  }
+}

@@ -1,0 +1,157 @@
+package io.matriarch.agent.rest;
+
+import io.matriarch.agent.backup.BackupService;
+import io.matriarch.agent.backup.Restores;
+import io.matriarch.core.backup.BackupTool.Use;
+import io.matriarch.core.backup.RestorePoint;
+import io.matriarch.core.config.UnknownSettings;
+import io.matriarch.core.config.Values;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.TaskCancelled;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.stream.Stream;
+
+/**
+ * The routes of backups and restores: two for operators, and one that the leader calls on members.
+ */
+final class BackupRoutes {
+  private final BackupService backups;
+  private final Restores restores;
+
+  /** These requests hold their threads, of which failsafe mode and other commands need some. */
+  private final Semaphore places = new Semaphore(4);
+
+  private interface Action {
+    Answer answer(String action, Map<String, Object> body) throws ResourceException, TaskCancelled;
+  }
+
+  BackupRoutes(Restores restores) {
+    this.backups = restores.backups();
+    this.restores = restores;
+  }
+
+  List<Route> routes() {
+    return List.of(
+        Route.get(BackupService.ROUTE, request -> Answer.json(backups.document())),
+        post(
+            BackupService.ROUTE,
+            Set.of("action", "full", "to", "timeline", "member"),
+            this::backups),
+        post(BackupService.MEMBER_ROUTE, Set.of("action", "use", "point"), this::work),
+        Route.get(Restores.ROUTE, request -> Answer.json(restores.progress())),
+        post(Restores.ROUTE, Set.of("action", "to", "timeline", "member"), this::restore));
+  }
+
+  private Route post(String path, Set<String> keys, Action action) {
+    return Route.guarded(
+        "POST",
+        path,
+        request -> {
+          Map<String, Object> body = request.object();
+          for (String key : body.keySet()) {
+            if (!keys.contains(key)) {
+              throw refused(key + ": is not known; " + UnknownSettings.remedy(key, keys));
+            }
+          }
+          if (!places.tryAcquire()) {
+            throw new RefusedRequest(Answer.notBegun("too many commands are waiting"));
+          }
+          try {
+            return CompletableFuture.completedFuture(
+                action.answer(String.valueOf(body.get("action")), body));
+          } catch (ResourceException | TaskCancelled e) {
+            return CompletableFuture.completedFuture(Answer.plain(409, e.getMessage()));
+          } finally {
+            places.release();
+          }
+        });
+  }
+
+  private Answer backups(String action, Map<String, Object> body)
+      throws ResourceException, TaskCancelled {
+    return Answer.json(
+        switch (action) {
+          case "list" -> backups.list();
+          case "backup" -> backups.backUp(UpgradeRoutes.flag(body, "full")).encode();
+          case "drill" -> backups.drill(member(body)).encode();
+          case "beside" -> backups.beside(time(body), timeline(body), member(body)).encode();
+          case "remove" -> Map.<String, Object>of("removed", backups.removeCopy());
+          default -> throw refused("action: write list, backup, drill, beside or remove");
+        });
+  }
+
+  private Answer work(String action, Map<String, Object> body)
+      throws ResourceException, TaskCancelled {
+    switch (action) {
+      case "drill", "beside" -> {
+        return Answer.json(backups.begin(use(action), point(body)).encode());
+      }
+      case "review" -> backups.review(point(body), use(body.get("use")));
+      case "ping" -> {}
+      default -> throw refused("action: write ping, review, drill or beside");
+    }
+    return Answer.json(Map.of());
+  }
+
+  private Answer restore(String action, Map<String, Object> body)
+      throws ResourceException, TaskCancelled {
+    return UpgradeRoutes.answer(
+        switch (action) {
+          case "plan", "start" ->
+              restores.start(time(body), timeline(body), member(body), action.equals("plan"));
+          case "promote" -> restores.promote();
+          case "finish" -> restores.finish();
+          case "abort" -> restores.abort();
+          default -> throw refused("action: write plan, start, promote, finish or abort");
+        });
+  }
+
+  private static Instant time(Map<String, Object> body) {
+    try {
+      return RestorePoint.parse(Objects.toString(body.get("to"), ""));
+    } catch (IllegalArgumentException e) {
+      throw refused("to: " + e.getMessage());
+    }
+  }
+
+  private static OptionalLong timeline(Map<String, Object> body) {
+    OptionalLong number = Values.integer(Objects.toString(body.get("timeline"), ""), "");
+    if (body.get("timeline") != null && number.orElse(0) < 1) {
+      throw refused("timeline: write a number from 1 on");
+    }
+    return number;
+  }
+
+  private static Optional<NodeName> member(Map<String, Object> body) {
+    try {
+      return Optional.ofNullable(body.get("member")).map(name -> NodeName.of(name.toString()));
+    } catch (IllegalArgumentException notAName) {
+      throw refused("member: write the name of a member");
+    }
+  }
+
+  private static Use use(Object name) {
+    return Stream.of(Use.values())
+        .filter(use -> use.name().equalsIgnoreCase(String.valueOf(name)))
+        .findFirst()
+        .orElseThrow(() -> refused("use: write drill, beside or in_place"));
+  }
+
+  private static RestorePoint point(Map<String, Object> body) {
+    return RestorePoint.decode(body.get("point"))
+        .orElseThrow(() -> refused("point: cannot be read"));
+  }
+
+  private static RefusedRequest refused(String why) {
+    return new RefusedRequest(Answer.plain(400, why));
+  }
+}

@@ -1,0 +1,81 @@
+package io.matriarch.cli.command;
+
+import io.matriarch.agent.client.Backups;
+import io.matriarch.agent.client.ClusterException;
+import io.matriarch.cli.CtlException;
+import io.matriarch.cli.cluster.Cluster;
+import io.matriarch.core.model.NodeName;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import picocli.CommandLine.Mixin;
+
+/** What the commands on backups share: the cluster, the lines of progress, and the errors. */
+abstract class BackupWork implements Runnable {
+  private static final Duration BETWEEN_LINES = Duration.ofSeconds(5);
+
+  final Session session;
+
+  @Mixin private ClusterOption named = new ClusterOption();
+
+  private final Set<String> shown = new HashSet<>();
+  private long shownAt = System.nanoTime();
+
+  BackupWork(Session session) {
+    this.session = session;
+  }
+
+  abstract void run(Cluster cluster, Backups backups) throws ClusterException, InterruptedException;
+
+  @Override
+  public void run() {
+    Cluster cluster = named.read(session);
+    try {
+      run(cluster, cluster.client().backups());
+    } catch (ClusterException failed) {
+      throw new CtlException(failed.getMessage());
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+      throw new CtlException("interrupted; the agents go on");
+    }
+  }
+
+  /** A line that differs from an earlier one only in its figures waits for some seconds. */
+  void show(Backups.Progress progress) {
+    for (String line :
+        progress
+            .message()
+            .lines()
+            .filter(any -> progress.state() == Backups.State.RUNNING)
+            .toList()) {
+      boolean due =
+          shown.add("#" + line.replaceAll("[0-9A-F]", ""))
+              || System.nanoTime() - shownAt > BETWEEN_LINES.toNanos();
+      if (due && shown.add(line)) {
+        shownAt = System.nanoTime();
+        say(TimeText.fine(session.clock()) + " " + line);
+      }
+    }
+  }
+
+  void succeed(Backups.Progress end) {
+    if (end.state() != Backups.State.DONE) {
+      throw new CtlException(end.member() + ": " + end.message());
+    }
+    say("Success: On " + end.member() + ", " + end.message() + ".");
+  }
+
+  void say(String line) {
+    session.terminal().line(line);
+  }
+
+  static Optional<NodeName> member(Cluster cluster, Optional<String> name) {
+    return name.map(
+        given ->
+            cluster
+                .member(given)
+                .orElseThrow(() -> new CtlException(given + " is not a member of cluster"))
+                .name());
+  }
+}

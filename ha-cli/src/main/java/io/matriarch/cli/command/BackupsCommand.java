@@ -1,0 +1,61 @@
+package io.matriarch.cli.command;
+
+import io.matriarch.agent.client.Backups;
+import io.matriarch.agent.client.ClusterException;
+import io.matriarch.cli.cluster.Cluster;
+import io.matriarch.core.backup.RestorePoint;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Locale;
+import picocli.CommandLine.Command;
+
+@Command(
+    name = "backups",
+    description = "Shows the backups, the times that can be restored, and the last drill.")
+final class BackupsCommand extends BackupWork {
+  BackupsCommand(Session session) {
+    super(session);
+  }
+
+  @Override
+  void run(Cluster cluster, Backups backups) throws ClusterException {
+    Backups.Listing all = backups.list();
+    all.backups()
+        .forEach(
+            backup ->
+                say(
+                    "Backup: %s  %s  %s MB  %s"
+                        .formatted(
+                            text(backup.stop()),
+                            backup.type(),
+                            backup.bytes() >> 20,
+                            backup.label())));
+    all.running().ifPresent(backup -> say("Backup under way: " + text(backup)));
+    if (all.spans().isEmpty()) {
+      say("Restorable: nothing");
+    }
+    all.spans().forEach(span -> say("Restorable: " + text(span.from()) + " to " + text(span.to())));
+    all.gaps().forEach(gap -> say("Gap: " + gap));
+    say(
+        "Last drill: "
+            + all.drill().map(BackupsCommand::text).orElse("none; run matriarchctl drill"));
+    all.copies()
+        .forEach(
+            copy ->
+                say("Copy: " + text(copy) + "; matriarchctl restore --beside --remove deletes it"));
+    all.problems().forEach(problem -> say("Warning: " + problem));
+  }
+
+  private static String text(Backups.Progress work) {
+    return "%s on %s, %s: %s"
+        .formatted(
+            text(work.began()),
+            work.member(),
+            work.state().name().toLowerCase(Locale.ROOT),
+            work.message());
+  }
+
+  private static String text(Instant time) {
+    return RestorePoint.text(time.truncatedTo(ChronoUnit.SECONDS));
+  }
+}

@@ -1,0 +1,41 @@
+package io.matriarch.core.upgrade;
+
+import io.matriarch.core.backup.BackupTool;
+import io.matriarch.core.backup.RestorePoint;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.TaskCancelled;
+import io.matriarch.core.resource.TaskContext;
+import io.matriarch.core.resource.UpgradableResource;
+
+/**
+ * The steps of a resource that can also be restored to an earlier time. The inherited steps that
+ * activate, undo and finish tell a restore by its mark.
+ */
+public interface RestoreSteps extends UpgradableResource.Steps {
+  /** The attribute of a report that has the encoded point at which the restored copy waits. */
+  String PAUSED_AT = "restore_paused_at";
+
+  /** Does not block. */
+  BackupTool backups();
+
+  /** How far the restore on this member is, for people. Does not block. */
+  String progress();
+
+  /** On the stopped primary: leaves {@code HELD}, with {@link Restore#SPARE}. */
+  void hold(UpgradableResource.Order order, TaskContext task)
+      throws ResourceException, TaskCancelled;
+
+  /**
+   * On a replica: gives its data up for a copy that pauses at the point, and that no report shows.
+   * Writes {@code HELD} with {@link Restore#COPY} first.
+   */
+  void restore(UpgradableResource.Order order, RestorePoint point, TaskContext task)
+      throws ResourceException, TaskCancelled;
+
+  /**
+   * Likewise, but the copy begins a timeline and stops, without clients and without archiving.
+   * Leaves {@code CONVERTED}, with {@link Restore#branch} after {@link Restore#COPY}.
+   */
+  void promote(UpgradableResource.Order order, RestorePoint point, TaskContext task)
+      throws ResourceException, TaskCancelled;
+}

@@ -1,0 +1,407 @@
+package io.matriarch.postgres.backup;
+
+import io.matriarch.core.backup.Catalog;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.Lsn;
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.ReplicationSource;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.TaskCancelled;
+import io.matriarch.core.settings.ValueText;
+import io.matriarch.postgres.control.NodeFiles;
+import io.matriarch.postgres.control.PostmasterFile;
+import io.matriarch.postgres.instance.Instance;
+import io.matriarch.postgres.os.CommandResult;
+import io.matriarch.postgres.os.CommandRunner;
+import io.matriarch.postgres.os.ProgressMonitor;
+import io.matriarch.postgres.parameters.BackupParameters;
+import io.matriarch.postgres.parameters.SessionSettings;
+import io.matriarch.postgres.process.Workers;
+import io.matriarch.postgres.wal.Segments;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Calls pgBackRest for one stanza. Its own file names the repositories, of which the first counts.
+ * Blocks.
+ */
+record PgBackRest(Instance instance, String stanza, Duration patience) {
+  private static final Duration ASKING = Duration.ofSeconds(90);
+  private static final Pattern SHARE =
+      Pattern.compile("(?:backup|restore) file .*, (\\d+)(?:\\.\\d+)?%\\)");
+  private static final int NOT_FOUND = 127;
+
+  /**
+   * The statuses of a repository that works: with backups, without a stanza, and without backups.
+   */
+  private static final Set<Long> READABLE = Set.of(0L, 1L, 2L, 3L);
+
+  /**
+   * The stanza for its present system.
+   *
+   * @param systemId empty if the stanza does not exist
+   * @param archive the repository's folder with that system's WAL
+   */
+  record Info(String systemId, String archive, List<Inventory.Entry> backups) {}
+
+  PgBackRest(Instance instance, String stanza) {
+    this(instance, stanza, ASKING);
+  }
+
+  Info info() throws IOException, ResourceException, InterruptedException {
+    Map<String, Object> json = document(List.of());
+    Map<String, Object> repository = objects(json.get("repo")).findFirst().orElse(json);
+    if (!READABLE.contains(number(at(repository, "status", "code")))) {
+      throw new ResourceException(
+          "pgBackRest cannot read its repository: "
+              + firstLine(String.valueOf(at(repository, "status", "message"))));
+    }
+    Map<String, Object> system =
+        objects(json.get("db"))
+            .filter(db -> Objects.equals(db.get("repo-key"), repository.get("key")))
+            .max(Comparator.comparingLong(db -> number(db.get("id"))))
+            .orElse(null);
+    if (system == null) {
+      return new Info("", "", List.of());
+    }
+    return new Info(
+        String.valueOf(system.get("system-id")),
+        "archive/%s/%s-%s".formatted(stanza, system.get("version"), system.get("id")),
+        objects(json.get("backup"))
+            .filter(
+                backup ->
+                    Stream.of("id", "repo-key")
+                        .allMatch(
+                            key -> Objects.equals(at(backup, "database", key), system.get(key))))
+            .filter(
+                backup ->
+                    at(backup, "lsn", "stop") != null && at(backup, "archive", "stop") != null)
+            .map(PgBackRest::entry)
+            .toList());
+  }
+
+  private static Inventory.Entry entry(Map<String, Object> backup) {
+    return new Inventory.Entry(
+        new Catalog.Backup(
+            String.valueOf(backup.get("label")),
+            String.valueOf(backup.get("type")),
+            Instant.ofEpochSecond(number(at(backup, "timestamp", "start"))),
+            // pgBackRest cuts the fraction off.
+            Instant.ofEpochSecond(number(at(backup, "timestamp", "stop")) + 1),
+            number(at(backup, "info", "size"))),
+        Segments.timeline(at(backup, "archive", "stop").toString()),
+        Lsn.parse(at(backup, "lsn", "start").toString()).bytes(),
+        Lsn.parse(at(backup, "lsn", "stop").toString()).bytes());
+  }
+
+  /** The OIDs of a backup's tablespaces. */
+  List<String> tablespaces(String label)
+      throws IOException, ResourceException, InterruptedException {
+    Map<String, Object> backup =
+        objects(document(List.of("--set=" + label)).get("backup"))
+            .filter(each -> label.equals(each.get("label")))
+            .findFirst()
+            .orElseThrow(
+                () ->
+                    new ResourceException(
+                        "its repository lacks the backup "
+                            + label
+                            + "; all members need the same one"));
+    return objects(backup.get("tablespace")).map(each -> String.valueOf(each.get("oid"))).toList();
+  }
+
+  private Map<String, Object> document(List<String> options)
+      throws IOException, ResourceException, InterruptedException {
+    String text =
+        ask(
+            Stream.concat(Stream.of("info", "--output=json"), options.stream())
+                .toArray(String[]::new));
+    return objects(Json.value(text).orElse(""))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new ResourceException(
+                    "pgbackrest info gives no JSON; install version 2.41 or newer"));
+  }
+
+  /**
+   * {@code info} does not tell a folder that is not mounted from a repository without this stanza.
+   */
+  void requireFolder() throws IOException, ResourceException, InterruptedException {
+    if (option("repo-type").orElse("posix").matches("posix|cifs")
+        && option("repo-host").isEmpty()) {
+      String folder = option("repo-path").orElse("/var/lib/pgbackrest");
+      if (!instance
+          .runner()
+          .run(List.of("test", "-w", folder), Map.of(), instance.in(ASKING))
+          .succeeded()) {
+        throw new ResourceException(
+            "the repository %s is missing, or %s cannot write there; mount it, or correct repo1-path in pgbackrest.conf"
+                .formatted(folder, instance.user().name()));
+      }
+    }
+  }
+
+  /** The configured value of an option of archiving. */
+  Optional<String> option(String name) throws IOException, ResourceException, InterruptedException {
+    return Pattern.compile("(?m)^current:\\s+(?:repo\\d+: )?(.+)")
+        .matcher(ask("help", "archive-push", name))
+        .results()
+        .map(found -> found.group(1))
+        .findFirst();
+  }
+
+  /** Names each archived segment. There may be millions, so no list is made. */
+  void segments(Info info, Consumer<String> names)
+      throws IOException, ResourceException, InterruptedException {
+    Pattern segment = Pattern.compile("/([0-9A-F]{24})-[0-9a-f]{40}(\\.\\w+)?$");
+    ask(
+        List.of("repo-ls", "--recurse", info.archive()),
+        ASKING.multipliedBy(10),
+        line -> segment.matcher(line).results().forEach(found -> names.accept(found.group(1))));
+  }
+
+  /** When a segment or a history file was archived. */
+  Optional<Instant> archivedAt(Info info, String name)
+      throws IOException, ResourceException, InterruptedException {
+    String folder = info.archive() + (Segments.isSegment(name) ? "/" + name.substring(0, 16) : "");
+    return Json.object(ask("repo-ls", "--output=json", "--filter=^" + name + "(-|$)", folder))
+        .orElse(Map.of())
+        .values()
+        .stream()
+        .flatMap(file -> Json.asObject(file).stream())
+        .filter(file -> file.containsKey("time"))
+        .map(file -> Instant.ofEpochSecond(number(file.get("time"))))
+        .findFirst();
+  }
+
+  String history(Info info, long timeline)
+      throws IOException, ResourceException, InterruptedException {
+    return ask("repo-get", info.archive() + "/" + Segments.history(timeline));
+  }
+
+  /** For a private server, which must not share the member's spool. */
+  String restoreCommand(Path data) {
+    return BackupParameters.program(stanza, data)
+        + " --no-archive-async --log-level-console=warn archive-get %f \"%p\"";
+  }
+
+  /**
+   * Overrides each option of the operator's file that would leave data out, or write elsewhere.
+   *
+   * @param links where {@code pg_wal} and tablespaces go, by name or OID
+   */
+  void restore(
+      String label,
+      Path data,
+      boolean delta,
+      Map<String, Path> links,
+      Workers workers,
+      Runnable working,
+      Consumer<String> progress)
+      throws ResourceException, InterruptedException {
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
+                "restore",
+                "--set=" + label,
+                "--pg1-path=" + data,
+                "--target-timeline=current",
+                delta ? "--delta" : "--no-delta",
+                "--no-link-all",
+                "--reset-db-include",
+                "--reset-db-exclude",
+                "--reset-tablespace-map-all"));
+    arguments.add(
+        links.containsKey("pg_wal")
+            ? "--link-map=pg_wal=" + links.get("pg_wal")
+            : "--reset-link-map");
+    List<String> mapped =
+        links.keySet().stream()
+            .filter(name -> !name.equals("pg_wal"))
+            .map(oid -> "--tablespace-map=" + oid + "=" + links.get(oid))
+            .toList();
+    arguments.addAll(mapped.isEmpty() ? List.of("--reset-tablespace-map") : mapped);
+    work(
+        arguments,
+        workers.environment(),
+        working,
+        share -> progress.accept("restoring " + label + ": " + share));
+  }
+
+  /** Runs a command that connects to this member's server. Only one runs at a time. */
+  void onServer(List<String> command, Consumer<String> shares)
+      throws IOException, ResourceException, TaskCancelled, InterruptedException {
+    PostmasterFile server =
+        instance
+            .postmaster()
+            .address()
+            .filter(file -> file.socket().isPresent())
+            .orElseThrow(
+                () ->
+                    new ResourceException(
+                        "pgBackRest needs a running server with a Unix socket; see unix_socket_directories"));
+    Path data = instance.data().path().toAbsolutePath().normalize();
+    Path passwords = NodeFiles.of(data, "." + data.getFileName() + ".backup_pgpass");
+    Workers workers = new Workers(passwords, instance.ticker());
+    // The backup of a killed agent would hold pgBackRest's lock.
+    workers.end(instance.in(ASKING));
+    List<String> arguments = new ArrayList<>(command);
+    arguments.addAll(
+        List.of(
+            "--pg1-path=" + data,
+            "--pg1-port=" + server.port(),
+            "--pg1-socket-path=" + server.socketDirectory(),
+            "--pg1-user=" + instance.config().superuser().user(),
+            "--pg1-database=" + instance.config().database()));
+    Map<String, String> environment = new TreeMap<>(workers.environment());
+    environment.put("PGPASSFILE", passwords.toString());
+    environment.put(
+        "PGOPTIONS",
+        SessionSettings.options(instance.programs().major(instance.in(ASKING)), Duration.ZERO));
+    try {
+      instance
+          .passFile()
+          .write(
+              new ReplicationSource(
+                  instance.config().name(), server.socketDirectory(), server.port()),
+              passwords);
+      work(arguments, environment, () -> {}, shares);
+    } finally {
+      Files.deleteIfExists(passwords);
+    }
+  }
+
+  private void work(
+      List<String> arguments,
+      Map<String, String> environment,
+      Runnable working,
+      Consumer<String> shares)
+      throws ResourceException, InterruptedException {
+    ProgressMonitor monitor =
+        ProgressMonitor.ofUnknown(instance.settings().copying().patience(), instance.ticker());
+    monitor.onWork(working);
+    require(
+        arguments,
+        instance
+            .runner()
+            .run(
+                command(arguments, "detail", "off"),
+                environment,
+                monitor,
+                line ->
+                    SHARE
+                        .matcher(line)
+                        .results()
+                        .forEach(found -> shares.accept(found.group(1) + " %")),
+                MonoTime.MAX));
+  }
+
+  private String ask(String... arguments)
+      throws IOException, ResourceException, InterruptedException {
+    StringBuilder text = new StringBuilder();
+    ask(List.of(arguments), patience, line -> text.append(line).append('\n'));
+    return text.toString();
+  }
+
+  /** Reads the whole output, of which {@code CommandRunner} would keep only the end. */
+  private void ask(List<String> arguments, Duration within, Consumer<String> lines)
+      throws IOException, ResourceException, InterruptedException {
+    Process process =
+        CommandRunner.start(
+            instance.runner().builder(command(arguments, "off", "error"), Map.of(), Path.of("/")));
+    FutureTask<CommandResult> reading =
+        new FutureTask<>(
+            () -> {
+              try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8);
+                  InputStream errors = process.getErrorStream()) {
+                output.lines().forEach(lines);
+                String complaint = new String(errors.readAllBytes(), StandardCharsets.UTF_8);
+                return new CommandResult(process.waitFor(), complaint);
+              }
+            });
+    try {
+      process.getOutputStream().close();
+      Thread reader = new Thread(reading, "postgres-pgbackrest");
+      reader.setDaemon(true);
+      reader.start();
+      require(arguments, reading.get(within.toMillis(), TimeUnit.MILLISECONDS));
+    } catch (TimeoutException | ExecutionException e) {
+      throw new ResourceException(
+          "pgbackrest %s gave no answer within %s; check its repository"
+              .formatted(arguments.get(0), ProgressMonitor.text(within)),
+          e);
+    } finally {
+      CommandRunner.killTree(process.toHandle());
+    }
+  }
+
+  private List<String> command(List<String> arguments, String output, String errors) {
+    return Stream.concat(
+            Stream.of(
+                "env",
+                "pgbackrest",
+                "--stanza=" + stanza,
+                "--log-level-console=" + output,
+                "--log-level-stderr=" + errors),
+            arguments.stream())
+        .toList();
+  }
+
+  private static void require(List<String> arguments, CommandResult result)
+      throws ResourceException {
+    if (result.exitCode() == NOT_FOUND) {
+      throw new ResourceException("pgbackrest is not on the agent's PATH; install it");
+    }
+    if (!result.succeeded()) {
+      // The error after a refused connection does not name the cause.
+      Matcher cause =
+          Pattern.compile("(?:WARN: unable to check pg-?1|ERROR): (.*)").matcher(result.output());
+      throw new ResourceException(
+          "pgbackrest "
+              + arguments.get(0)
+              + " failed: "
+              + firstLine(cause.find() ? cause.group(1) : result.complaint()));
+    }
+  }
+
+  /** Later lines may have the headers of a request to the repository. */
+  private static String firstLine(String text) {
+    return ValueText.withoutPasswords(text.lines().findFirst().orElse(""));
+  }
+
+  private static Stream<Map<String, Object>> objects(Object array) {
+    return Json.asArray(array).orElse(List.of()).stream()
+        .flatMap(each -> Json.asObject(each).stream());
+  }
+
+  private static Object at(Map<String, Object> json, String section, String key) {
+    return Json.asObject(json.get(section)).orElse(Map.of()).get(key);
+  }
+
+  private static long number(Object field) {
+    return field instanceof Number number ? number.longValue() : -1;
+  }
+}

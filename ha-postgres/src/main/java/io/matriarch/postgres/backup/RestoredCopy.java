@@ -1,0 +1,480 @@
+package io.matriarch.postgres.backup;
+
+import io.matriarch.core.backup.RestorePoint;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.TaskCancelled;
+import io.matriarch.postgres.control.ControlFile;
+import io.matriarch.postgres.control.ControlFileReader;
+import io.matriarch.postgres.control.DataDirectory;
+import io.matriarch.postgres.control.Disk;
+import io.matriarch.postgres.control.PostmasterFile;
+import io.matriarch.postgres.instance.Instance;
+import io.matriarch.postgres.os.CommandRunner;
+import io.matriarch.postgres.os.Poll;
+import io.matriarch.postgres.os.ProcessFiles;
+import io.matriarch.postgres.os.ProgressMonitor;
+import io.matriarch.postgres.os.Scripts;
+import io.matriarch.postgres.os.Signals;
+import io.matriarch.postgres.parameters.BackupParameters;
+import io.matriarch.postgres.parameters.SessionSettings;
+import io.matriarch.postgres.process.Workers;
+import io.matriarch.postgres.tasks.bootstrap.InitialRoles;
+import io.matriarch.postgres.tasks.data.Directories;
+import io.matriarch.postgres.wal.LocalHistory;
+import io.matriarch.postgres.wal.Segments;
+import io.matriarch.postgres.wal.TimelineHistory;
+import java.io.File;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A backup in a private folder, and its server. That server listens only on a socket there, reads
+ * none of the backup's configuration, and has no {@code archive_command}. One thread works on it;
+ * each step may be repeated after a crash.
+ */
+public final class RestoredCopy {
+  private static final int PORT = 50433;
+  private static final Duration ASKING = Duration.ofSeconds(30);
+  private static final Duration BETWEEN_LOOKS = Duration.ofMillis(200);
+  private static final int LOG_BYTES = 32 << 10;
+  private static final String SOCKETS = "matriarch-copy";
+
+  /** The parameters of the member that replay, a promotion or a dump may depend on. */
+  private static final String INHERITED =
+      "(?!matriarch\\.).*\\..*|shared_preload_libraries|dynamic_library_path|extension_control_path|max_stack_depth|password_encryption|dynamic_shared_memory_type";
+
+  private final Instance instance;
+  private final Path folder;
+  private final boolean inPlace;
+  private final Workers workers;
+
+  /**
+   * @param inPlace the copy is made from the member's own data, and takes their place
+   */
+  RestoredCopy(Instance instance, Path folder, boolean inPlace) {
+    this.instance = instance;
+    this.folder = folder;
+    this.inPlace = inPlace;
+    this.workers = new Workers(folder, instance.ticker());
+  }
+
+  public Path folder() {
+    return folder;
+  }
+
+  public Path data() {
+    return folder.resolve("data");
+  }
+
+  /** Names the point that the files have not been replayed beyond. */
+  private Path note() {
+    return folder.resolve("point");
+  }
+
+  private Path log() {
+    return folder.resolve("server.log");
+  }
+
+  /** Any thread. */
+  public Optional<String> address() {
+    return server()
+        .filter(file -> file.status().equals("ready"))
+        .map(
+            file ->
+                "-h %s -p %s -U %s"
+                    .formatted(
+                        BackupParameters.word(file.socketDirectory()),
+                        PORT,
+                        BackupParameters.word(instance.config().superuser().user())));
+  }
+
+  private Optional<PostmasterFile> server() {
+    Optional<Object> place = ProcessFiles.place(data());
+    return PostmasterFile.read(data())
+        .filter(file -> place.isPresent() && ProcessFiles.workplace(file.pid()).equals(place));
+  }
+
+  /** Leaves the server read-only at the point, and returns a sentence about where that is. */
+  public String pauseAt(RestorePoint point, Runnable working, Consumer<String> progress)
+      throws IOException, ResourceException, TaskCancelled, InterruptedException {
+    restore(point, working, progress);
+    replay(point, false, working, progress);
+    return last("recovery stopping before \\w+ of transaction \\d+, time (.*)", tail())
+        .map(time -> "The first transaction that is left out ended at " + time + ".")
+        .orElse("");
+  }
+
+  /** Leaves the server writable on a new timeline, without background workers. */
+  void promoteAt(RestorePoint point, Runnable working, Consumer<String> progress)
+      throws IOException, ResourceException, TaskCancelled, InterruptedException {
+    restore(point, working, progress);
+    // Crash recovery after half a promotion could replay beyond the point.
+    forgetPoint();
+    replay(point, true, working, progress);
+  }
+
+  /**
+   * Leaves the data of a cleanly stopped primary, and returns its timeline as {@code NUMBER/FORK}.
+   */
+  public String branchAt(RestorePoint point, Runnable working, Consumer<String> progress)
+      throws IOException, SQLException, ResourceException, TaskCancelled, InterruptedException {
+    promoteAt(point, working, progress);
+    try (Connection session =
+        instance
+            .connections()
+            .privately(server().flatMap(PostmasterFile::socket).orElseThrow(this::ended), ASKING)) {
+      // The agents' passwords may have changed since the point.
+      InitialRoles.renew(instance.config(), session);
+    }
+    stop(working);
+    ControlFile control = control();
+    if (!control.isShutDownAsPrimary()) {
+      throw ended();
+    }
+    long timeline = control.checkpointTimeline();
+    PgBackRest tool = Repository.tool(instance);
+    PgBackRest.Info info = tool.info();
+    // PostgreSQL takes an archive that fails for one without further timelines.
+    if (tool.archivedAt(info, Segments.history(timeline)).isPresent()) {
+      throw new ResourceException("the archive has a timeline " + timeline + " already; try again");
+    }
+    LocalHistory history = new LocalHistory(data());
+    // A replica asks its source for the file of each number up to the new one.
+    for (long number = 2; number < timeline; number++) {
+      working.run();
+      if (Files.notExists(history.file(number))
+          && tool.archivedAt(info, Segments.history(number)).isPresent()) {
+        instance.data().writeSynced(history.file(number), tool.history(info, number));
+      }
+    }
+    TimelineHistory written = TimelineHistory.parse(Files.readString(history.file(timeline)));
+    instance.data().writeSynced(history.file(timeline), Inventory.history(written, point));
+    return timeline + "/" + written.branches().get(written.branches().size() - 1).end().bytes();
+  }
+
+  private void restore(RestorePoint point, Runnable working, Consumer<String> progress)
+      throws IOException, ResourceException, TaskCancelled, InterruptedException {
+    boolean usable =
+        Files.exists(data().resolve("recovery.signal"))
+            && RestorePoint.decode(String.join("", DataDirectory.lines(note())))
+                .filter(last -> last.leadsTo(point))
+                .isPresent();
+    if (usable) {
+      stop(working);
+    }
+    end();
+    if (!usable) {
+      progress.accept("restoring " + point.backup());
+      forgetPoint();
+      if (!inPlace) {
+        Directories.delete(folder);
+      }
+      instance.data().create(folder);
+      instance.data().create(data());
+      PgBackRest tool = Repository.tool(instance);
+      tool.restore(
+          point.backup(),
+          data(),
+          inPlace,
+          links(tool.tablespaces(point.backup())),
+          workers,
+          working,
+          progress);
+      instance.data().write(data().resolve("postgresql.auto.conf"), "");
+      Files.deleteIfExists(data().resolve("standby.signal"));
+    }
+    instance.data().write(note(), point.encode());
+  }
+
+  private void forgetPoint() throws IOException {
+    if (Files.deleteIfExists(note())) {
+      Disk.sync(folder);
+    }
+  }
+
+  private Map<String, Path> links(List<String> ofBackup) throws IOException {
+    Map<String, Path> links = new TreeMap<>();
+    if (!inPlace) {
+      ofBackup.forEach(oid -> links.put(oid, folder.resolve("tablespace-" + oid)));
+      return links;
+    }
+    for (Map.Entry<String, Path> own : Repository.tablespaces(data()).entrySet()) {
+      if (ofBackup.contains(own.getKey())) {
+        links.put(own.getKey(), own.getValue());
+      } else {
+        // Replay may create this tablespace again, and must not find files from its future.
+        for (Path version : versionFolders(own.getValue())) {
+          Directories.delete(version);
+        }
+      }
+    }
+    if (Files.isSymbolicLink(data().resolve("pg_wal"))) {
+      links.put("pg_wal", Files.readSymbolicLink(data().resolve("pg_wal")));
+    }
+    return links;
+  }
+
+  private List<Path> versionFolders(Path tablespace) throws IOException {
+    String prefix =
+        "PG_" + Files.readString(instance.data().path().resolve("PG_VERSION")).strip() + "_";
+    try (Stream<Path> entries = Files.list(tablespace)) {
+      return entries.filter(entry -> entry.getFileName().toString().startsWith(prefix)).toList();
+    }
+  }
+
+  private void replay(
+      RestorePoint point, boolean promote, Runnable working, Consumer<String> progress)
+      throws IOException, ResourceException, TaskCancelled, InterruptedException {
+    Map<String, Integer> limits = new TreeMap<>(control().limits());
+    Process server = launch(point, promote, limits);
+    ProgressMonitor monitor = monitor(working);
+    while (true) {
+      boolean alive = !server.waitFor(BETWEEN_LOOKS.toMillis(), TimeUnit.MILLISECONDS);
+      String log = tail();
+      // Replay also pauses where the primary had higher limits, so only the log tells the target.
+      if (address().isPresent() && (promote || log.contains("pausing at the end of recovery"))) {
+        return;
+      }
+      if (log.contains("is a lower setting than") && raise(limits)) {
+        end();
+        server = launch(point, promote, limits);
+      } else if (!alive) {
+        throw ended();
+      } else if (monitor.isOver(server.toHandle())) {
+        throw new ResourceException("replay stands still; check the repository");
+      }
+      last("restored log file \"([0-9A-F]{24})\"", log)
+          .ifPresent(segment -> progress.accept("replaying " + segment));
+    }
+  }
+
+  private boolean raise(Map<String, Integer> limits)
+      throws ResourceException, InterruptedException {
+    Map<String, Integer> before = Map.copyOf(limits);
+    control().limits().forEach((name, value) -> limits.merge(name, value, Math::max));
+    return !limits.equals(before);
+  }
+
+  private Process launch(RestorePoint point, boolean promote, Map<String, Integer> limits)
+      throws IOException, ResourceException {
+    Map<String, String> values = new TreeMap<>(instance.files().written());
+    values
+        .keySet()
+        .removeIf(
+            name ->
+                !name.matches(INHERITED)
+                    && !(inPlace && name.matches("shared_buffers|max_wal_size")));
+    values.putAll(instance.settings().controlledForReplica(limits));
+    values.put("cluster_name", "restored copy");
+    values.put("listen_addresses", "");
+    values.put("port", Integer.toString(PORT));
+    values.put("unix_socket_directories", sockets().toString());
+    values.put("hba_file", folder.resolve("pg_hba.conf").toString());
+    values.put("lc_messages", "C");
+    values.put("wal_keep_size", "0");
+    values.put("autovacuum", "off");
+    values.put("restart_after_crash", "off");
+    values.put("default_transaction_read_only", "on");
+    values.put("max_logical_replication_workers", "0");
+    // Without a command, the new timeline's files wait until the restore is committed.
+    values.put("archive_mode", inPlace ? "on" : "off");
+    values.put("restore_command", Repository.tool(instance).restoreCommand(data()));
+    values.put("recovery_target_time", RestorePoint.text(point.time()));
+    values.put("recovery_target_timeline", Long.toString(point.timeline()));
+    values.put("recovery_target_action", promote ? "promote" : "pause");
+    values.put("hot_standby", promote ? "off" : "on");
+    if (promote) {
+      // An extension's scheduled jobs could act on the world.
+      values.put("max_worker_processes", "0");
+    }
+    // Kubernetes opens the files of a volume to a group when it starts a pod.
+    instance.data().create(data());
+    Path file = folder.resolve("postgresql.conf");
+    instance.data().write(file, BackupParameters.lines(values));
+    instance.data().write(folder.resolve("pg_hba.conf"), "local all all trust\n");
+    instance.data().write(log(), "");
+    return CommandRunner.start(
+        instance
+            .runner()
+            .builder(
+                List.of(
+                    "sh",
+                    "-c",
+                    "exec >>\"$0\" 2>&1 </dev/null; " + Scripts.APART,
+                    log().toString(),
+                    instance.programs().path("postgres"),
+                    "-D",
+                    data().toString(),
+                    "--config-file=" + file),
+                workers.environment(),
+                folder));
+  }
+
+  /** A socket's path holds 107 bytes. */
+  private Path sockets() throws IOException {
+    Path sockets =
+        folder.toString().matches("[\\w/.-]{1,90}") ? folder : Files.createTempDirectory(SOCKETS);
+    instance.data().create(sockets);
+    return sockets;
+  }
+
+  /** Runs {@code pg_amcheck}, which installs its extension and so needs a promoted copy. */
+  String check(Runnable working) throws IOException, ResourceException, InterruptedException {
+    int major = instance.programs().major(instance.in(ASKING));
+    if (major < 14) {
+      return "PostgreSQL 13 has no pg_amcheck";
+    }
+    Map<String, String> environment = new TreeMap<>(workers.environment());
+    environment.put("PGOPTIONS", SessionSettings.options(major, Duration.ZERO));
+    environment.put("LC_ALL", "C");
+    PostmasterFile server = server().orElseThrow(this::ended);
+    // The progress of the client is silent while the server reads a large table.
+    ProgressMonitor monitor = monitor(working);
+    ProcessHandle postmaster = ProcessHandle.of(server.pid()).orElseThrow(this::ended);
+    Process check =
+        CommandRunner.start(
+            instance
+                .runner()
+                .builder(
+                    List.of(
+                        "sh",
+                        "-c",
+                        "exec \"$@\" >amcheck.log 2>&1",
+                        "sh",
+                        instance.programs().path("pg_amcheck"),
+                        "--all",
+                        "--install-missing",
+                        "--no-password",
+                        "--host=" + server.socketDirectory(),
+                        "--port=" + PORT,
+                        "--username=" + instance.config().superuser().user()),
+                    environment,
+                    folder));
+    while (!check.waitFor(BETWEEN_LOOKS.toMillis(), TimeUnit.MILLISECONDS)) {
+      if (monitor.isOver(postmaster)) {
+        throw new ResourceException("pg_amcheck stands still");
+      }
+    }
+    if (check.exitValue() != 0) {
+      try (Stream<String> lines =
+          Files.lines(folder.resolve("amcheck.log"), StandardCharsets.ISO_8859_1)) {
+        throw new ResourceException(
+            "pg_amcheck failed: "
+                + lines.limit(2).map(String::strip).collect(Collectors.joining(" ")));
+      }
+    }
+    return "pg_amcheck found no damage";
+  }
+
+  private void stop(Runnable working) throws ResourceException, InterruptedException {
+    Optional<PostmasterFile> file = server();
+    ProcessHandle server = file.flatMap(it -> ProcessHandle.of(it.pid())).orElse(null);
+    if (server == null) {
+      return;
+    }
+    Signals.send(Signals.Signal.INT, server.pid());
+    ProgressMonitor monitor = monitor(working);
+    while (server().isPresent()) {
+      if (monitor.isOver(server)) {
+        throw new ResourceException("the restored server does not stop");
+      }
+      Thread.sleep(BETWEEN_LOOKS.toMillis());
+    }
+    removeSockets(file);
+  }
+
+  private void removeSockets(Optional<PostmasterFile> stopped) {
+    stopped
+        .map(file -> new File(file.socketDirectory()))
+        .filter(sockets -> sockets.getName().startsWith(SOCKETS))
+        .ifPresent(File::delete);
+  }
+
+  /** Ends the server and all programs at once, also on an interrupted thread. */
+  public void end() throws IOException, ResourceException, TaskCancelled, InterruptedException {
+    boolean interrupted = Thread.interrupted();
+    try {
+      Optional<PostmasterFile> file = server();
+      // A killed server would leave its shared memory behind.
+      if (file.isPresent() && Signals.send(Signals.Signal.QUIT, file.get().pid())) {
+        Poll.until(() -> server().isEmpty(), instance.in(Duration.ofSeconds(5)), instance.ticker());
+      }
+      workers.end(instance.in(ASKING));
+      removeSockets(file);
+      Files.deleteIfExists(data().resolve("postmaster.pid"));
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  public void remove() throws IOException, ResourceException, TaskCancelled, InterruptedException {
+    if (Files.exists(folder)) {
+      end();
+      Files.deleteIfExists(note());
+      Directories.delete(folder);
+    }
+  }
+
+  private ProgressMonitor monitor(Runnable working) {
+    ProgressMonitor monitor =
+        ProgressMonitor.ofUnknown(instance.settings().copying().patience(), instance.ticker());
+    monitor.onWork(working);
+    return monitor;
+  }
+
+  private ControlFile control() throws ResourceException, InterruptedException {
+    return new ControlFileReader(data(), instance.programs(), instance.runner())
+        .read(instance.in(ASKING));
+  }
+
+  private ResourceException ended() {
+    String log = tail();
+    return new ResourceException(
+        "the restored server has ended: "
+            + last("(?:FATAL|PANIC): +(?!the database system)(.*)", log)
+                .orElse("its log names no cause")
+            + last("last completed transaction was at log time (.*)", log)
+                .map(time -> "; its last commit was at " + time)
+                .orElse("")
+            + last("ERROR: (\\[\\d+].*)", log)
+                .map(error -> "; pgBackRest said " + error)
+                .orElse(""));
+  }
+
+  private String tail() {
+    try (RandomAccessFile file = new RandomAccessFile(log().toFile(), "r")) {
+      long length = file.length();
+      byte[] bytes = new byte[(int) Math.min(length, LOG_BYTES)];
+      file.seek(length - bytes.length);
+      file.readFully(bytes);
+      return new String(bytes, StandardCharsets.UTF_8);
+    } catch (IOException noLog) {
+      return "";
+    }
+  }
+
+  private static Optional<String> last(String pattern, String log) {
+    return Pattern.compile(pattern)
+        .matcher(log)
+        .results()
+        .map(found -> found.group(1))
+        .reduce((earlier, later) -> later);
+  }
+}

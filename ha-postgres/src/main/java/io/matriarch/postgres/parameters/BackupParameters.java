@@ -1,0 +1,73 @@
+package io.matriarch.postgres.parameters;
+
+import io.matriarch.core.backup.BackupSchedule;
+import io.matriarch.core.config.Values;
+import io.matriarch.postgres.PostgresConfig;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** The parameters that the section {@code backup} implies. Configured values win. Pure. */
+public final class BackupParameters {
+  private BackupParameters() {}
+
+  public static String stanza(BackupSchedule schedule, PostgresConfig local) {
+    return schedule.stanza().orElseGet(() -> local.scope().replaceAll("[^\\w.-]", "-"));
+  }
+
+  static void addTo(
+      Map<String, String> parameters,
+      Map<String, String> recovery,
+      BackupSchedule schedule,
+      PostgresConfig local,
+      boolean standby) {
+    String program = program(stanza(schedule, local), local.dataDir());
+    parameters.putIfAbsent("archive_mode", "on");
+    parameters.putIfAbsent("archive_timeout", "60");
+    parameters.putIfAbsent("archive_command", program + " archive-push \"%p\"");
+    if (!standby) {
+      recovery.putIfAbsent("restore_command", program + " archive-get %f \"%p\"");
+    }
+  }
+
+  /** The beginning of a command that the server gives to a shell. */
+  public static String program(String stanza, Path dataDir) {
+    return "pgbackrest --stanza="
+        + stanza
+        + " --pg1-path="
+        + word(dataDir.toAbsolutePath().normalize().toString()).replace("%", "%%");
+  }
+
+  /** The configuration file of a private server. */
+  public static String lines(Map<String, String> values) {
+    return ServerConf.lines(values);
+  }
+
+  /** The text as one word of a shell. */
+  public static String word(String text) {
+    return text.matches("[\\w/.-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+  }
+
+  /** Why a primary with these settings would not archive into the stanza. */
+  public static Optional<String> objection(EffectiveSettings settings, String stanza) {
+    Map<String, String> parameters = settings.parameters(ServerRole.PRIMARY);
+    String command = parameters.getOrDefault("archive_command", "");
+    if (!Values.bool(parameters.get("archive_mode")).orElse(true)) {
+      return Optional.of("archive_mode is off; remove that parameter");
+    }
+    if (!command.contains("pgbackrest")) {
+      return Optional.of(
+          "archive_command does not call pgbackrest; remove that parameter and restore_command");
+    }
+    return Pattern.compile("--stanza[= ]['\"]?([\\w.-]+)")
+        .matcher(command)
+        .results()
+        .map(found -> found.group(1))
+        .findFirst()
+        .filter(other -> !other.equals(stanza))
+        .map(
+            other ->
+                "archive_command uses the stanza %s; set backup.stanza to it".formatted(other));
+  }
+}

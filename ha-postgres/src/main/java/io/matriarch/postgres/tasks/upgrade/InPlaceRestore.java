@@ -1,0 +1,165 @@
+package io.matriarch.postgres.tasks.upgrade;
+
+import io.matriarch.core.backup.BackupTool;
+import io.matriarch.core.backup.RestorePoint;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.StopMode;
+import io.matriarch.core.resource.TaskCancelled;
+import io.matriarch.core.resource.TaskContext;
+import io.matriarch.core.resource.UpgradableResource.Order;
+import io.matriarch.core.resource.UpgradeMark.Stage;
+import io.matriarch.core.upgrade.Restore;
+import io.matriarch.postgres.backup.Repository;
+import io.matriarch.postgres.backup.RestoredCopy;
+import io.matriarch.postgres.control.Disk;
+import io.matriarch.postgres.instance.Instance;
+import io.matriarch.postgres.parameters.EffectiveSettings;
+import io.matriarch.postgres.parameters.ServerRole;
+import io.matriarch.postgres.slots.LogicalSlots;
+import io.matriarch.postgres.tasks.data.Directories;
+import io.matriarch.postgres.tasks.data.Replacement;
+import io.matriarch.postgres.tasks.lifecycle.StopTask;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Restores a backup over this member's data. PostgreSQL's own entries move into a private folder,
+ * are restored there, and move back. So the restore needs no room for a second copy, and the member
+ * keeps its configuration and certificates. One task at a time.
+ */
+final class InPlaceRestore {
+  /**
+   * {@code PG_VERSION} stays, because it chooses the programs. Without the first, no server starts.
+   */
+  private static final List<String> MOVED =
+      Stream.concat(
+              Workspace.ENTRIES.stream().filter(name -> !name.equals("PG_VERSION")),
+              Stream.of(Workspace.WAL, Workspace.TABLESPACES))
+          .toList();
+
+  private final Instance instance;
+  private final MarkFile marks;
+  private final StopTask stop;
+  private final Runnable beforeExchange;
+  private volatile String progress = "";
+
+  InPlaceRestore(Instance instance, MarkFile marks, StopTask stop, Runnable beforeExchange) {
+    this.instance = instance;
+    this.marks = marks;
+    this.stop = stop;
+    this.beforeExchange = beforeExchange;
+  }
+
+  String progress() {
+    return progress;
+  }
+
+  void pauseAt(Order order, RestorePoint point, TaskContext task, Runnable working)
+      throws IOException, ResourceException, TaskCancelled, InterruptedException {
+    RestoredCopy copy = takeData(order, task);
+    progress = copy.pauseAt(point, working, line -> progress = line);
+    marks.pausedAt(() -> copy.address().map(any -> point.encode()));
+  }
+
+  void promoteAt(Order order, RestorePoint point, TaskContext task, Runnable working)
+      throws IOException, SQLException, ResourceException, TaskCancelled, InterruptedException {
+    if (!marks.isAt(order.run(), Stage.CONVERTED)) {
+      String branch = takeData(order, task).branchAt(point, working, line -> progress = line);
+      marks.write(order.run(), Stage.CONVERTED, Restore.COPY + branch);
+    }
+  }
+
+  private RestoredCopy takeData(Order order, TaskContext task)
+      throws IOException, ResourceException, TaskCancelled, InterruptedException {
+    marks.pausedAt(Optional::empty);
+    progress = "";
+    instance.configure(order.clusterConfig());
+    RestoredCopy copy = copy();
+    Path data = instance.data().path();
+    if (!marks.isAt(order.run(), Stage.HELD)) {
+      if (!instance.data().holdsData() || instance.workMark().forbidsUse()) {
+        throw new ResourceException("it is being cloned; try again when it streams");
+      }
+      stop.run(StopMode.FAST, task);
+      copy.remove();
+      marks.write(order.run(), Stage.HELD, Restore.COPY);
+    }
+    beforeExchange.run();
+    instance.epochs().replacing(true);
+    try {
+      instance.epochs().forget();
+    } finally {
+      instance.epochs().replacing(false);
+    }
+    instance.data().create(copy.folder());
+    if (Files.notExists(copy.data())) {
+      instance.data().create(copy.data());
+    }
+    instance
+        .data()
+        .write(copy.data().resolve("PG_VERSION"), Files.readAllBytes(data.resolve("PG_VERSION")));
+    for (String name : MOVED) {
+      if (exists(data.resolve(name)) && !exists(copy.data().resolve(name))) {
+        Disk.move(data.resolve(name), copy.data().resolve(name));
+      }
+    }
+    Disk.sync(data);
+    return copy;
+  }
+
+  void activate(Order order, String text)
+      throws IOException, ResourceException, TaskCancelled, InterruptedException {
+    marks.write(order.run(), Stage.ACTIVATING, text);
+    giveData();
+    Path data = instance.data().path();
+    for (String name : Trees.names(data)) {
+      if (name.matches(Workspace.NOTES)) {
+        Directories.delete(data.resolve(name));
+      }
+    }
+    instance.data().removeStandbySignal();
+    Disk.sync(data);
+    EffectiveSettings settings = instance.configure(order.clusterConfig());
+    // A consumer holds commits that the cluster no longer has, and must not go on unnoticed.
+    LogicalSlots.neverCreate(instance, settings.slots());
+    instance
+        .files()
+        .rewrite(settings, ServerRole.PRIMARY, order.version(), false, Optional.empty());
+    marks.write(order.run(), Stage.ACTIVE, text);
+  }
+
+  /** Leaves no data, so that the member is cloned. */
+  void discard() throws IOException, ResourceException, TaskCancelled, InterruptedException {
+    marks.pausedAt(Optional::empty);
+    giveData();
+    Replacement.of(instance).clear();
+  }
+
+  private void giveData()
+      throws IOException, ResourceException, TaskCancelled, InterruptedException {
+    RestoredCopy copy = copy();
+    copy.end();
+    for (int i = MOVED.size() - 1; i >= 0; i--) {
+      Path entry = copy.data().resolve(MOVED.get(i));
+      if (exists(entry)) {
+        Directories.delete(instance.data().path().resolve(MOVED.get(i)));
+        Disk.move(entry, instance.data().path().resolve(MOVED.get(i)));
+      }
+    }
+    copy.remove();
+  }
+
+  private RestoredCopy copy() throws IOException, ResourceException {
+    return new Repository(instance).copy(BackupTool.Use.IN_PLACE);
+  }
+
+  private static boolean exists(Path entry) {
+    return Files.exists(entry, LinkOption.NOFOLLOW_LINKS);
+  }
+}

@@ -1,0 +1,335 @@
+package io.matriarch.system.agent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.system.cluster.DataOwner;
+import io.matriarch.system.cluster.DemoCluster;
+import io.matriarch.system.cluster.DemoNode;
+import io.matriarch.system.cluster.Launcher;
+import io.matriarch.system.cluster.NodeFile;
+import io.matriarch.system.cluster.StoreKind;
+import io.matriarch.system.cluster.Timing;
+import io.matriarch.system.cluster.Wait;
+import io.matriarch.system.interop.Neighbours;
+import io.matriarch.system.load.Acknowledged;
+import io.matriarch.system.load.Losses;
+import io.matriarch.system.load.Writer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A cluster with a real pgBackRest, whose commands a test can hold up. {@code -Dbackup.pgbackrest}
+ * names another program, and {@code -Dbackup.mode} the {@code synchronous_mode}.
+ */
+final class BackedUpCluster {
+  static final Duration SOON = Duration.ofSeconds(Long.getLong("backup.seconds", 150));
+  static final Duration TTL = Duration.ofSeconds(10);
+
+  private static final String WRAPPER =
+      """
+      #!/bin/sh
+      case "$*" in
+        *--no-archive-async*) step=replay ;;
+        *" restore "*) step=restore ;;
+        *" backup "*) step=backup ;;
+        *) step=other ;;
+      esac
+      while [ -e HOLDS/$step ]; do touch HOLDS/$step.reached; sleep 0.2; done
+      exec PROGRAM "$@"
+      """;
+
+  final DemoCluster cluster;
+  final Path root;
+  private final RunningCluster running;
+  private final DataOwner owner = DataOwner.ofThisProcess();
+  private final long begun = System.nanoTime();
+
+  BackedUpCluster(int nodes) throws Exception {
+    String program = System.getProperty("backup.pgbackrest", Neighbours.pgbackrest().toString());
+    running =
+        RunningCluster.prepare(
+            new Timing((int) TTL.toSeconds(), 1, 4),
+            nodes,
+            StoreKind.ETCD,
+            RunningCluster.named(
+                System.getProperty("backup.postgres", "MATRIARCH_UPGRADED_POSTGRES_BIN")));
+    cluster = running.cluster();
+    root = running.work().path();
+    Path wrapper =
+        Files.writeString(
+            folder("bin").resolve("pgbackrest"),
+            WRAPPER.replace("HOLDS", folder("holds").toString()).replace("PROGRAM", program));
+    assertThat(wrapper.toFile().setExecutable(true, false)).isTrue();
+    Files.writeString(
+        root.resolve("pgbackrest.conf"),
+        RootShell.localize(page("Set it up").next(), root, cluster.nodes().get(0).spec())
+            + "compress-type=lz4\nrepo1-bundle=y\nlog-level-file=off\n");
+  }
+
+  static Procedure page(String heading) throws IOException {
+    return new Procedure("backups.md", heading);
+  }
+
+  Path folder(String name) throws IOException {
+    owner.give(Files.createDirectories(root.resolve(name)));
+    return root.resolve(name);
+  }
+
+  void begin(String dynamic) throws Exception {
+    begin(dynamic, false);
+  }
+
+  /**
+   * @param linked the replicas have their WAL elsewhere, and all have the tablespace {@code far}
+   */
+  void begin(String dynamic, boolean linked) throws Exception {
+    for (DemoNode node : cluster.nodes()) {
+      NodeFile.write(
+          node.spec().configuration(),
+          NodeFile.withDynamic(
+                  cluster.file().text(node.spec()),
+                  "synchronous_mode: " + System.getProperty("backup.mode", "true") + "\n" + dynamic)
+              .replace(
+                  "use_pg_rewind: true",
+                  "use_pg_rewind: true\n      parameters: {wal_keep_size: 16MB, min_wal_size: 2MB, max_wal_size: 16MB}")
+              .replace("- data-checksums", "- data-checksums\n    - wal-segsize: '1'")
+              .replace(
+                  "  data_dir:",
+                  (linked ? "  basebackup: [{waldir: " + node.spec().home() + "/wal}]\n" : "")
+                      + "  data_dir:")
+              .replace("directories: ''", "directories: " + node.spec().home())
+              .replace("  pg_hba:\n", "  pg_hba:\n    - local all all scram-sha-256\n"));
+      owner.give(node.spec().configuration());
+      start(node);
+      if (primary().equals(node) && linked) {
+        sql("CREATE TABLESPACE far LOCATION '" + folder("far") + "'");
+      }
+    }
+    cluster.awaitHealthy(SOON);
+  }
+
+  void start(DemoNode node) {
+    node.start(
+        Map.of(
+            "PATH",
+            root.resolve("bin") + ":" + System.getenv("PATH"),
+            "PGBACKREST_CONFIG",
+            root.resolve("pgbackrest.conf").toString(),
+            "PGBACKREST_LOCK_PATH",
+            node.spec().home().toString(),
+            "PGBACKREST_SPOOL_PATH",
+            node.spec().home().toString()));
+  }
+
+  /** Ends the agent with all that it has started. */
+  void kill(DemoNode node) throws InterruptedException {
+    List<ProcessHandle> programs =
+        node.isAgentAlive()
+            ? ProcessHandle.of(node.agentPid()).stream()
+                .flatMap(ProcessHandle::descendants)
+                .toList()
+            : List.of();
+    node.kill();
+    programs.forEach(ProcessHandle::destroyForcibly);
+  }
+
+  void hold(String step) throws IOException {
+    Files.deleteIfExists(root.resolve("holds/" + step + ".reached"));
+    Files.writeString(root.resolve("holds/" + step), "");
+  }
+
+  void awaitHeld(String step) throws InterruptedException {
+    Wait.until("the " + step, SOON, () -> Files.exists(root.resolve("holds/" + step + ".reached")));
+  }
+
+  void release(String step) throws IOException {
+    Files.delete(root.resolve("holds/" + step));
+  }
+
+  /** Runs a command of the manual, and answers its question with yes. */
+  String run(String command) throws IOException, InterruptedException {
+    return run(command, true);
+  }
+
+  /** The output of a command that must fail. */
+  String refused(String command) throws IOException, InterruptedException {
+    return run(command, false);
+  }
+
+  private String run(String command, boolean succeeds) throws IOException, InterruptedException {
+    Path output = root.resolve("output");
+    ProcessBuilder builder =
+        new ProcessBuilder(
+                "bash",
+                "-o",
+                "pipefail",
+                "-ec",
+                command.replaceAll("\\bdemo\\b", DemoCluster.SCOPE))
+            .directory(root.toFile())
+            .redirectInput(Files.writeString(root.resolve("input"), "y\n").toFile())
+            .redirectOutput(output.toFile())
+            .redirectErrorStream(true);
+    builder
+        .environment()
+        .putAll(
+            Map.of(
+                "PATH",
+                Launcher.find().getParent()
+                    + ":"
+                    + cluster.file().programs().directory()
+                    + ":"
+                    + System.getenv("PATH"),
+                "PATRONICTL_CONFIG_FILE",
+                cluster.nodes().get(0).spec().configuration().toString(),
+                "PGPASSWORD",
+                cluster.file().passwords().superuser()));
+    Process shell = builder.start();
+    try {
+      boolean ended = shell.waitFor(2 * SOON.toSeconds(), TimeUnit.SECONDS);
+      String said = Files.readString(output);
+      note("$ " + command + "\n" + said.strip());
+      assertThat(ended && (shell.exitValue() == 0) == succeeds)
+          .as("%s: %s", command, said)
+          .isTrue();
+      return said;
+    } finally {
+      shell.descendants().forEach(ProcessHandle::destroyForcibly);
+      shell.destroyForcibly();
+    }
+  }
+
+  void note(String line) {
+    System.out.printf("%d s: %s%n", Duration.ofNanos(System.nanoTime() - begun).toSeconds(), line);
+  }
+
+  DemoNode primary() throws InterruptedException {
+    List<DemoNode> found = new ArrayList<>();
+    Wait.until("a running primary", SOON, () -> found.addAll(runningPrimary().stream().toList()));
+    return found.get(0);
+  }
+
+  /** A stopped leader passes {@code /primary} too. */
+  Optional<DemoNode> runningPrimary() throws InterruptedException {
+    Optional<DemoNode> leader = cluster.primary();
+    return leader.isPresent() && leader.get().rest().isOk("/health") ? leader : Optional.empty();
+  }
+
+  DemoNode node(NodeName name) {
+    return cluster.nodes().stream()
+        .filter(node -> node.name().equals(name.value()))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /**
+   * Waits until the leader has a backup that leads to the present, and returns a time that it
+   * restores.
+   */
+  String awaitBackup() throws Exception {
+    DemoNode leader = primary();
+    Wait.until(
+        "a backup",
+        SOON,
+        () ->
+            leader
+                .rest()
+                .document("/ha/backups")
+                .filter(
+                    json ->
+                        Boolean.FALSE.equals(json.get("late"))
+                            && !json.containsKey("failure")
+                            && ((Number) json.get("last_backup")).longValue()
+                                <= Instant.now().getEpochSecond())
+                .isPresent());
+    return sql("SELECT now()");
+  }
+
+  String sql(String sql) throws SQLException, InterruptedException {
+    return sql(primary(), sql);
+  }
+
+  /** The first value that the statement returns; empty if it is no query. */
+  String sql(DemoNode node, String sql) throws SQLException {
+    try (Connection connection = cluster.database().unhurried().node(node.spec(), "test");
+        Statement statement = connection.createStatement()) {
+      if (!statement.execute(sql)) {
+        return "";
+      }
+      try (ResultSet row = statement.getResultSet()) {
+        row.next();
+        return row.getString(1);
+      }
+    }
+  }
+
+  /** All members whose agents run have this value, and the store knows that they follow. */
+  void awaitEverywhere(String query, String wanted) throws InterruptedException {
+    List<DemoNode> nodes = cluster.nodes().stream().filter(DemoNode::isAgentAlive).toList();
+    DemoNode leader = primary();
+    Wait.until(
+        "all streams",
+        SOON,
+        () ->
+            leader
+                .rest()
+                .document("/cluster")
+                .map(Json::compact)
+                .filter(text -> text.split("\"streaming\"", -1).length == nodes.size())
+                .isPresent());
+    for (DemoNode node : nodes) {
+      Wait.until(
+          node.name() + ": " + query + " = " + wanted,
+          SOON,
+          () -> node.rest().isOk("/health") && wanted.equals(sql(node, query)));
+    }
+  }
+
+  Writer writer() throws Exception {
+    Writer writer = Writer.start(cluster.database().unhurried(), Duration.ofMillis(200));
+    writer.slowDown();
+    awaitWrites(writer);
+    return writer;
+  }
+
+  static void awaitWrites(Writer writer) throws InterruptedException {
+    int wanted = writer.ledger().size() + 3;
+    Wait.until("more writes", SOON, () -> writer.ledger().size() >= wanted);
+  }
+
+  int lost(List<Acknowledged> writes) throws Exception {
+    return Losses.of(
+            writes,
+            Losses.stored(cluster.database().unhurried(), primary().spec()),
+            Optional.empty())
+        .lost()
+        .size();
+  }
+
+  void killAll() throws Exception {
+    for (DemoNode node : cluster.nodes()) {
+      kill(node);
+      if (Files.exists(node.spec().log())) {
+        Files.readAllLines(node.spec().log())
+            .forEach(line -> System.out.println(node.name() + " " + line));
+      }
+    }
+  }
+
+  void stop() throws Exception {
+    running.stop();
+  }
+}
