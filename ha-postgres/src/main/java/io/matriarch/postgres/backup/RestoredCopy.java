@@ -30,7 +30,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -52,6 +54,7 @@ public final class RestoredCopy {
   private static final Duration ASKING = Duration.ofSeconds(30);
   private static final Duration BETWEEN_LOOKS = Duration.ofMillis(200);
   private static final int LOG_BYTES = 32 << 10;
+  private static final String PROMOTED = "promoted";
   private static final String SOCKETS = "matriarch-copy";
 
   /** The parameters of the member that replay, a promotion or a dump may depend on. */
@@ -112,8 +115,15 @@ public final class RestoredCopy {
   /** Leaves the server read-only at the point, and returns a sentence about where that is. */
   public String pauseAt(RestorePoint point, Runnable working, Consumer<String> progress)
       throws IOException, ResourceException, TaskCancelled, InterruptedException {
-    restore(point, working, progress);
-    replay(point, false, working, progress);
+    if (!isPromotedAt(point)) {
+      restore(point, working, progress);
+      replay(point, false, working, progress);
+      // A DROP that is left out keeps its lock on the very table that is wanted, until recovery
+      // ends.
+      if (mayHoldLocks()) {
+        promoteAt(point, working, progress);
+      }
+    }
     return last("recovery stopping before \\w+ of transaction \\d+, time (.*)", tail())
         .map(time -> "The first transaction that is left out ended at " + time + ".")
         .orElse("");
@@ -122,10 +132,36 @@ public final class RestoredCopy {
   /** Leaves the server writable on a new timeline, without background workers. */
   void promoteAt(RestorePoint point, Runnable working, Consumer<String> progress)
       throws IOException, ResourceException, TaskCancelled, InterruptedException {
+    if (isPromotedAt(point)) {
+      return;
+    }
     restore(point, working, progress);
     // Crash recovery after half a promotion could replay beyond the point.
     forgetPoint();
     replay(point, true, working, progress);
+    instance.data().write(folder.resolve(PROMOTED), point.encode());
+  }
+
+  private boolean isPromotedAt(RestorePoint point) throws IOException {
+    return address().isPresent()
+        && DataDirectory.lines(folder.resolve(PROMOTED)).contains(point.encode());
+  }
+
+  private boolean mayHoldLocks() throws ResourceException {
+    try (Connection session = connect();
+        Statement statement = session.createStatement();
+        ResultSet locks =
+            statement.executeQuery("SELECT 1 FROM pg_locks WHERE mode = 'AccessExclusiveLock'")) {
+      return locks.next();
+    } catch (SQLException catalogLocked) {
+      return true;
+    }
+  }
+
+  private Connection connect() throws SQLException, ResourceException {
+    return instance
+        .connections()
+        .privately(server().flatMap(PostmasterFile::socket).orElseThrow(this::ended), ASKING);
   }
 
   /**
@@ -134,10 +170,7 @@ public final class RestoredCopy {
   public String branchAt(RestorePoint point, Runnable working, Consumer<String> progress)
       throws IOException, SQLException, ResourceException, TaskCancelled, InterruptedException {
     promoteAt(point, working, progress);
-    try (Connection session =
-        instance
-            .connections()
-            .privately(server().flatMap(PostmasterFile::socket).orElseThrow(this::ended), ASKING)) {
+    try (Connection session = connect()) {
       // The agents' passwords may have changed since the point.
       InitialRoles.renew(instance.config(), session);
     }
@@ -202,6 +235,7 @@ public final class RestoredCopy {
   }
 
   private void forgetPoint() throws IOException {
+    Files.deleteIfExists(folder.resolve(PROMOTED));
     if (Files.deleteIfExists(note())) {
       Disk.sync(folder);
     }
