@@ -45,6 +45,17 @@
       <groupId>io.matriarch</groupId>
       <artifactId>dcs-kubernetes</artifactId>
     </dependency>
+    <!-- ZooKeeper's server needs these two, for the built-in store. -->
+    <dependency>
+      <groupId>io.dropwizard.metrics</groupId>
+      <artifactId>metrics-core</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.xerial.snappy</groupId>
+      <artifactId>snappy-java</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <!-- The command line lies beside the node; neither uses the other's classes. -->
     <dependency>
       <groupId>io.matriarch</groupId>

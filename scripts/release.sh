@@ -162,14 +162,14 @@ oldest_glibc() { native_files | grep -o 'GLIBC_[0-9][0-9.]*' | sort -V | sed '$!
 # The packages' revision is the version of their Java, so that a build with a newer one is an upgrade.
 revision() { sed -n 's/^JAVA_VERSION="\([0-9.]*\).*/\1/p' "$home/runtime/release"; }
 
-# package_root UNITS: the files of a package in $work/root, with the systemd unit in that folder.
+# package_root UNITS: the files of a package in $work/root, with the systemd units in that folder.
 package_root() {
   local root=$work/root
   rm -rf "$root" && mkdir -p "$root"/{opt,usr/bin,usr/share}
   cp -al "$home" "$root/opt/matriarch"
   mv "$root/opt/matriarch/share/bash-completion" "$root/usr/share" && rmdir "$root/opt/matriarch/share"
   ln -s ../../opt/matriarch/bin/matriarch{,ctl} "$root/usr/bin"
-  install -D -m 644 -t "$root/$1" "$home/etc/matriarch.service"
+  install -D -m 644 -t "$root/$1" "$home"/etc/matriarch{,-store}.service
 }
 
 # maintainer_script FILE LAST-LINE

@@ -63,6 +63,7 @@ final class Launch {
       withoutHangup.ifPresent(LOG::info);
       config.warnings().forEach(LOG::warn);
       LocalChecks.check(config.postgres());
+      config.ownStore().ifPresent(own -> OwnStoreWatch.start(own, reloader));
       reloader.begin(config, stores);
       // Looked up first, since the address may arrive between a failed start and a later look.
       Optional<String> missingAddress = LocalChecks.missingAddress(config);

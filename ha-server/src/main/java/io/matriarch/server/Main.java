@@ -7,6 +7,8 @@ import io.matriarch.postgres.StartRefusedException;
 import io.matriarch.server.cli.Arguments;
 import io.matriarch.server.log.LogSetup;
 import io.matriarch.server.log.Severity;
+import io.matriarch.server.setup.Setup;
+import io.matriarch.server.store.Refusal;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.security.Security;
@@ -54,6 +56,9 @@ public final class Main {
 
   /** The usual way to run a node passes by the reading of options, which takes its time. */
   private static int run(String[] arguments) {
+    if (Setup.isAskedFor(arguments)) {
+      return Setup.run(arguments);
+    }
     boolean plain = arguments.length == 0 || arguments.length == 1 && !arguments[0].startsWith("-");
     if (plain) {
       return node(Arrays.stream(arguments).findFirst().map(Path::of), false);
@@ -72,7 +77,7 @@ public final class Main {
     try {
       ConfigSource source = new ConfigSource(config, System.getenv());
       return followsOnly ? FollowerLaunch.run(source) : new Launch(source).run();
-    } catch (ConfigException | StartException | StartRefusedException e) {
+    } catch (ConfigException | StartException | StartRefusedException | Refusal e) {
       log.error(Severity.CRITICAL, "{}", e.getMessage());
     } catch (InvalidPathException e) {
       throw e;

@@ -31,6 +31,8 @@ final class Reloader implements AutoCloseable {
   private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
   private final ConfigSource source;
+  private final Object applying = new Object();
+  private volatile boolean filesChanged;
   private final ThreadPoolExecutor thread = thread();
   private volatile Optional<Before> before = Optional.empty();
   private final List<Part> parts = new CopyOnWriteArrayList<>();
@@ -73,7 +75,7 @@ final class Reloader implements AutoCloseable {
   void handTo(Part part) {
     parts.add(part);
     before
-        .filter(was -> !was.last().equals(was.started()))
+        .filter(was -> filesChanged || !was.last().equals(was.started()))
         .ifPresent(was -> take(part, was.last()));
   }
 
@@ -108,6 +110,17 @@ final class Reloader implements AutoCloseable {
     thread.execute(this::reload);
   }
 
+  /**
+   * Hands the last configuration over again, because files that it names have changed. The node's
+   * own file is not read: its operator may be editing it. Any thread; blocks meanwhile.
+   */
+  void filesChanged() {
+    synchronized (applying) {
+      filesChanged = true;
+      before.ifPresent(was -> parts.forEach(part -> take(part, was.last())));
+    }
+  }
+
   @Override
   public void close() {
     thread.shutdown();
@@ -134,8 +147,10 @@ final class Reloader implements AutoCloseable {
         handed = tagsTo.apply(fresh.agent().tags());
       }
       handed.whenComplete((result, failure) -> requested.complete(null));
-      apply(was, fresh);
-      before = Optional.of(new Before(was.started(), fresh, was.stores()));
+      synchronized (applying) {
+        apply(was, fresh);
+        before = Optional.of(new Before(was.started(), fresh, was.stores()));
+      }
     } catch (ConfigException e) {
       LOG.error("{}; the configuration stays as it was", e.getMessage());
     } catch (RuntimeException | OutOfMemoryError e) {

@@ -29,7 +29,7 @@ final class ServerList {
   private static final Duration SLOW_ATTEMPT = Duration.ofSeconds(10);
   private static final Pattern IP_ADDRESS = Pattern.compile("[0-9.]+|.*:.*");
 
-  private final List<InetSocketAddress> servers;
+  private volatile List<InetSocketAddress> servers;
   private final Dialer dialer;
   private final AtomicInteger first;
   private volatile boolean slow;
@@ -39,6 +39,11 @@ final class ServerList {
     this.servers = List.copyOf(servers);
     this.dialer = dialer;
     this.first = new AtomicInteger(ThreadLocalRandom.current().nextInt(servers.size()));
+  }
+
+  /** Sessions keep their connections, and try these servers from their next attempt on. */
+  void use(List<InetSocketAddress> next) {
+    servers = List.copyOf(next);
   }
 
   Dialer dialer() {
@@ -87,7 +92,8 @@ final class ServerList {
     private final Duration timeout;
     private final UnaryOperator<InetSocketAddress> route;
     private final Runnable accepted;
-    private int next = first.get();
+    private List<InetSocketAddress> servers = all();
+    private int next = first.get() % servers.size();
     private long failures;
     private int slowFailures;
     private OptionalLong attemptBegunNanos = OptionalLong.empty();
@@ -122,6 +128,8 @@ final class ServerList {
           attemptFailed();
         }
       }
+      servers = all();
+      next %= servers.size();
       connected = false;
       passOverSilent();
       InetSocketAddress server = servers.get(next);

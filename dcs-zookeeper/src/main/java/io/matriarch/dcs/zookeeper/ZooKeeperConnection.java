@@ -1,19 +1,25 @@
 package io.matriarch.dcs.zookeeper;
 
+import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ClusterId;
+import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.store.ClusterStore;
 import io.matriarch.core.store.StoreConnection;
+import io.matriarch.core.store.StoreUnavailableException;
 import io.matriarch.core.wire.KeyLayout;
 import io.matriarch.dcs.support.Backoff;
 import io.matriarch.dcs.support.IdleElections;
 import io.matriarch.dcs.support.SectionReader;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -36,11 +42,13 @@ final class ZooKeeperConnection implements StoreConnection {
   private final SharedSession shared;
   private final LeaseSessions leases;
   private final IdleElections<ZooKeeperStore> idleElections;
+  private final boolean hasHostsFile;
   private boolean closed;
 
   ZooKeeperConnection(Map<String, Object> section, Ticker ticker) {
     ZooKeeperSettings settings = ZooKeeperSettings.parse(section);
     this.ticker = ticker;
+    hasHostsFile = section.get(ZooKeeperSettings.HOSTS_FILE) != null;
     backoff = new Backoff("zookeeper", ticker);
     tick = new KnownTick(settings.ticks());
     servers = new ServerList(settings.servers(), new Dialer(settings.credentials()));
@@ -56,9 +64,42 @@ final class ZooKeeperConnection implements StoreConnection {
 
   /** {@code host:port} of each configured server. */
   List<String> addresses() {
-    return servers.all().stream()
-        .map(it -> it.getHostString().replaceFirst(".*:.*", "[$0]") + ":" + it.getPort())
-        .toList();
+    return servers.all().stream().map(ZooKeeperConnection::address).toList();
+  }
+
+  private static String address(InetSocketAddress server) {
+    return server.getHostString().replaceFirst(".*:.*", "[$0]") + ":" + server.getPort();
+  }
+
+  /**
+   * The servers of {@code hosts_file} that refuse a session, or grant none by the deadline. Those
+   * of {@code hosts} are not asked, since that key may name proxies or former servers.
+   */
+  List<String> silent(Call call) throws StoreUnavailableException {
+    if (!hasHostsFile) {
+      return List.of();
+    }
+    Duration patience =
+        Duration.ofMillis(Math.max(1, call.deadline().since(ticker.now()).toMillis()));
+    MonoTime promptly = ticker.now().plus(patience.dividedBy(2));
+    Map<String, CompletableFuture<MonoTime>> answeredAt = new TreeMap<>();
+    for (InetSocketAddress server : servers.all()) {
+      answeredAt.put(
+          address(server),
+          Closing.start(() -> ShortestSession.grantedBy(servers.dialer(), server, patience))
+              .orTimeout(patience.toMillis(), TimeUnit.MILLISECONDS)
+              .handle((granted, failure) -> failure == null ? ticker.now() : MonoTime.MAX));
+    }
+    List<String> silent =
+        answeredAt.keySet().stream()
+            .filter(server -> answeredAt.get(server).join().equals(MonoTime.MAX))
+            .toList();
+    if (!silent.isEmpty()
+        && answeredAt.values().stream().noneMatch(at -> at.join().isBefore(promptly))) {
+      throw new StoreUnavailableException(
+          "all servers of zookeeper are late, so this machine may be busy", null);
+    }
+    return silent;
   }
 
   @Override
@@ -85,10 +126,13 @@ final class ZooKeeperConnection implements StoreConnection {
 
   @Override
   public Set<String> reloadCredentials(Map<String, Object> section) {
+    Optional<List<InetSocketAddress>> listed =
+        hasHostsFile ? ZooKeeperSettings.listed(section) : Optional.empty();
     Credentials before = servers.dialer().credentials();
     servers
         .dialer()
         .use(Credentials.read(new SectionReader("zookeeper", section), before.tls().isPresent()));
+    listed.ifPresent(servers::use);
     sessions().forEach(session -> session.credentialsChanged(before));
     return Credentials.KEYS;
   }

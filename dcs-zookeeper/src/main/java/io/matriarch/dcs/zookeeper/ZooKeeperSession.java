@@ -62,7 +62,8 @@ final class ZooKeeperSession implements Watcher {
   private final Observer observer;
   private final Queue<MonoTime> unanswered = new ConcurrentLinkedQueue<>();
   private volatile int connection;
-  private volatile boolean worthLeaving;
+  private volatile boolean connected;
+  private volatile ServerList servers;
   private volatile Client handle;
   private volatile Dialer dialer;
   private volatile InetSocketAddress dialled;
@@ -73,7 +74,6 @@ final class ZooKeeperSession implements Watcher {
   private volatile MonoTime patientUntil = MonoTime.MIN;
   private volatile CompletableFuture<Void> nextConnection = new CompletableFuture<>();
   private Watcher next;
-  private boolean alternatives;
 
   ZooKeeperSession(Ticker ticker, Observer observer) {
     this.ticker = ticker;
@@ -94,7 +94,7 @@ final class ZooKeeperSession implements Watcher {
         ZKClientConfig.ZOOKEEPER_CLIENT_CNXN_SOCKET, "org.apache.zookeeper.ClientCnxnSocketNIO");
     config.setProperty(ZKClientConfig.SECURE_CLIENT, "false");
     this.next = next;
-    alternatives = servers.hasAlternatives();
+    this.servers = servers;
     dialer = servers.dialer();
     UnaryOperator<InetSocketAddress> route =
         dialer.credentials().tls().isPresent()
@@ -150,7 +150,7 @@ final class ZooKeeperSession implements Watcher {
       after = next;
     }
     if (event.getType() == EventType.None) {
-      worthLeaving = event.getState() == KeeperState.SyncConnected && alternatives;
+      connected = event.getState() == KeeperState.SyncConnected;
       if (event.getState() == KeeperState.SyncConnected) {
         connection++;
         dialer.accepted();
@@ -372,7 +372,7 @@ final class ZooKeeperSession implements Watcher {
 
   private MonoTime hungAt() {
     MonoTime oldest = unanswered.peek();
-    if (oldest == null || !worthLeaving) {
+    if (oldest == null || !worthLeaving()) {
       return MonoTime.MAX;
     }
     MonoTime now = ticker.now();
@@ -386,7 +386,7 @@ final class ZooKeeperSession implements Watcher {
   private MonoTime knockAt() {
     MonoTime oldest = unanswered.peek();
     return oldest != null
-            && worthLeaving
+            && worthLeaving()
             && !oldest.equals(knockedFor)
             && ticker.now().isBefore(hurriedUntil)
         ? oldest.plus(HURRIED_PATIENCE)
@@ -400,11 +400,15 @@ final class ZooKeeperSession implements Watcher {
       return false;
     }
     knockedFor = oldest;
-    return dialer.isSilent(dialled) && worthLeaving && oldest.equals(unanswered.peek());
+    return dialer.isSilent(dialled) && worthLeaving() && oldest.equals(unanswered.peek());
+  }
+
+  private boolean worthLeaving() {
+    return connected && servers.hasAlternatives();
   }
 
   private void leaveServer() {
-    worthLeaving = false;
+    connected = false;
     patientUntil = ticker.now().plus(timeout());
     try {
       handle.getTestable().closeSocket();

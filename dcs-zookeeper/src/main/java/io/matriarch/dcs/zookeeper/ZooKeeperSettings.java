@@ -3,12 +3,17 @@ package io.matriarch.dcs.zookeeper;
 import io.matriarch.core.config.UnknownSettings;
 import io.matriarch.core.config.Values;
 import io.matriarch.dcs.support.SectionReader;
+import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -26,6 +31,7 @@ import org.slf4j.LoggerFactory;
 record ZooKeeperSettings(
     List<InetSocketAddress> servers, ServerTicks ticks, Credentials credentials) {
   static final int DEFAULT_PORT = 2181;
+  static final String HOSTS_FILE = "hosts_file";
   private static final Logger LOG = LoggerFactory.getLogger(ZooKeeperSettings.class);
   private static final long SHORTEST_TICK = 100;
   private static final long LONGEST_TICK = 60_000;
@@ -57,13 +63,34 @@ record ZooKeeperSettings(
           "zookeeper: cacert and cert are ignored, and the connection is not encrypted; set use_ssl: true");
     }
     return new ZooKeeperSettings(
-        List.copyOf(servers), ticks(section.get("tick_time")), Credentials.read(reader, useSsl));
+        listed(section).orElse(List.copyOf(servers)),
+        ticks(section.get("tick_time")),
+        Credentials.read(reader, useSsl));
+  }
+
+  /** Reads {@code hosts_file}. Empty without the key, and while the file is missing or empty. */
+  static Optional<List<InetSocketAddress>> listed(Map<String, Object> section) {
+    Object file = section.get(HOSTS_FILE);
+    try {
+      List<String> lines = file == null ? List.of() : Files.readAllLines(Path.of(file.toString()));
+      return Optional.of(hosts(lines).stream().map(ZooKeeperSettings::server).toList())
+          .filter(servers -> !servers.isEmpty());
+    } catch (NoSuchFileException absent) {
+      return Optional.empty();
+    } catch (IOException | IllegalArgumentException e) {
+      throw new IllegalArgumentException(
+          "zookeeper.hosts_file: '"
+              + file
+              + "' cannot be used: name a readable file with one host:port a line",
+          e);
+    }
   }
 
   static List<String> unknown(Map<String, Object> section) {
     List<String> known =
         Stream.concat(
-                Stream.of("hosts", "tick_time", "use_ssl"), Credentials.KEYS.stream().sorted())
+                Stream.of("hosts", HOSTS_FILE, "tick_time", "use_ssl"),
+                Credentials.KEYS.stream().sorted())
             .toList();
     return UnknownSettings.of("zookeeper", section.keySet(), known);
   }

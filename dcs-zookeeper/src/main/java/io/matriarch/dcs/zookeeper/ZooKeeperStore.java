@@ -267,7 +267,11 @@ public final class ZooKeeperStore
     long voters =
         config.body().text().lines().filter(line -> line.contains(":participant")).count();
     return new StoreServers(
-        (int) Math.max(1, voters), List.of(), List.of(), false, connection.addresses());
+        (int) Math.max(1, voters),
+        connection.silent(call),
+        List.of(),
+        false,
+        connection.addresses());
   }
 
   @Override

@@ -39,6 +39,18 @@ class ServerListTest {
   }
 
   @Test
+  void a_running_session_follows_a_new_list() {
+    HostProvider session = servers.forSession(TTL, identity(), () -> {});
+    ports(session, 2);
+
+    servers.use(List.of(InetSocketAddress.createUnresolved("127.0.0.1", 4)));
+    session.onConnected();
+
+    assertThat(ports(servers.forSession(TTL, identity(), () -> {}), 1)).containsExactly(4);
+    assertThat(ports(session, 2)).containsExactly(4, 4);
+  }
+
+  @Test
   void a_new_session_begins_with_the_server_that_answered_last() {
     HostProvider session = servers.forSession(TTL, identity(), () -> {});
     int answered = ports(session, 2).get(1);

@@ -52,7 +52,7 @@ record Impasse(Observations seen, Forecast forecast) {
     }
     return waits
         + ("start %s and the store's servers, or mend the network; if the store's majority is lost for good, keep its machines off and"
-                + " rebuild the store from a surviving server (etcd --force-new-cluster), which gives up the commits that only the lost members have.")
+                + " rebuild the store from a surviving server (matriarch recover-store, or etcd --force-new-cluster), which gives up the commits that only the lost members have.")
             .formatted(Words.list(silent, "and"));
   }
 

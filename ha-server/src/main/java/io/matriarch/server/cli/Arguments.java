@@ -26,6 +26,14 @@ import picocli.CommandLine.Spec;
       "",
       "CONFIG is a YAML file, or a directory of them; without it the configuration is read from",
       "the environment. matriarch --supervise CONFIG starts the node again when it has died.",
+      "",
+      "For a cluster on the built-in store, each with its own --help:",
+      "  matriarch init            make this machine the first node",
+      "  matriarch join            make it a further node",
+      "  matriarch token           print the command for a further node",
+      "  matriarch store           who votes; also: store remove, store restart",
+      "  matriarch recover-store   go on after the majority is lost for good",
+      "",
       "Exit codes: 0 ended as asked, 1 wrong configuration or failed, 2 misuse, 70 internal error."
     })
 public final class Arguments {

@@ -13,6 +13,7 @@ import io.matriarch.core.settings.Problem;
 import io.matriarch.core.settings.Section;
 import io.matriarch.postgres.PostgresConfig;
 import io.matriarch.server.pgbouncer.PgBouncerSettings;
+import io.matriarch.server.store.OwnStore;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -28,6 +29,7 @@ import java.util.function.Supplier;
  * @param bootstraps the file has a bootstrap section, so the node may create the cluster
  * @param dcs the dynamic configuration of a new cluster, a JSON object
  * @param pgbouncer a PgBouncer that the agent points at the primary
+ * @param ownStore the built-in store's server on this machine
  * @param warnings one line for each setting of any section that has no effect
  */
 public record ServerConfig(
@@ -38,6 +40,7 @@ public record ServerConfig(
     boolean bootstraps,
     String dcs,
     Optional<PgBouncerSettings> pgbouncer,
+    Optional<OwnStore> ownStore,
     List<String> warnings) {
   private static final int DEFAULT_PORT = 5432;
 
@@ -73,6 +76,7 @@ public record ServerConfig(
     String dcs = dcs(root.section("bootstrap").section("dcs"));
     Optional<PgBouncerSettings> pgbouncer =
         root.value("pgbouncer").map(any -> PgBouncerSettings.read(root.section("pgbouncer")));
+    Optional<OwnStore> ownStore = OwnStore.read(root);
     return () ->
         new ServerConfig(
             agent,
@@ -82,6 +86,7 @@ public record ServerConfig(
             document.values().containsKey("bootstrap"),
             dcs,
             pgbouncer,
+            ownStore,
             document.warnings(root));
   }
 

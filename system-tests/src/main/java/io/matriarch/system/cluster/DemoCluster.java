@@ -1,12 +1,16 @@
 package io.matriarch.system.cluster;
 
 import io.matriarch.core.model.ClusterId;
+import io.matriarch.core.tls.ClientCertificates;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
+import javax.net.ssl.SSLContext;
 
 /**
  * Nodes and the server of a store, below one directory. For one thread. Whoever prepared one must
@@ -77,6 +81,57 @@ public final class DemoCluster {
     StoreView store = kind.view(server.hosts(), new ClusterId(NodeFile.NAMESPACE, SCOPE));
     Database database = new Database(nodes.stream().map(DemoNode::spec).toList(), passwords);
     return new DemoCluster(server, store, List.copyOf(nodes), database, file);
+  }
+
+  /** Runs {@code init} for the first of three nodes. The others have no files until they join. */
+  public static DemoCluster init(Path directory, ServerPrograms programs, Timing timing)
+      throws InterruptedException {
+    List<Integer> ports = Ports.free(2 * USUAL_NODES);
+    List<NodeSpec> specs =
+        IntStream.rangeClosed(1, USUAL_NODES)
+            .mapToObj(
+                i ->
+                    new NodeSpec(
+                        "node" + i,
+                        ports.get(2 * i - 2),
+                        ports.get(2 * i - 1),
+                        directory.resolve("node" + i)))
+            .toList();
+    BuiltInStore server =
+        new BuiltInStore(
+            specs,
+            programs,
+            "ttl=" + timing.ttl(),
+            "loop_wait=" + timing.loopWait(),
+            "retry_timeout=" + timing.retryTimeout());
+    SSLContext tls =
+        ClientCertificates.read("ctl", Map.of("cacert", server.key("ca.crt"))).verifying();
+    Passwords passwords = server.passwords();
+    return new DemoCluster(
+        server,
+        new ModuleView(
+            server.kind(),
+            server.settings(server.hosts()),
+            new ClusterId(NodeFile.NAMESPACE, SCOPE)),
+        specs.stream()
+            .map(
+                spec -> new DemoNode(spec, AgentProgram.launcher(), new NodeRest(spec.rest(), tls)))
+            .toList(),
+        new Database(specs, passwords),
+        new NodeFile(
+            SCOPE,
+            server.kind(),
+            server.hosts(),
+            NodeFile.USUAL_TICK,
+            timing,
+            MAXIMUM_LAG,
+            passwords,
+            programs));
+  }
+
+  /** The store, if the nodes run it themselves. */
+  public Optional<BuiltInStore> builtInStore() {
+    return server instanceof BuiltInStore own ? Optional.of(own) : Optional.empty();
   }
 
   public DemoStore server() {

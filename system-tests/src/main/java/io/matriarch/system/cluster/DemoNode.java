@@ -19,10 +19,14 @@ public final class DemoNode {
   private Optional<Process> agent = Optional.empty();
 
   public DemoNode(NodeSpec spec, AgentProgram program) {
+    this(spec, program, new NodeRest(spec.rest()));
+  }
+
+  DemoNode(NodeSpec spec, AgentProgram program, NodeRest rest) {
     this.spec = spec;
     this.program = program;
     this.server = new ServerProcesses(spec.dataDirectory());
-    this.rest = new NodeRest(spec.rest());
+    this.rest = rest;
   }
 
   /** What was done to a node, and when. */

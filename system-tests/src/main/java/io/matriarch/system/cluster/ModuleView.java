@@ -14,6 +14,7 @@ import io.matriarch.core.store.StoreSettings;
 import io.matriarch.core.wire.StatusCodec;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
@@ -25,11 +26,11 @@ final class ModuleView extends StoreView {
   private final Ticker ticker = new SystemTicker();
   private final ClusterStore store;
 
-  ModuleView(StoreKind kind, String hosts, ClusterId cluster) {
+  ModuleView(StoreKind kind, Map<String, Object> settings, ClusterId cluster) {
     super(cluster);
     store =
         Stores.provider(kind.section())
-            .open(new StoreSettings(cluster, NodeName.of("viewer"), kind.settings(hosts), ticker));
+            .open(new StoreSettings(cluster, NodeName.of("viewer"), settings, ticker));
   }
 
   @Override

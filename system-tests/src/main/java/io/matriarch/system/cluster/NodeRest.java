@@ -11,8 +11,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import javax.net.ssl.SSLContext;
 
-/** Asks a node's REST interface. Thread safe; a question blocks for a second at most. */
+/**
+ * Asks a node's REST interface. Thread safe; a question blocks for a second at most, or ten with
+ * TLS.
+ */
 public final class NodeRest {
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
@@ -22,10 +26,22 @@ public final class NodeRest {
   private static final HttpClient CLIENT =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(TIMEOUT).build();
 
-  private final String host;
+  private final String base;
+  private final Duration timeout;
+  private final HttpClient client;
 
   public NodeRest(String host) {
-    this.host = host;
+    this.base = "http://" + host;
+    this.client = CLIENT;
+    this.timeout = TIMEOUT;
+  }
+
+  NodeRest(String host, SSLContext tls) {
+    this.base = "https://" + host;
+    // A first handshake is slow, and one that is given up must be made again.
+    this.timeout = TIMEOUT.multipliedBy(10);
+    this.client =
+        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).sslContext(tls).build();
   }
 
   /** The status code of this path; empty if nobody answers. */
@@ -71,7 +87,7 @@ public final class NodeRest {
             .method(method, HttpRequest.BodyPublishers.ofString(body))
             .build();
     try {
-      HttpResponse<String> response = CLIENT.send(request, HttpResponse.BodyHandlers.ofString());
+      HttpResponse<String> response = client.send(request, HttpResponse.BodyHandlers.ofString());
       return new Answer(response.statusCode(), response.body());
     } catch (IOException e) {
       throw new TrialException(method + " " + request.uri() + " failed: " + e.getMessage(), e);
@@ -79,14 +95,14 @@ public final class NodeRest {
   }
 
   private URI uri(String path) {
-    return URI.create("http://" + host + path);
+    return URI.create(base + path);
   }
 
   private Optional<HttpResponse<String>> get(String path) throws InterruptedException {
     try {
       return Optional.of(
-          CLIENT.send(
-              HttpRequest.newBuilder(uri(path)).timeout(TIMEOUT).build(),
+          client.send(
+              HttpRequest.newBuilder(uri(path)).timeout(timeout).build(),
               HttpResponse.BodyHandlers.ofString()));
     } catch (IOException nobodyAnswers) {
       return Optional.empty();

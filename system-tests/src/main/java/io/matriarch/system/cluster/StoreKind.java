@@ -131,7 +131,7 @@ public enum StoreKind {
 
   /** Connects to servers, to look at a cluster's keys; blocks until that is done. */
   public StoreView view(String hosts, ClusterId cluster) throws IOException, InterruptedException {
-    return new ModuleView(this, hosts, cluster);
+    return new ModuleView(this, settings(hosts), cluster);
   }
 
   /** The content of its section, for servers with commas between them. */

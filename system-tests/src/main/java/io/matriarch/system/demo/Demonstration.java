@@ -1,6 +1,7 @@
 package io.matriarch.system.demo;
 
 import io.matriarch.core.model.Lsn;
+import io.matriarch.system.cluster.BuiltInStore;
 import io.matriarch.system.cluster.DemoCluster;
 import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.LeaderEvents;
@@ -42,7 +43,11 @@ final class Demonstration {
    * @return what it proves
    */
   Verdict run() throws InterruptedException, SQLException {
-    formCluster();
+    if (cluster.builtInStore().isPresent()) {
+      joinCluster(cluster.builtInStore().get());
+    } else {
+      formCluster();
+    }
     try (Writer writer = Writer.start(cluster.database())) {
       screen.chapter("A writer begins: one row per transaction, again and again");
       awaitWrites(writer.ledger(), WRITES_BEFORE_A_CRASH);
@@ -50,6 +55,28 @@ final class Demonstration {
       Duration shortWait = crashPostgres(writer);
       return loseNode(writer, shortWait);
     }
+  }
+
+  private void joinCluster(BuiltInStore store) throws InterruptedException {
+    screen.chapter(
+        "One command on each node makes a cluster, with TLS and synchronous replication");
+    DemoNode first = cluster.nodes().get(0);
+    screen.line(first.name() + ": matriarch init");
+    store.start(first.spec());
+    // initdb fails on a locale that is set but not installed.
+    first.start(Map.of("LC_ALL", "C"));
+    screen.waiting("the primary", START, () -> first.rest().isOk("/primary"));
+    for (DemoNode node : cluster.nodes().subList(1, 3)) {
+      screen.line(node.name() + ": matriarch join " + first.spec().address() + " --token ...");
+      store.join(node.spec());
+      node.start(
+          node.equals(cluster.nodes().get(2)) ? Map.of("MATRIARCH_CDS_TRAIN", "1") : Map.of());
+    }
+    screen.waiting(
+        "one primary and two streaming replicas",
+        START,
+        () -> store.allVote() && cluster.isHealthy());
+    screen.lines(cluster.table());
   }
 
   private void formCluster() throws InterruptedException {
@@ -81,7 +108,10 @@ final class Demonstration {
   private Verdict loseNode(Writer writer, Duration shortWait)
       throws InterruptedException, SQLException {
     DemoNode lost = cluster.awaitPrimary(RECOVERY);
-    screen.chapter("The primary's whole node dies: SIGKILL to its agent and to PostgreSQL");
+    screen.chapter("The primary's whole node dies: SIGKILL to all its processes");
+    if (cluster.builtInStore().isPresent()) {
+      screen.waiting("a synchronous standby", RECOVERY, this::hasSynchronousStandby);
+    }
     announceFailover(lost);
     LeaderEvents leader = cluster.store().watchLeader();
     Loss loss = kill(lost, writer.ledger());
@@ -97,10 +127,19 @@ final class Demonstration {
     writer.finish();
     return new Verdict(
         audit(writer.ledger(), successor, loss.flushed()),
-        allowed(loss),
+        cluster.builtInStore().isPresent() ? 0 : allowed(loss),
         List.of(shortWait, gap.length()),
         writer.ledger(),
         replicasThatDiffer(successor));
+  }
+
+  private boolean hasSynchronousStandby() throws InterruptedException {
+    for (DemoNode node : cluster.nodes()) {
+      if (node.rest().isOk("/sync")) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Gives fast failover a while to come into force, and says which lease counts. */
@@ -137,6 +176,7 @@ final class Demonstration {
     try (FlushWatch watch = FlushWatch.start(cluster.database(), node.spec())) {
       awaitWrites(ledger, ledger.size() + WRITES_BEFORE_A_CRASH);
       long published = cluster.store().publishedPosition().orElse(0L);
+      cluster.builtInStore().ifPresent(store -> store.kill(node.spec()));
       DemoNode.Blow blow = node.kill();
       return new Loss(blow, published, watch.confirmed(), ledger.writes());
     }
@@ -147,7 +187,8 @@ final class Demonstration {
     Milestones milestones = new Milestones(blow.at());
     milestones.add(
         Duration.ZERO, "crash: " + blow.processes() + " processes of " + lost.name() + " killed");
-    if (cluster.server().kind() != StoreKind.KUBERNETES) {
+    // A watch on the built-in store hears late, since it has just lost a server.
+    if (cluster.server().kind() != StoreKind.KUBERNETES && cluster.builtInStore().isEmpty()) {
       milestones.store(leader); // On Kubernetes the successor writes over the record.
     }
     cluster.nodes().stream().filter(node -> !node.equals(lost)).forEach(milestones::replica);
@@ -157,6 +198,7 @@ final class Demonstration {
 
   private void rejoin(DemoNode lost) throws InterruptedException {
     screen.chapter("The old primary, " + lost.name() + ", comes back as a replica");
+    cluster.builtInStore().ifPresent(store -> store.start(lost.spec()));
     lost.start();
     screen.waiting("one primary and two streaming replicas", START, cluster::isHealthy);
     screen.lines(cluster.table());

@@ -6,6 +6,7 @@ import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.LogLine;
 import io.matriarch.system.cluster.NodeFile;
 import io.matriarch.system.cluster.ServerPrograms;
+import io.matriarch.system.cluster.StoreKind;
 import io.matriarch.system.cluster.Timing;
 import io.matriarch.system.cluster.TrialException;
 import io.matriarch.system.cluster.Wait;
@@ -71,7 +72,10 @@ public final class Main {
     try {
       screen.end(
           "Matriarch: three PostgreSQL %s servers and %s in %s"
-              .formatted(programs.version(), options.store().title(), work.path()));
+              .formatted(
+                  programs.version(),
+                  options.store().map(StoreKind::title).orElse("their built-in store"),
+                  work.path()));
       return withCluster(work);
     } finally {
       work.delete();
@@ -80,16 +84,20 @@ public final class Main {
 
   private int withCluster(WorkDirectory work)
       throws IOException, SQLException, InterruptedException {
+    Timing timing = Timing.ofTtl(options.ttl());
     DemoCluster cluster =
-        DemoCluster.prepare(
-            work.path(), programs, Timing.ofTtl(options.ttl()), NODES, options.store());
+        options.store().isPresent()
+            ? DemoCluster.prepare(work.path(), programs, timing, NODES, options.store().get())
+            : DemoCluster.init(work.path(), programs, timing);
     Verdict verdict;
     try {
-      for (DemoNode node : cluster.nodes()) {
-        // In place, so that the file keeps its owner and its permissions.
-        Files.writeString(
-            node.spec().configuration(),
-            NodeFile.withDynamic(cluster.file().text(node.spec()), "fast_failover: on"));
+      if (options.store().isPresent()) {
+        for (DemoNode node : cluster.nodes()) {
+          // In place, so that the file keeps its owner and its permissions.
+          Files.writeString(
+              node.spec().configuration(),
+              NodeFile.withDynamic(cluster.file().text(node.spec()), "fast_failover: on"));
+        }
       }
       if (options.keep()) {
         return kept(work, cluster);

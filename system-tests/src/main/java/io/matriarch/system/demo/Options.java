@@ -13,10 +13,11 @@ import java.util.Optional;
  *
  * @param keep leave the cluster running at the end
  * @param ttl seconds that a leader which gives no sign of life keeps the lease
- * @param store what keeps who leads
+ * @param store what keeps who leads; empty: the built-in store
  * @param binDirectory where PostgreSQL's programs are; empty: searched for
  */
-record Options(boolean help, boolean keep, int ttl, StoreKind store, Optional<Path> binDirectory) {
+record Options(
+    boolean help, boolean keep, int ttl, Optional<StoreKind> store, Optional<Path> binDirectory) {
   private static final int SHORTEST_TTL = 20;
   private static final int LONGEST_TTL = 120;
 
@@ -27,7 +28,7 @@ record Options(boolean help, boolean keep, int ttl, StoreKind store, Optional<Pa
         --keep               leave the cluster running at the end, and say how to connect
         --ttl SECONDS        how long a leader that gives no sign of life keeps the lease (20)
         --kubernetes         alone: install the Helm chart with five pods instead
-        --dcs STORE          what keeps who leads: zookeeper, etcd, consul or kubernetes (zookeeper)
+        --dcs STORE          instead of the built-in store: zookeeper, etcd, consul or kubernetes
         --bin-dir DIRECTORY  where PostgreSQL's programs are, if not in a usual place
       """;
 
@@ -44,7 +45,7 @@ record Options(boolean help, boolean keep, int ttl, StoreKind store, Optional<Pa
     boolean help = false;
     boolean keep = false;
     int ttl = SHORTEST_TTL;
-    StoreKind store = StoreKind.ZOOKEEPER;
+    Optional<StoreKind> store = Optional.empty();
     Optional<Path> binDirectory = Optional.empty();
     Iterator<String> words = arguments.iterator();
     while (words.hasNext()) {
@@ -53,7 +54,7 @@ record Options(boolean help, boolean keep, int ttl, StoreKind store, Optional<Pa
         case "--help", "-h" -> help = true;
         case "--keep" -> keep = true;
         case "--ttl" -> ttl = ttl(value(word, words));
-        case "--dcs" -> store = store(value(word, words));
+        case "--dcs" -> store = Optional.of(store(value(word, words)));
         case "--bin-dir" -> binDirectory = Optional.of(directory(value(word, words)));
         default -> throw new BadOption("unknown option '" + word + "'; --help lists them");
       }

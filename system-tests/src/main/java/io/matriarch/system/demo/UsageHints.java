@@ -5,6 +5,7 @@ import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.Launcher;
 import io.matriarch.system.cluster.NodeFile;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -21,22 +22,32 @@ final class UsageHints {
         passFile,
         "*:*:*:%s:%s\n".formatted(NodeFile.SUPERUSER, cluster.file().passwords().superuser()));
     Path file = directory.resolve("patronictl.yml");
-    NodeFile.write(
-        file,
-        """
+    if (cluster.builtInStore().isPresent()) {
+      Files.createSymbolicLink(file, cluster.nodes().get(0).spec().configuration());
+    } else {
+      NodeFile.write(
+          file,
+          """
         scope: %s
         %s:
           %s
         """
-            .formatted(
-                DemoCluster.SCOPE,
-                cluster.server().kind().section(),
-                cluster.server().kind().yaml(cluster.server().hosts())));
+              .formatted(
+                  DemoCluster.SCOPE,
+                  cluster.server().kind().section(),
+                  cluster.server().kind().yaml(cluster.server().hosts())));
+    }
     return List.of(
         "PGPASSFILE=" + passFile + " psql \"" + connection(cluster) + "\"",
         Launcher.find().resolveSibling("matriarchctl") + " -c " + file + " list",
         "patronictl -c " + file + " list",
-        "curl http://127.0.0.1:" + cluster.nodes().get(0).spec().restPort() + "/ha/explain",
+        cluster
+                .builtInStore()
+                .map(store -> "curl --cacert " + store.key("ca.crt") + " https")
+                .orElse("curl http")
+            + "://127.0.0.1:"
+            + cluster.nodes().get(0).spec().restPort()
+            + "/ha/explain",
         "nodes' files and logs: " + directory,
         "to stop and remove everything: Ctrl-C here, or kill " + ProcessHandle.current().pid());
   }

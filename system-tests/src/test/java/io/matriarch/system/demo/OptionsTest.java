@@ -24,8 +24,8 @@ class OptionsTest {
 
   @Test
   void theStoreNeedsNoProgramUnlessAskedFor() throws Exception {
-    assertThat(Options.parse(List.of()).store()).isEqualTo(StoreKind.ZOOKEEPER);
-    assertThat(Options.parse(List.of("--dcs", "zookeeper")).store()).isEqualTo(StoreKind.ZOOKEEPER);
+    assertThat(Options.parse(List.of()).store()).isEmpty();
+    assertThat(Options.parse(List.of("--dcs", "zookeeper")).store()).contains(StoreKind.ZOOKEEPER);
   }
 
   @ParameterizedTest

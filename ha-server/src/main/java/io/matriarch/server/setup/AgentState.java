@@ -1,0 +1,85 @@
+package io.matriarch.server.setup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.matriarch.core.config.Json;
+import io.matriarch.core.settings.Section;
+import io.matriarch.core.tls.ClientCertificates;
+import io.matriarch.server.store.LocalNode;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.Proxy;
+import java.net.URI;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLSocketFactory;
+
+/** Asks this node's agent how far its database is. */
+final class AgentState {
+  private static final int ANSWER_MILLIS = 5000;
+
+  private final LocalNode node;
+  private final SSLSocketFactory sockets;
+
+  AgentState(LocalNode node) {
+    this.node = node;
+    Section ctl = node.root().section("ctl");
+    Map<String, Object> files = new HashMap<>();
+    Map.of("cacert", "cacert", "certfile", "cert", "keyfile", "key")
+        .forEach((from, to) -> ctl.text(from).ifPresent(file -> files.put(to, file)));
+    this.sockets = ClientCertificates.read("ctl", files).verifying().getSocketFactory();
+  }
+
+  /** Empty once the node is the primary, or streams from it. */
+  Optional<String> progress() {
+    try {
+      String address = node.root().section("restapi").text("connect_address").orElseThrow();
+      HttpsURLConnection call =
+          (HttpsURLConnection)
+              URI.create("https://" + address + "/leader").toURL().openConnection(Proxy.NO_PROXY);
+      call.setSSLSocketFactory(sockets);
+      call.setConnectTimeout(ANSWER_MILLIS);
+      call.setReadTimeout(ANSWER_MILLIS);
+      boolean leads = call.getResponseCode() == 200;
+      try (InputStream body = leads ? call.getInputStream() : call.getErrorStream()) {
+        String text = body == null ? "" : new String(body.readAllBytes(), UTF_8);
+        Section status = Section.ofYaml(Json.object(text).orElse(Map.of()));
+        // A fresh copy counts as crashed until its first start.
+        String state =
+            status
+                .text("state")
+                .filter(it -> !it.matches("unknown|stopped|crashed"))
+                .orElse("starting");
+        if (state.equals("running")
+            && ((leads && status.text("role").equals(Optional.of("primary")))
+                || status.text("replication_state").equals(Optional.of("streaming")))) {
+          return Optional.empty();
+        }
+        return Optional.of(
+            state
+                + ", "
+                + (bytes(node.database().toFile()) >> 20)
+                + " MB of data"
+                + status
+                    .section("xlog")
+                    .text("replayed_location")
+                    .map(lsn -> ", replayed up to byte " + lsn)
+                    .orElse(""));
+      }
+    } catch (IOException silent) {
+      return Optional.of("the agent does not answer yet");
+    }
+  }
+
+  /** Follows the links to tablespaces. A file that vanishes meanwhile counts as empty. */
+  private static long bytes(File file) {
+    File[] inside = file.listFiles();
+    return inside == null
+        ? file.length()
+        : Arrays.stream(inside).mapToLong(AgentState::bytes).sum();
+  }
+}

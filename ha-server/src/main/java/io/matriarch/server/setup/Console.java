@@ -1,0 +1,62 @@
+package io.matriarch.server.setup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.matriarch.server.store.Refusal;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+
+/** Talks to the operator. */
+final class Console {
+  private static final Duration WITHOUT_PROGRESS = Duration.ofMinutes(2);
+  private static final Duration BETWEEN_LINES = Duration.ofSeconds(5);
+  private static final long PAUSE_MILLIS = 700;
+
+  /** Tells how far something has come; empty once it is done. */
+  interface Progress {
+    Optional<String> look() throws IOException, InterruptedException;
+  }
+
+  private Console() {}
+
+  static void say(String line) {
+    System.out.println(line);
+  }
+
+  static void confirm(boolean force) throws IOException {
+    if (!force) {
+      say("Go on? [y/N]");
+      String answer = new BufferedReader(new InputStreamReader(System.in, UTF_8)).readLine();
+      if (answer == null || !answer.strip().matches("(?i)y(es)?")) {
+        throw new Refusal("nothing was changed; answer y, or add --force");
+      }
+    }
+  }
+
+  /** Waits for as long as new states appear. Work that fails and begins again shows none. */
+  static void await(Progress progress, String remedy) throws IOException, InterruptedException {
+    Set<String> seen = new HashSet<>();
+    long advanced = System.nanoTime();
+    long printed = advanced;
+    String said = "";
+    for (Optional<String> state = progress.look(); state.isPresent(); state = progress.look()) {
+      long now = System.nanoTime();
+      if (seen.add(state.get())) {
+        advanced = now;
+      } else if (now - advanced > WITHOUT_PROGRESS.toNanos()) {
+        throw new Refusal("no progress for two minutes (" + state.get() + "); " + remedy);
+      }
+      if (now - printed > BETWEEN_LINES.toNanos() && !said.equals(state.get())) {
+        said = state.get();
+        printed = now;
+        say("  " + said);
+      }
+      Thread.sleep(PAUSE_MILLIS);
+    }
+  }
+}

@@ -1,0 +1,261 @@
+package io.matriarch.server.setup;
+
+import static io.matriarch.server.setup.NewNode.below;
+import static io.matriarch.server.setup.NewNode.map;
+
+import io.matriarch.agent.config.HostPort;
+import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.ClusterId;
+import io.matriarch.core.settings.Section;
+import io.matriarch.server.store.Disk;
+import io.matriarch.server.store.Keys;
+import io.matriarch.server.store.LocalNode;
+import io.matriarch.server.store.OwnStore;
+import io.matriarch.server.store.Refusal;
+import io.matriarch.server.store.StoreData;
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.concurrent.Callable;
+import org.yaml.snakeyaml.Yaml;
+import org.yaml.snakeyaml.error.YAMLException;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "init",
+    sortOptions = false,
+    description = "Makes this machine the first node of a new cluster.")
+final class Init implements Callable<Integer> {
+  private static final SecureRandom RANDOM = new SecureRandom();
+  private static final String CREATE_ROLES = "create the roles";
+  private static final String STOP_SERVER = "stop the server";
+  private static final String START = "start";
+
+  @Option(names = "--cluster", paramLabel = "NAME", description = "the cluster's name (main)")
+  String cluster = "main";
+
+  @Option(
+      names = "--adopt",
+      description = "take over the PostgreSQL that runs on --pg-port, with its data")
+  boolean adopt;
+
+  @Option(names = "--force", description = "with --adopt: do not ask")
+  boolean force;
+
+  @Option(
+      names = {"-s", "--set"},
+      paramLabel = "KEY=VALUE",
+      description = "a key of the dynamic configuration, as for edit-config")
+  Map<String, String> settings = new LinkedHashMap<>();
+
+  @Mixin NewNode options = new NewNode();
+
+  @Override
+  public Integer call() throws IOException, GeneralSecurityException, InterruptedException {
+    NewNode.requireName("--cluster", cluster);
+    options.check();
+    Machine machine = options.machine;
+    if (!Files.exists(machine.file())) {
+      create();
+    } else if (Files.exists(nextStep())) {
+      options.requireSame(machine.node());
+    } else {
+      throw new Refusal(
+          machine.file()
+              + ": exists, so this machine belongs to a cluster; to add a node, run matriarch token");
+    }
+    LocalNode node = machine.node();
+    if (!options.noStart) {
+      machine.startStore(node.store());
+    }
+    if (Disk.read(nextStep()).equals(CREATE_ROLES)) {
+      Adoption.createRoles(node);
+      Disk.update(nextStep(), STOP_SERVER, Disk.PUBLIC);
+    }
+    if (Disk.read(nextStep()).equals(STOP_SERVER)) {
+      Adoption.stop(node);
+      Disk.update(nextStep(), START, Disk.PUBLIC);
+    }
+    if (options.noStart) {
+      Console.say("Now start:\n" + machine.commands(node));
+    } else {
+      Console.say("Starting the agent and PostgreSQL");
+      machine.startAgent(node);
+      machine.awaitDatabase(node);
+      machine.warnOfReboot(node);
+      Console.say(node + " is the primary of the cluster " + node.cluster().scope() + ".");
+    }
+    Console.say(
+        "Run this on two more machines within an hour. It gives full access, so keep it secret:\n\n  "
+            + Invite.line(node, Duration.ofHours(1)));
+    Files.delete(nextStep());
+    return 0;
+  }
+
+  /** Exists while {@code init} is unfinished, and names the step that follows the node's file. */
+  private Path nextStep() {
+    return options.machine.keysDir().resolve("init-unfinished");
+  }
+
+  /**
+   * The node's file comes last, and nothing runs without it, so all before it can be done again.
+   */
+  @SuppressWarnings("try") // The lock is only held.
+  private void create() throws IOException, GeneralSecurityException, InterruptedException {
+    String host = options.address.isPresent() ? options.address.get() : onlyAddress();
+    String name = options.name.orElse(NewNode.hostName());
+    OwnStore store = options.machine.store(new HostPort(host, options.storePort));
+    StoreData data = new StoreData(store);
+    if (!Files.exists(nextStep()) && (data.exists() || Files.exists(store.keys().path(Keys.CA)))) {
+      throw new Refusal(
+          "%s or %s holds files of another cluster; move them away if it is gone"
+              .formatted(store.dataDir(), store.keysDir()));
+    }
+    options.requireFreePorts(host, false);
+    Map<String, Object> document = describe(name, store);
+    options.machine.prepare(store);
+    options.prepareDatabase(Path.of((String) below(document, "postgresql").get("data_dir")));
+    try (FileChannel lock = data.lock()) {
+      Disk.update(nextStep(), adopt ? CREATE_ROLES : START, Disk.PUBLIC);
+      for (String authority : List.of(Keys.CA_KEY, Keys.STORE_CA_KEY)) {
+        if (Files.notExists(store.keys().path(authority))) {
+          store.keys().newAuthority(authority, cluster);
+        }
+      }
+      store.keys().renew(name, host, Instant.now());
+      data.found(name);
+      options.write(document);
+    }
+  }
+
+  private Map<String, Object> describe(String name, OwnStore store)
+      throws IOException, InterruptedException {
+    // An adopted server keeps the passwords of its roles, so the agents get roles of their own.
+    String superuser = adopt ? "matriarch" : "postgres";
+    String replicator = adopt ? "matriarch_replicator" : "replicator";
+    Section model =
+        Section.ofYaml(
+            map(
+                "restapi",
+                map("authentication", login("operator")),
+                "postgresql",
+                map(
+                    "authentication",
+                    map("superuser", login(superuser), "replication", login(replicator)))));
+    // Nodes may join from any network, so their two roles are admitted from everywhere.
+    List<String> rules =
+        new ArrayList<>(
+            List.of(
+                "hostssl replication " + replicator + " all scram-sha-256",
+                "hostssl all " + superuser + " all scram-sha-256"));
+    Map<String, Object> dynamic =
+        map(
+            "synchronous_mode",
+            true,
+            "fast_failover",
+            true,
+            "failsafe_mode",
+            true,
+            "postgresql",
+            map("use_pg_rewind", true, "pg_hba", rules));
+    Map<String, Object> document = options.document(new ClusterId("service", cluster), name, store);
+    if (adopt) {
+      if (options.dataDir.isPresent()) {
+        throw new Refusal(
+            "--data-dir: an adopted server keeps its directory; leave the option out");
+      }
+      Adoption server =
+          new Adoption(options.pgPort, options.binDir, List.of(superuser, replicator));
+      options.addDatabase(document, store, server.data(), server.programs(), model);
+      rules.add("local all " + superuser + " scram-sha-256");
+      rules.addAll(server.rules());
+      server.keepSettings(below(document, "postgresql"), dynamic, store.listen().host());
+      applySettings(dynamic);
+      server.announce(store);
+      Console.confirm(force);
+
+      document.put("bootstrap", map("dcs", dynamic));
+    } else {
+      options.requireNoDatabase(
+          name, store.listen().host(), "add --adopt to take a running PostgreSQL over, or ");
+      options.addDatabase(
+          document,
+          store,
+          options.database(name),
+          Programs.postgres(options.binDir, OptionalInt.empty()),
+          model);
+      rules.addAll(List.of("local all all peer", "hostssl all all samenet scram-sha-256"));
+      applySettings(dynamic);
+      document.put(
+          "bootstrap",
+          map("initdb", List.of(map("encoding", "UTF8"), "data-checksums"), "dcs", dynamic));
+    }
+    return document;
+  }
+
+  private void applySettings(Map<String, Object> dynamic) {
+    settings.forEach(
+        (key, value) -> {
+          // A parameter's name may have dots itself.
+          String[] path = key.split("\\.", key.startsWith("postgresql.parameters.") ? 3 : -1);
+          Map<String, Object> section = dynamic;
+          for (int i = 0; i < path.length - 1; i++) {
+            section = below(section, path[i]);
+          }
+          try {
+            section.put(path[path.length - 1], new Yaml().load(value));
+          } catch (YAMLException e) {
+            throw new Refusal("--set " + key + ": the value is not YAML; put it in quotes");
+          }
+        });
+    ClusterConfig.parse(Json.compact(dynamic)).problems().stream()
+        .findFirst()
+        .ifPresent(
+            problem -> {
+              throw new Refusal(
+                  "--set " + problem.path() + ": " + problem.wrong() + "; " + problem.remedy());
+            });
+  }
+
+  private static Map<String, Object> login(String user) {
+    byte[] password = new byte[16];
+    RANDOM.nextBytes(password);
+    return map("username", user, "password", HexFormat.of().formatHex(password));
+  }
+
+  private static String onlyAddress() throws IOException {
+    List<String> found =
+        NetworkInterface.networkInterfaces()
+            .flatMap(NetworkInterface::inetAddresses)
+            .filter(
+                one ->
+                    one instanceof Inet4Address
+                        && !one.isLoopbackAddress()
+                        && !one.isLinkLocalAddress())
+            .map(InetAddress::getHostAddress)
+            .toList();
+    if (found.size() != 1) {
+      throw new Refusal(
+          "--address is missing; name the one by which the other nodes reach this machine"
+              + (found.isEmpty() ? "" : ": " + String.join(" or ", found)));
+    }
+    return found.get(0);
+  }
+}

@@ -1,0 +1,55 @@
+package io.matriarch.server.setup;
+
+import io.matriarch.server.store.LocalNode;
+import io.matriarch.server.store.OwnStore;
+import io.matriarch.server.store.Refusal;
+import io.matriarch.server.store.Token;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "token",
+    description = "Prints the command by which another machine joins this cluster.")
+final class Invite implements Callable<Integer> {
+  private static final int LONGEST = 7 * 24 * 60;
+
+  @Mixin Machine machine = new Machine();
+
+  @Option(names = "--minutes", paramLabel = "N", description = "how long the token is valid (60)")
+  int minutes = 60;
+
+  @Override
+  public Integer call() throws IOException, GeneralSecurityException {
+    if (minutes < 1 || minutes > LONGEST) {
+      throw new Refusal(
+          "--minutes: " + minutes + " cannot be used; write a number from 1 to " + LONGEST);
+    }
+    Console.say(line(machine.node(), Duration.ofMinutes(minutes)));
+    return 0;
+  }
+
+  static String line(LocalNode node, Duration valid) throws IOException, GeneralSecurityException {
+    node.store().refuseIfRemoved();
+    if (node.isWitness()) {
+      throw new Refusal(
+          node
+              + " is a witness, and has no passwords to hand on; run this on a node with PostgreSQL");
+    }
+    String contact =
+        node.store()
+            .listen()
+            .toString()
+            .replaceFirst(":" + OwnStore.DEFAULT_PORT + "$", "")
+            .replaceFirst("\\[.*", "'$0'");
+    return "matriarch join "
+        + contact
+        + " --token "
+        + Token.issue(node.store().keys(), Instant.now().plus(valid)).text();
+  }
+}

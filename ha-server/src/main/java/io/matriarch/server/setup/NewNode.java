@@ -1,0 +1,321 @@
+package io.matriarch.server.setup;
+
+import io.matriarch.agent.config.HostPort;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.ClusterId;
+import io.matriarch.core.settings.Section;
+import io.matriarch.server.store.Disk;
+import io.matriarch.server.store.Keys;
+import io.matriarch.server.store.LocalNode;
+import io.matriarch.server.store.OwnStore;
+import io.matriarch.server.store.Refusal;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.yaml.snakeyaml.DumperOptions;
+import org.yaml.snakeyaml.Yaml;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * The options that {@code init} and {@code join} share, and the node's file that follows from them.
+ */
+final class NewNode {
+  static final String NAME = "[A-Za-z0-9][A-Za-z0-9_.-]{0,49}";
+
+  /** Parameters that name this machine's files, and are not handed to other nodes. */
+  static final String OF_THE_MACHINE =
+      "ssl|ssl_(cert|key)_file|unix_socket_directories|stats_temp_directory|(hba|ident|external_pid)_file";
+
+  @Mixin Machine machine = new Machine();
+
+  @Option(
+      names = "--address",
+      paramLabel = "HOST",
+      description = "this machine's address, by which the others and clients reach it")
+  Optional<String> address = Optional.empty();
+
+  @Option(
+      names = "--name",
+      paramLabel = "NAME",
+      description = "the node's name; by default the machine's")
+  Optional<String> name = Optional.empty();
+
+  @Option(names = "--site", paramLabel = "SITE", description = "the node's zone or data center")
+  Optional<String> site = Optional.empty();
+
+  @Option(
+      names = "--data-dir",
+      paramLabel = "DIR",
+      description = "PostgreSQL's data directory; by default /var/lib/postgresql/NAME")
+  Optional<Path> dataDir = Optional.empty();
+
+  @Option(
+      names = "--bin-dir",
+      paramLabel = "DIR",
+      description = "PostgreSQL's programs, if they are not in a usual place")
+  Optional<Path> binDir = Optional.empty();
+
+  @Option(names = "--pg-port", paramLabel = "PORT", description = "PostgreSQL's port (5432)")
+  int pgPort = 5432;
+
+  @Option(names = "--api-port", paramLabel = "PORT", description = "the REST API's port (8008)")
+  int apiPort = 8008;
+
+  @Option(
+      names = "--store-port",
+      paramLabel = "PORT",
+      description = "the first of the store's four ports (8009)")
+  int storePort = OwnStore.DEFAULT_PORT;
+
+  @Option(
+      names = "--no-start",
+      description = "write the files, and leave the processes to your own supervisor")
+  boolean noStart;
+
+  void check() {
+    name.ifPresent(given -> requireName("--name", given));
+    site.ifPresent(given -> requireName("--site", given));
+    long usable =
+        IntStream.concat(
+                IntStream.of(pgPort, apiPort),
+                IntStream.range(storePort, storePort + OwnStore.PORTS))
+            .filter(port -> port >= 1024 && port <= 65_535)
+            .distinct()
+            .count();
+    if (usable < OwnStore.PORTS + 2) {
+      throw new Refusal(
+          "the ports %d, %d and %d to %d must all differ, and lie between 1024 and 65535; correct --pg-port, --api-port or --store-port"
+              .formatted(pgPort, apiPort, storePort, storePort + OwnStore.PORTS - 1));
+    }
+    address = address.map(host -> host.replaceAll("^\\[|]$", ""));
+    if (address
+        .filter(
+            host ->
+                !host.matches("[A-Za-z0-9.:-]+")
+                    || new HostPort(host, 0).everywhere()
+                    || !canBind(host, 0))
+        .isPresent()) {
+      throw new Refusal(
+          "--address: '"
+              + address.get()
+              + "' is not an address of this machine; name the one that the other nodes reach, without a port");
+    }
+    machine.requireUsable();
+  }
+
+  static void requireName(String option, String value) {
+    if (!value.matches(NAME)) {
+      throw new Refusal(
+          option
+              + ": '"
+              + value
+              + "' cannot be used; write up to 50 letters, digits, dots, dashes and underscores");
+    }
+  }
+
+  /** A repeated command keeps the file, so it must not seem to obey other options. */
+  void requireSame(LocalNode node) {
+    if (!name.orElse(node.name()).equals(node.name())
+        || address.filter(host -> !host.equals(node.store().listen().host())).isPresent()) {
+      throw new Refusal(
+          "%s: has this node as %s at %s; leave --name and --address out, or edit that file"
+              .formatted(node.file(), node, node.store().listen().host()));
+    }
+    Console.say("Going on with " + node.file() + " as it is");
+  }
+
+  static String hostName() throws IOException {
+    String host = Disk.read(Path.of("/proc/sys/kernel/hostname")).strip().replaceFirst("\\..*", "");
+    return host.matches(NAME) && !host.equals("localhost") ? host : "node";
+  }
+
+  Path database(String node) {
+    return dataDir.map(path -> path.toAbsolutePath().normalize()).orElse(machine.database(node));
+  }
+
+  void requireFreePorts(String host, boolean witness) {
+    for (int port = storePort; port < storePort + OwnStore.PORTS; port++) {
+      requireFree(host, port, "end what uses it, or choose another --store-port");
+    }
+    if (!witness) {
+      requireFree(host, apiPort, "end what uses it, or choose another --api-port");
+    }
+  }
+
+  void requireNoDatabase(String node, String host, String remedy) throws IOException {
+    Path data = database(node);
+    if (Files.isRegularFile(data) || !Disk.names(data).isEmpty()) {
+      throw new Refusal(
+          data + ": is not empty; " + remedy + "name a new directory with --data-dir");
+    }
+    String other = remedy + "stop and disable that server, or choose another --pg-port";
+    requireFree(host, pgPort, other);
+    if (machine.dir.isEmpty()) {
+      // A server on localhost has the Unix socket of that port.
+      requireFree("127.0.0.1", pgPort, other);
+    }
+  }
+
+  /** The agent keeps files beside the data directory, and renames it. */
+  void prepareDatabase(Path data) throws IOException, InterruptedException {
+    Disk.directory(data.getParent());
+    try {
+      Programs.asOwner(pgPort, "", "test", "-w", data.getParent().toString());
+    } catch (Refusal closed) {
+      throw new Refusal(
+          data.getParent()
+              + ": user "
+              + Disk.OWNER.name()
+              + " cannot write there; give it that owner, or choose another directory");
+    }
+    if (Files.exists(data)) {
+      Disk.own(data);
+    }
+  }
+
+  private static void requireFree(String host, int port, String remedy) {
+    if (!canBind(host, port)) {
+      throw new Refusal(new HostPort(host, port) + " is in use; " + remedy);
+    }
+  }
+
+  private static boolean canBind(String host, int port) {
+    try (ServerSocket socket = new ServerSocket()) {
+      socket.bind(new InetSocketAddress(host, port));
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /** The sections that every node has, and a witness has alone. */
+  Map<String, Object> document(ClusterId cluster, String node, OwnStore store) {
+    Keys keys = store.keys();
+    Map<String, Object> all =
+        map("scope", cluster.scope(), "namespace", cluster.namespace(), "name", node);
+    site.ifPresent(given -> all.put("site", given));
+    all.put(
+        OwnStore.SECTION,
+        map("listen", store.listen(), "data_dir", store.dataDir(), "keys_dir", store.keysDir()));
+    all.put(
+        "zookeeper",
+        map(
+            "hosts",
+            List.of(OwnStore.forClients(store.listen()).toString()),
+            "hosts_file",
+            store.hostsFile(),
+            "tick_time",
+            OwnStore.TICK_MILLIS,
+            "use_ssl",
+            true,
+            "cacert",
+            keys.path(Keys.STORE_CA),
+            "cert",
+            keys.path(Keys.STORE_IDENTITY),
+            "key",
+            keys.path(Keys.STORE_IDENTITY)));
+    all.put("ctl", map("cacert", keys.path(Keys.CA)));
+    return all;
+  }
+
+  /**
+   * Adds the sections of a node with PostgreSQL.
+   *
+   * @param model a file whose passwords and local settings all nodes share
+   */
+  void addDatabase(
+      Map<String, Object> all, OwnStore store, Path data, Path programs, Section model) {
+    Keys keys = store.keys();
+    Map<String, Object> identity =
+        map("certfile", keys.path(Keys.CERTIFICATE), "keyfile", keys.path(Keys.KEY));
+    below(all, "ctl").putAll(identity);
+    HostPort api = new HostPort(store.listen().host(), apiPort);
+    Map<String, Object> rest = map("listen", api, "connect_address", api);
+    rest.putAll(identity);
+    copy(
+        model.section("restapi"),
+        rest,
+        "authentication",
+        "allowlist",
+        "allowlist_include_members",
+        "verify_client");
+    if (rest.containsKey("verify_client")) {
+      rest.putAll(map("cafile", keys.path(Keys.CA)));
+    }
+    all.put("restapi", rest);
+
+    Section shared = model.section("postgresql");
+    HostPort sql = new HostPort(store.listen().host(), pgPort);
+    Map<String, Object> server =
+        map("listen", sql, "connect_address", sql, "data_dir", data, "bin_dir", programs);
+    for (String role : shared.section("authentication").keys()) {
+      Map<String, Object> login = below(below(server, "authentication"), role);
+      copy(shared.section("authentication").section(role), login, "username", "password");
+      // The JDBC driver finds no IPv6 address in a certificate.
+      String mode = sql.host().contains(":") ? "verify-ca" : "verify-full";
+      login.putAll(map("sslmode", mode, "sslrootcert", keys.path(Keys.CA)));
+    }
+    Map<String, Object> parameters = below(server, "parameters");
+    parameters.putAll(shared.section("parameters").all());
+    parameters.keySet().removeIf(key -> key.matches(OF_THE_MACHINE));
+    parameters.putAll(
+        map(
+            "ssl",
+            "on",
+            "ssl_cert_file",
+            keys.path(Keys.CERTIFICATE),
+            "ssl_key_file",
+            keys.path(Keys.KEY)));
+    if (machine.dir.isPresent()) {
+      parameters.put("unix_socket_directories", "");
+    }
+    copy(shared, server, "database", "pg_hba", "pg_ident", "recovery_conf");
+    all.put("postgresql", server);
+  }
+
+  void write(Map<String, Object> document) throws IOException {
+    DumperOptions style = new DumperOptions();
+    style.setDefaultFlowStyle(DumperOptions.FlowStyle.BLOCK);
+    style.setSplitLines(false);
+    Disk.update(
+        machine.file(),
+        "# This node's settings. Change those of the whole cluster with matriarchctl edit-config.\n"
+            + new Yaml(style).dump(document),
+        Disk.SECRET);
+    Console.say("Wrote " + machine.file() + ", and the certificates in " + machine.keysDir());
+  }
+
+  static void copy(Section from, Map<String, Object> to, String... keys) {
+    for (String key : keys) {
+      from.value(key).ifPresent(value -> to.put(key, value));
+    }
+  }
+
+  /** The section below a key, made if needed, and open to changes. */
+  static Map<String, Object> below(Map<String, Object> parent, String key) {
+    Map<String, Object> section =
+        new LinkedHashMap<>(Json.asObject(parent.get(key)).orElse(Map.of()));
+    parent.put(key, section);
+    return section;
+  }
+
+  /** Keys and values in turns, whose order is kept. Paths and addresses become texts. */
+  static Map<String, Object> map(Object... pairs) {
+    Map<String, Object> map = new LinkedHashMap<>();
+    for (int i = 0; i < pairs.length; i += 2) {
+      Object value = pairs[i + 1];
+      map.put(
+          (String) pairs[i],
+          value instanceof Path || value instanceof HostPort ? value.toString() : value);
+    }
+    return map;
+  }
+}

@@ -1,0 +1,116 @@
+package io.matriarch.server.setup;
+
+import io.matriarch.server.store.LocalNode;
+import io.matriarch.server.store.OwnStore;
+import io.matriarch.server.store.Refusal;
+import io.matriarch.server.store.StoreData;
+import io.matriarch.server.store.StoreStatus;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "recover-store",
+    description = "Makes this node the store's only one, after its majority is lost for good.")
+final class Recover implements Callable<Integer> {
+  @Mixin Machine machine = new Machine();
+
+  @Option(names = "--force", description = "do not ask")
+  boolean force;
+
+  @Option(names = "--no-start", description = "leave the processes to your own supervisor")
+  boolean noStart;
+
+  @Override
+  @SuppressWarnings("try") // The lock is only held.
+  public Integer call() throws IOException, GeneralSecurityException, InterruptedException {
+    machine.requireUsable();
+    LocalNode node = machine.node();
+    OwnStore store = node.store();
+    store.refuseIfRemoved();
+    String identifier = systemIdentifier(node.database());
+    requireNoMajority(store).ifPresent(survey -> Console.say(survey.table()));
+    Console.say(
+        """
+        This makes %s the only node of a new store, and all others must join again.
+        The lost machines must be off, and stay off. If they are only cut off, there will be two primaries.
+        If the primary's machine is left, run this there.\
+        """
+            .formatted(node));
+    Console.confirm(force);
+    if (!force) {
+      requireNoMajority(store);
+    }
+    machine.stopStore();
+    machine.prepare(store);
+    StoreData data = new StoreData(store);
+    try (FileChannel lock = data.lock()) {
+      data.recover(node, identifier);
+      store.keys().renew(node.name(), store.listen().host(), Instant.now());
+    }
+    if (noStart) {
+      Console.say("Now start:\n" + machine.commands(node));
+    } else {
+      machine.startStore(store);
+      machine.startAgent(node);
+      Console.await(
+          () ->
+              StoreStatus.of(store.listen(), store.keys())
+                      .filter(status -> status.agents().contains(node.name()))
+                      .isPresent()
+                  ? Optional.empty()
+                  : Optional.of("the agent has not found it yet"),
+          "see " + machine.log(Machine.AGENT));
+    }
+    Console.say(
+        """
+        The store is recovered. Run this on each other node that is left, and later on new machines:
+
+          %s
+
+        The last primary takes writes again by itself. If it is lost, choose the most advanced member of matriarchctl list.
+        The commits that it lacks are lost then:
+
+          %s failover --candidate %s\
+        """
+            .formatted(Invite.line(node, Duration.ofHours(1)), machine.ctl(), node));
+    return 0;
+  }
+
+  /** Voters that answer without serving may be in an election. */
+  private static Optional<Survey> requireNoMajority(OwnStore store) throws IOException {
+    Optional<Survey> survey = Survey.attempt(store);
+    if (survey
+        .filter(
+            it ->
+                it.view().serves()
+                    || 2 * it.view().voters().stream().filter(it.answers()::containsKey).count()
+                        > it.view().voters().size())
+        .isPresent()) {
+      throw new Refusal(
+          "a majority of the store answers, so there is nothing to recover; see matriarch store");
+    }
+    return survey;
+  }
+
+  /** The control file begins with it, in every version. */
+  private static String systemIdentifier(Path database) throws IOException {
+    Path control = database.resolve("global/pg_control");
+    if (Files.notExists(control) || Files.size(control) < Long.BYTES) {
+      throw new Refusal(database + ": holds no database; run this on a node that has one");
+    }
+    return Long.toUnsignedString(
+        ByteBuffer.wrap(Files.readAllBytes(control)).order(ByteOrder.nativeOrder()).getLong());
+  }
+}

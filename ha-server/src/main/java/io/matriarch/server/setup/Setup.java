@@ -1,0 +1,84 @@
+package io.matriarch.server.setup;
+
+import io.matriarch.agent.config.ConfigException;
+import io.matriarch.agent.config.ConfigSource;
+import io.matriarch.core.settings.ValueText;
+import io.matriarch.core.tls.PemException;
+import io.matriarch.server.store.Refusal;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Set;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ScopeType;
+
+/** Reads the command line of {@code init}, {@code join} and the commands of the store. */
+@Command(
+    name = "matriarch",
+    subcommands = {Init.class, Join.class, Invite.class, Store.class, Recover.class})
+public final class Setup {
+  private static final Set<String> NAMES =
+      Set.of("init", "join", "token", "store", "recover-store");
+
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      scope = ScopeType.INHERIT,
+      description = "print this")
+  boolean help;
+
+  private Setup() {}
+
+  /** Whether the arguments begin with a command, and not with a node's file of such a name. */
+  public static boolean isAskedFor(String[] arguments) {
+    if (arguments.length == 0 || !NAMES.contains(arguments[0])) {
+      return false;
+    }
+    try {
+      return ConfigSource.file(Path.of(arguments[0])).read().values().keySet().stream()
+          .noneMatch(Set.of("scope", "postgresql", "bootstrap")::contains);
+    } catch (ConfigException noSuchFile) {
+      return true;
+    }
+  }
+
+  /** Carries the command out, blocks until it has ended, and returns the exit code. */
+  public static int run(String... arguments) {
+    return new CommandLine(new Setup())
+        .setExpandAtFiles(false)
+        .setParameterExceptionHandler(
+            (wrong, given) ->
+                fail(2, ValueText.withoutPasswords(wrong.getMessage()) + "; see --help"))
+        .setExecutionExceptionHandler(
+            (failure, where, parsed) -> {
+              if (failure instanceof Refusal || failure instanceof PemException) {
+                return fail(1, failure.getMessage());
+              }
+              if (failure instanceof AccessDeniedException) {
+                return fail(
+                    1,
+                    failure.getMessage()
+                        + ": permission denied; run this as root, or name a --dir of your own");
+              }
+              return failure instanceof IOException
+                  ? fail(1, failure + "; mend that, and repeat this command")
+                  : fail(
+                      70,
+                      "internal error, please report it: "
+                          + failure
+                          + " at "
+                          + Arrays.stream(failure.getStackTrace()).limit(3).toList());
+            })
+        .execute(arguments);
+  }
+
+  private static int fail(int code, String message) {
+    System.err.println(
+        "matriarch: "
+            + message.replaceAll("[0-9a-f]{64,}", "TOKEN").replaceAll("\\s*\\R\\s*", " "));
+    return code;
+  }
+}

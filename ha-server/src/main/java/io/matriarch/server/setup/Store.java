@@ -1,0 +1,151 @@
+package io.matriarch.server.setup;
+
+import io.matriarch.agent.config.HostPort;
+import io.matriarch.server.store.AdminPort;
+import io.matriarch.server.store.Keys;
+import io.matriarch.server.store.LocalNode;
+import io.matriarch.server.store.Membership;
+import io.matriarch.server.store.OwnStore;
+import io.matriarch.server.store.Refusal;
+import io.matriarch.server.store.StoreData;
+import io.matriarch.server.store.StoreServer;
+import io.matriarch.server.store.StoreStatus;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "store",
+    description =
+        "Shows who votes in the store, and how many may fail. Exits with 1 unless all servers take part.")
+final class Store implements Callable<Integer> {
+  @Mixin Machine machine = new Machine();
+
+  @Override
+  public Integer call() throws IOException {
+    Survey survey = Survey.of(machine.node().store());
+    Console.say(survey.table() + "\n" + survey.verdict());
+    return survey.isWhole() ? 0 : 1;
+  }
+
+  /** {@code --dir} may stand before or after the second word. */
+  private Machine either(Machine after) {
+    return after.dir.isPresent() ? after : machine;
+  }
+
+  @Command(
+      name = "run",
+      description = "Runs this node's server of the store, as the service matriarch-store does.")
+  int run(@Mixin Machine given) throws GeneralSecurityException, InterruptedException {
+    return new StoreServer(either(given).node()).run();
+  }
+
+  @Command(
+      name = "restart",
+      description = "Restarts this node's server of the store, unless its vote is needed.")
+  void restart(
+      @Mixin Machine given,
+      @Option(names = "--force", description = "also if the store stands still meanwhile")
+          boolean force)
+      throws IOException, InterruptedException {
+    Machine here = either(given);
+    OwnStore store = here.node().store();
+    store.refuseIfRemoved();
+    Optional<StoreStatus> own = StoreStatus.of(store.listen(), store.keys());
+    if (!force
+        && own.filter(it -> it.serves() && it.voters().contains(it.number())).isPresent()
+        && Survey.of(store).spare() < 1) {
+      throw new Refusal(
+          "the store would lose its majority meanwhile; see matriarch store, or add --force");
+    }
+    here.stopStore();
+    // A server that another supervisor runs still has the lock.
+    new StoreData(store).lock().close();
+    here.startStore(store);
+    Console.say(Survey.of(store).verdict());
+  }
+
+  @Command(
+      name = "remove",
+      description = "Takes a node out of the cluster. Its services stop, and its data stays.")
+  void remove(
+      @Mixin Machine given,
+      @Parameters(paramLabel = "NAME") String name,
+      @Option(names = "--force", description = "also if that ends automatic failover")
+          boolean force)
+      throws IOException, InterruptedException {
+    LocalNode node = either(given).node();
+    Keys keys = node.store().keys();
+    Survey before = Survey.of(node.store());
+    Membership.Node leaving =
+        before
+            .view()
+            .membership()
+            .named(name)
+            .orElseThrow(
+                () ->
+                    new Refusal(
+                        "the cluster has no node '" + name + "'; matriarch store lists them"));
+    List<Membership.Node> left =
+        before.nodes().stream()
+            .filter(other -> !other.equals(leaving) && before.serves(other.number()))
+            .toList();
+    if (left.isEmpty()) {
+      throw new Refusal(
+          before.view().serves()
+              ? name + " is the only node that runs; join another one first"
+              : before.verdict());
+    }
+    if (!force
+        && before.serves(leaving.number())
+        && before.spare() > 0
+        && (left.size() < 3
+            || (!leaving.witness()
+                && left.stream().filter(other -> !other.witness()).count() < 2))) {
+      throw new Refusal(
+          "without "
+              + name
+              + " there is no automatic failover; join another node first, or add --force");
+    }
+    HostPort contact = left.get(0).listen();
+    AdminPort.ask(contact, keys, Map.of("request", "remove", "name", name), AdminPort.PATIENCE);
+    Console.say(name + " is removed. Its disks still hold the cluster's keys, so wipe them.");
+    if (!leaving.witness()) {
+      forget(node, name, contact);
+    }
+    Survey.attempt(node.store()).ifPresent(after -> Console.say(after.verdict()));
+  }
+
+  /** Makes check forget a removed member, by a reload once its record is gone. */
+  static void forget(LocalNode node, String name, HostPort contact)
+      throws IOException, InterruptedException {
+    String scope = node.cluster().scope();
+    if (node.isWitness()) {
+      // A witness lacks the password for it.
+      Console.say(
+          "If check misses "
+              + name
+              + ", run matriarchctl reload "
+              + scope
+              + " on a node with PostgreSQL.");
+      return;
+    }
+    Console.await(
+        () ->
+            StoreStatus.of(contact, node.store().keys())
+                    .filter(status -> status.serves() && !status.agents().contains(name))
+                    .isPresent()
+                ? Optional.empty()
+                : Optional.of("the agent of " + name + " is still listed"),
+        "stop it, and run matriarchctl reload " + scope);
+    Programs.run(
+        Programs.own("matriarchctl"), "-c", node.file().toString(), "reload", scope, "--force");
+  }
+}

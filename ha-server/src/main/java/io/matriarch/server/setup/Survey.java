@@ -1,0 +1,130 @@
+package io.matriarch.server.setup;
+
+import io.matriarch.server.store.Keys;
+import io.matriarch.server.store.Membership;
+import io.matriarch.server.store.OwnStore;
+import io.matriarch.server.store.Refusal;
+import io.matriarch.server.store.StoreStatus;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * The store as all its servers tell it.
+ *
+ * @param view of a server that serves, if there is one
+ * @param answers by the servers' numbers
+ */
+record Survey(StoreStatus view, Map<Long, StoreStatus> answers) {
+  static Survey of(OwnStore store) throws IOException {
+    return attempt(store)
+        .orElseThrow(
+            () ->
+                new Refusal(
+                    "no server of the store answers; start the service matriarch-store on the nodes, and see its log"));
+  }
+
+  static Optional<Survey> attempt(OwnStore store) throws IOException {
+    return store.contacts().stream()
+        .flatMap(contact -> StoreStatus.of(contact, store.keys()).stream())
+        .filter(status -> !status.membership().nodes().isEmpty())
+        .findFirst()
+        .map(
+            first -> {
+              Survey survey = around(first, store.keys());
+              return survey.view.membership().equals(first.membership())
+                  ? survey
+                  : around(survey.view, store.keys());
+            });
+  }
+
+  private static Survey around(StoreStatus first, Keys keys) {
+    Map<Long, StoreStatus> answers = StoreStatus.ofAll(first.membership().nodes(), keys);
+    return new Survey(
+        answers.values().stream()
+            .max(
+                Comparator.comparing(StoreStatus::serves)
+                    .thenComparing(StoreStatus::version)
+                    .thenComparing(status -> status.membership().next()))
+            .orElse(first),
+        answers);
+  }
+
+  List<Membership.Node> nodes() {
+    return view.membership().nodes();
+  }
+
+  boolean serves(long number) {
+    return answers.containsKey(number) && answers.get(number).serves();
+  }
+
+  boolean isWhole() {
+    return nodes().stream().allMatch(node -> serves(node.number()));
+  }
+
+  /** How many more voters may fail. */
+  long spare() {
+    return view.voters().stream().filter(this::serves).count() - (view.voters().size() / 2 + 1);
+  }
+
+  /** Empty unless the store is about to get more voters. */
+  Optional<String> pendingVotes() {
+    long serving = nodes().stream().filter(node -> serves(node.number())).count();
+    return !view.serves() || Math.min(serving, Membership.MOST_VOTERS) > view.voters().size() + 1
+        ? Optional.of("the store chooses its voters")
+        : Optional.empty();
+  }
+
+  String table() {
+    List<List<String>> rows =
+        new ArrayList<>(List.of(List.of("Node", "Address", "Runs", "Votes", "Store")));
+    for (Membership.Node node : nodes()) {
+      StoreStatus own = answers.get(node.number());
+      rows.add(
+          List.of(
+              node.name(),
+              node.listen().toString(),
+              node.witness() ? "witness" : "PostgreSQL",
+              view.voters().contains(node.number()) ? "yes" : "no",
+              own == null
+                  ? "does not answer"
+                  : own.leads() ? "leads" : own.serves() ? "follows" : "looks for a majority"));
+    }
+    String format =
+        IntStream.range(0, rows.get(0).size())
+            .mapToObj(
+                i ->
+                    "%-"
+                        + rows.stream().mapToInt(row -> row.get(i).length()).max().orElseThrow()
+                        + "s")
+            .collect(Collectors.joining("  "));
+    return rows.stream()
+        .map(row -> String.format(format, row.toArray()).stripTrailing())
+        .collect(Collectors.joining("\n"));
+  }
+
+  String verdict() {
+    if (!view.serves()) {
+      return "The store has no majority. Bring its voters back. If they are lost for good, run matriarch recover-store on one node that is left.";
+    }
+    String voters =
+        view.voters().size() == 1
+            ? "The store has one voter, so there is no automatic failover. That needs three nodes, of which one may be a --witness."
+            : "The store has %d voters, and %s may fail."
+                .formatted(
+                    view.voters().size(), spare() > 0 ? Long.toString(spare()) : "no further one");
+    return voters
+        + nodes().stream()
+            .filter(node -> !serves(node.number()))
+            .map(
+                node ->
+                    "\nSee the log of matriarch-store on %s. If that machine is lost, run: matriarch store remove %s"
+                        .formatted(node.name(), node.name()))
+            .collect(Collectors.joining());
+  }
+}

@@ -1,0 +1,207 @@
+package io.matriarch.server.store;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.matriarch.agent.config.HostPort;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.settings.Section;
+import io.matriarch.core.tls.TlsContexts;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import java.security.cert.Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSocket;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The port on which a store's server takes commands: one JSON request and one answer over TLS. A
+ * node proves itself by its certificate, and a joiner by a token. Others get one fixed line.
+ */
+public final class AdminPort {
+  private static final Logger LOG = LoggerFactory.getLogger(AdminPort.class);
+  private static final int LONGEST_REQUEST = 8 << 10;
+  private static final int LONGEST_ANSWER = 1 << 20;
+  private static final int CONNECTIONS = 32;
+  private static final Duration TO_ASK = Duration.ofSeconds(10);
+
+  /** The time within which any request is answered. */
+  public static final Duration PATIENCE = Duration.ofSeconds(90);
+
+  /** Answers a request, or throws a {@link Refusal}. Called on several threads. */
+  interface Handler {
+    Map<String, Object> answer(Section request) throws IOException, InterruptedException;
+  }
+
+  private AdminPort() {}
+
+  /** Listens on threads of its own, until the result is closed. */
+  static ServerSocket open(OwnStore store, Handler handler) throws IOException {
+    ServerSocket port = new ServerSocket();
+    port.bind(new InetSocketAddress(store.listen().host(), store.listen().port()));
+    Semaphore places = new Semaphore(CONNECTIONS);
+    inBackground(
+        () -> {
+          while (!port.isClosed()) {
+            places.acquireUninterruptibly();
+            try {
+              Socket plain = port.accept();
+              inBackground(
+                  () -> {
+                    serve(plain, store.keys(), handler);
+                    places.release();
+                  });
+            } catch (IOException e) {
+              places.release();
+              LOG.debug("no connection was accepted", e);
+            }
+          }
+        });
+    return port;
+  }
+
+  private static void serve(Socket plain, Keys keys, Handler handler) {
+    CompletableFuture<Void> limit = closeAfter(plain, TO_ASK);
+    try (plain;
+        SSLSocket socket =
+            (SSLSocket) keys.tls().getSocketFactory().createSocket(plain, null, true)) {
+      socket.setWantClientAuth(true);
+      Section request = receive(socket, LONGEST_REQUEST);
+      try {
+        if (!isNode(socket) && !hasToken(request, keys)) {
+          LOG.warn("{} came without a valid token", plain.getInetAddress().getHostAddress());
+          throw new Refusal(
+              "the token is wrong or has expired; run matriarch token on a node of the cluster");
+        }
+        limit.cancel(false);
+        limit = closeAfter(plain, PATIENCE);
+        send(socket, handler.answer(request));
+      } catch (Refusal refusal) {
+        send(socket, Map.of("refusal", refusal.getMessage()));
+      }
+    } catch (IOException | GeneralSecurityException | InterruptedException | RuntimeException e) {
+      LOG.debug("a request has failed", e);
+    } finally {
+      limit.cancel(false);
+    }
+  }
+
+  private static boolean isNode(SSLSocket socket) {
+    try {
+      return socket.getSession().getPeerCertificates().length > 0;
+    } catch (SSLPeerUnverifiedException none) {
+      return false;
+    }
+  }
+
+  private static boolean hasToken(Section request, Keys keys)
+      throws IOException, GeneralSecurityException {
+    Optional<Token> token = request.text("token").flatMap(Token::parse);
+    return token.isPresent() && token.get().isValid(keys, Instant.now());
+  }
+
+  /** Asks as a node, and blocks for that long at most. Throws the server's {@link Refusal}. */
+  public static Section ask(
+      HostPort server, Keys keys, Map<String, Object> request, Duration within) throws IOException {
+    SSLContext tls = keys.tls();
+    try (Socket plain = new Socket()) {
+      return exchange(connect(plain, server, tls, within), request);
+    }
+  }
+
+  /** Asks as a joiner. The token is sent only to a server of the cluster that it names. */
+  public static Section ask(HostPort server, Token token, Map<String, Object> request)
+      throws GeneralSecurityException {
+    try (Socket plain = new Socket()) {
+      SSLSocket socket =
+          connect(plain, server, TlsContexts.unverifying(Optional.empty()), PATIENCE);
+      Certificate[] chain = socket.getSession().getPeerCertificates();
+      Certificate authority = chain[chain.length - 1];
+      if (!HexFormat.of()
+              .formatHex(Certificates.fingerprint(authority.getPublicKey()))
+              .equals(token.fingerprint())
+          || !Certificates.isSigned(chain[0], authority)) {
+        throw new Refusal(
+            server
+                + " is not of the cluster that made this token; check the address, or run matriarch token there");
+      }
+      Map<String, Object> signed = new HashMap<>(request);
+      signed.put("token", token.text());
+      return exchange(socket, signed);
+    } catch (IOException e) {
+      throw new Refusal(
+          "%s does not answer (%s); check the address and the firewall, and run matriarch store there"
+              .formatted(server, e.getMessage() == null ? "it hung up" : e.getMessage()));
+    }
+  }
+
+  private static SSLSocket connect(Socket plain, HostPort server, SSLContext tls, Duration within)
+      throws IOException {
+    CompletableFuture<Void> unused = closeAfter(plain, within);
+    plain.setTcpNoDelay(true);
+    plain.connect(new InetSocketAddress(server.host(), server.port()), (int) TO_ASK.toMillis());
+    SSLSocket socket =
+        (SSLSocket) tls.getSocketFactory().createSocket(plain, server.host(), server.port(), true);
+    socket.startHandshake();
+    return socket;
+  }
+
+  private static Section exchange(Socket socket, Map<String, Object> request) throws IOException {
+    send(socket, request);
+    Section answer = receive(socket, LONGEST_ANSWER);
+    if (answer.has("refusal")) {
+      throw new Refusal(answer.text("refusal").orElseThrow());
+    }
+    return answer;
+  }
+
+  private static void send(Socket socket, Map<String, Object> message) throws IOException {
+    byte[] json = Json.compact(message).getBytes(UTF_8);
+    socket
+        .getOutputStream()
+        .write(
+            ByteBuffer.allocate(Integer.BYTES + json.length).putInt(json.length).put(json).array());
+  }
+
+  private static Section receive(Socket socket, int longest) throws IOException {
+    DataInputStream in = new DataInputStream(socket.getInputStream());
+    int length = in.readInt();
+    String text = length < 0 || length > longest ? "" : new String(in.readNBytes(length), UTF_8);
+    return Section.ofYaml(
+        Json.object(text).orElseThrow(() -> new IOException("it speaks another protocol")));
+  }
+
+  /** A socket's own timeout would let the other end send one byte at a time for ever. */
+  private static CompletableFuture<Void> closeAfter(Socket socket, Duration time) {
+    return CompletableFuture.runAsync(
+        () -> {
+          try {
+            socket.close();
+          } catch (IOException e) {
+            LOG.debug("a socket cannot be closed", e);
+          }
+        },
+        CompletableFuture.delayedExecutor(time.toMillis(), TimeUnit.MILLISECONDS, Runnable::run));
+  }
+
+  static void inBackground(Runnable work) {
+    Thread thread = new Thread(work, "store");
+    thread.setDaemon(true);
+    thread.start();
+  }
+}

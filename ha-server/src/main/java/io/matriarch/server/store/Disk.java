@@ -1,0 +1,110 @@
+package io.matriarch.server.store;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.matriarch.postgres.os.OsUser;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipalNotFoundException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Files that survive a power cut, and that root hands to {@code postgres}. All methods block. */
+public final class Disk {
+  public static final String SECRET = "rw-------";
+  public static final String PUBLIC = "rw-r--r--";
+  public static final OsUser OWNER = OsUser.forThisProcess("postgres");
+
+  private Disk() {}
+
+  /** Root keeps the file on a machine without that user, where only a witness can run. */
+  public static void own(Path path) throws IOException {
+    try {
+      OWNER.own(path);
+    } catch (IOException e) {
+      if (!(e.getCause() instanceof UserPrincipalNotFoundException)) {
+        throw e;
+      }
+    }
+  }
+
+  /** The file's text, which is empty if there is no file. */
+  public static String read(Path file) throws IOException {
+    try {
+      return new String(Files.readAllBytes(file), UTF_8);
+    } catch (NoSuchFileException absent) {
+      return "";
+    }
+  }
+
+  /** Replaces the file in one step, unless it has this text. */
+  public static void update(Path file, String text, String permissions) throws IOException {
+    if (read(file).equals(text)) {
+      return;
+    }
+    Path next = Files.createTempFile(file.getParent(), "." + file.getFileName(), "");
+    try {
+      Files.writeString(next, text);
+      Files.setPosixFilePermissions(next, PosixFilePermissions.fromString(permissions));
+      own(next);
+      sync(next);
+      move(next, file);
+    } finally {
+      Files.deleteIfExists(next);
+    }
+  }
+
+  /** Makes a directory that anybody may enter, with those above it, unless it exists. */
+  public static void directory(Path path) throws IOException {
+    if (!Files.isDirectory(path)) {
+      directory(path.getParent());
+      Files.createDirectory(path);
+      Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwxr-xr-x"));
+      own(path);
+      sync(path.getParent());
+    }
+  }
+
+  /** The names in a directory; none if there is no directory. */
+  public static List<String> names(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return List.of();
+    }
+    try (Stream<Path> all = Files.list(directory)) {
+      return all.map(path -> path.getFileName().toString()).toList();
+    }
+  }
+
+  /** A directory's content at any depth, and then the directory itself. */
+  static List<Path> tree(Path directory) throws IOException {
+    if (Files.notExists(directory)) {
+      return List.of();
+    }
+    try (Stream<Path> all = Files.walk(directory)) {
+      return all.sorted(Comparator.reverseOrder()).toList();
+    }
+  }
+
+  static void delete(Path directory) throws IOException {
+    for (Path path : tree(directory)) {
+      Files.delete(path);
+    }
+  }
+
+  static void move(Path from, Path to) throws IOException {
+    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+    sync(to.getParent());
+  }
+
+  static void sync(Path path) throws IOException {
+    try (FileChannel channel = FileChannel.open(path)) {
+      channel.force(true);
+    }
+  }
+}

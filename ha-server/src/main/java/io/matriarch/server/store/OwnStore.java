@@ -1,0 +1,93 @@
+package io.matriarch.server.store;
+
+import io.matriarch.agent.config.HostPort;
+import io.matriarch.core.settings.Section;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The section {@code own_store} of a node's file.
+ *
+ * @param listen the first of four ports: for commands, clients, replication and elections
+ * @param dataDir holds the server's data
+ * @param keysDir holds the certificates, and the files by which the server informs the agent
+ */
+public record OwnStore(HostPort listen, Path dataDir, Path keysDir) {
+  public static final String SECTION = "own_store";
+  public static final int DEFAULT_PORT = 8009;
+  public static final int PORTS = 4;
+  public static final int TICK_MILLIS = 500;
+
+  /** Reads the section if there is one, without IO. Problems are noted in the root. */
+  public static Optional<OwnStore> read(Section root) {
+    if (!root.has(SECTION)) {
+      return Optional.empty();
+    }
+    Section section = root.section(SECTION);
+    Optional<String> listen = section.required("listen", "write this machine's host:port");
+    Optional<String> data = section.required("data_dir", "name the store's directory");
+    Optional<String> keys = section.required("keys_dir", "name the directory of ca.crt");
+    if (listen.isEmpty() || data.isEmpty() || keys.isEmpty()) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(
+          new OwnStore(
+              HostPort.parse(listen.get(), DEFAULT_PORT),
+              Path.of(data.get()),
+              Path.of(keys.get())));
+    } catch (IllegalArgumentException e) {
+      section.refuse("listen", e.getMessage(), "write this machine's host:port");
+      return Optional.empty();
+    }
+  }
+
+  /** Where agents reach the server whose first port is given. */
+  public static HostPort forClients(HostPort listen) {
+    return new HostPort(listen.host(), listen.port() + 1);
+  }
+
+  public Keys keys() {
+    return new Keys(keysDir);
+  }
+
+  /** Lists the voters, for {@code zookeeper.hosts_file}. */
+  public Path hostsFile() {
+    return keysDir.resolve("store.hosts");
+  }
+
+  /** Exists once this node has learnt that it was removed. */
+  public Path removalMark() {
+    return keysDir.resolve("removed");
+  }
+
+  /** Throws a {@link Refusal} if this node was removed. */
+  public void refuseIfRemoved() {
+    if (Files.exists(removalMark())) {
+      throw new Refusal(
+          "this node was removed from its cluster; run matriarch join to bring it back");
+    }
+  }
+
+  void publish(List<Membership.Node> voters) throws IOException {
+    Disk.update(
+        hostsFile(),
+        voters.stream().map(node -> forClients(node.listen()) + "\n").collect(Collectors.joining()),
+        Disk.PUBLIC);
+  }
+
+  /** This node's server, and then the voters that it has last heard of. Reads a file. */
+  public List<HostPort> contacts() throws IOException {
+    Stream<HostPort> voters =
+        Disk.read(hostsFile())
+            .lines()
+            .map(HostPort::parse)
+            .map(client -> new HostPort(client.host(), client.port() - 1));
+    return Stream.concat(Stream.of(listen), voters).distinct().toList();
+  }
+}

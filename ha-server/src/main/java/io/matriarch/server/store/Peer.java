@@ -1,0 +1,225 @@
+package io.matriarch.server.store;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.matriarch.core.wire.KeyLayout;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import javax.security.sasl.SaslException;
+import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.admin.ZooKeeperAdmin;
+import org.apache.zookeeper.client.ZKClientConfig;
+import org.apache.zookeeper.data.Stat;
+import org.apache.zookeeper.server.DataTree;
+import org.apache.zookeeper.server.ZKDatabase;
+import org.apache.zookeeper.server.ZooKeeperServer;
+import org.apache.zookeeper.server.admin.AdminServer;
+import org.apache.zookeeper.server.quorum.Leader;
+import org.apache.zookeeper.server.quorum.QuorumPeer;
+import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
+import org.apache.zookeeper.server.quorum.QuorumPeerMain;
+import org.apache.zookeeper.server.quorum.flexible.QuorumMaj;
+import org.apache.zookeeper.server.quorum.flexible.QuorumVerifier;
+
+/** ZooKeeper's server in this process, which can have only one. Thread safe. */
+final class Peer extends QuorumPeerMain {
+  private static final Duration REQUEST = Duration.ofSeconds(10);
+
+  private final Membership.Node self;
+  private final CompletableFuture<ZKDatabase> database = new CompletableFuture<>();
+  private final CompletableFuture<QuorumPeer> started = new CompletableFuture<>();
+
+  Peer(Membership.Node self) {
+    this.self = self;
+  }
+
+  /** Blocks until the server has read its data, and listens. */
+  void start(Path settings) throws IOException {
+    AdminPort.inBackground(
+        () -> {
+          try {
+            initializeAndRun(new String[] {settings.toString()});
+          } catch (IOException
+              | QuorumPeerConfig.ConfigException
+              | AdminServer.AdminServerException
+              | RuntimeException e) {
+            started.completeExceptionally(e);
+          }
+        });
+    try {
+      started.orTimeout(2, TimeUnit.MINUTES).join();
+    } catch (CompletionException e) {
+      Throwable cause = e;
+      while (cause.getCause() != null) {
+        cause = cause.getCause();
+      }
+      throw new IOException(
+          "the server does not start (%s); if its data is damaged, run matriarch join with --replace %s"
+              .formatted(cause, self.name()),
+          e);
+    }
+  }
+
+  /**
+   * ZooKeeper runs a follower that its configuration does not list, but does not start one. The
+   * usual way round is a made-up configuration without a version. A former voter could then be
+   * taught an old one by a server that was away, and the two would elect a second leader. So the
+   * true configuration stays, and the server learns only its own addresses beforehand.
+   */
+  @Override
+  protected QuorumPeer getQuorumPeer() throws SaslException {
+    QuorumVerifier alone = alone();
+    QuorumPeer peer =
+        new QuorumPeer() {
+          private volatile boolean looksForItself;
+
+          @Override
+          public void setZKDatabase(ZKDatabase made) {
+            super.setZKDatabase(made);
+            database.complete(made);
+          }
+
+          @Override
+          public synchronized void start() {
+            looksForItself = true;
+            super.start();
+            started.complete(this);
+          }
+
+          @Override
+          public Map<Long, QuorumServer> getView() {
+            if (looksForItself) {
+              looksForItself = false;
+              return alone.getAllMembers();
+            }
+            return super.getView();
+          }
+
+          @Override
+          public synchronized void startLeaderElection() {
+            if (getQuorumVerifier().getVersion() == alone.getVersion()) {
+              throw new IllegalStateException("the list of voters has no version");
+            }
+            super.startLeaderElection();
+          }
+        };
+    peer.setMyid(self.number());
+    peer.setQuorumVerifier(alone, false);
+    return peer;
+  }
+
+  private QuorumVerifier alone() {
+    try {
+      Properties line = new Properties();
+      line.load(new StringReader(self.line()));
+      return new QuorumMaj(line);
+    } catch (IOException | QuorumPeerConfig.ConfigException e) {
+      throw new IllegalArgumentException(e);
+    }
+  }
+
+  boolean isAlive() {
+    return started.join().isAlive();
+  }
+
+  StoreStatus status(KeyLayout keys) {
+    QuorumPeer peer = started.join();
+    ZooKeeperServer server = peer.getActiveServer();
+    boolean serves =
+        server != null && server.isRunning() && peer.getZabState() == QuorumPeer.ZabState.BROADCAST;
+    QuorumVerifier voters = peer.getQuorumVerifier();
+    List<String> agents;
+    try {
+      agents = tree().getChildren(keys.members().replaceFirst("/$", ""), null, null);
+    } catch (KeeperException.NoNodeException none) {
+      agents = List.of();
+    }
+    return new StoreStatus(
+        self.number(),
+        serves,
+        serves && peer.getPeerState() == QuorumPeer.ServerState.LEADING,
+        Membership.decode(text(Membership.PATH)),
+        Set.copyOf(voters.getVotingMembers().keySet()),
+        voters.getVersion(),
+        agents);
+  }
+
+  /** A key's value in this server's copy; empty if it has none. */
+  String text(String path) {
+    return Optional.ofNullable(tree().getNode(path))
+        .map(node -> node.getData())
+        .map(data -> new String(data, UTF_8))
+        .orElse("");
+  }
+
+  private DataTree tree() {
+    return database.join().getDataTree();
+  }
+
+  /** This server, and those that follow it. */
+  Set<Long> connected() {
+    Set<Long> numbers = new HashSet<>(Set.of(self.number()));
+    Leader leader = started.join().leader;
+    if (leader != null) {
+      leader.getForwardingFollowers().stream()
+          .filter(follower -> follower.synced())
+          .forEach(follower -> numbers.add((Long) follower.getLearnerHandlerInfo().get("sid")));
+    }
+    return numbers;
+  }
+
+  /** Changes the list of nodes by compare-and-set. Blocks. */
+  Membership change(UnaryOperator<Membership> change)
+      throws IOException, KeeperException, InterruptedException {
+    ZooKeeperAdmin client = connect();
+    try {
+      Stat stat = new Stat();
+      Membership next =
+          change.apply(
+              Membership.decode(new String(client.getData(Membership.PATH, false, stat), UTF_8)));
+      client.setData(Membership.PATH, next.encode().getBytes(UTF_8), stat.getVersion());
+      return next;
+    } finally {
+      client.close();
+    }
+  }
+
+  /** Replaces the voters of this version. Blocks. */
+  void setVoters(List<Membership.Node> voters, long version)
+      throws IOException, KeeperException, InterruptedException {
+    ZooKeeperAdmin client = connect();
+    try {
+      client.reconfigure(
+          null, null, voters.stream().map(Membership.Node::line).toList(), version, null);
+    } finally {
+      client.close();
+    }
+  }
+
+  /** The client finds its certificates in the system properties that the server has set. */
+  private ZooKeeperAdmin connect() throws IOException {
+    ZKClientConfig config = new ZKClientConfig();
+    config.setProperty(ZKClientConfig.SECURE_CLIENT, "true");
+    config.setProperty(ZKClientConfig.ENABLE_CLIENT_SASL_KEY, "false");
+    config.setProperty(
+        ZKClientConfig.ZOOKEEPER_CLIENT_CNXN_SOCKET, "org.apache.zookeeper.ClientCnxnSocketNetty");
+    config.setProperty(ZKClientConfig.ZOOKEEPER_REQUEST_TIMEOUT, Long.toString(REQUEST.toMillis()));
+    return new ZooKeeperAdmin(
+        OwnStore.forClients(self.listen()).toString(),
+        (int) REQUEST.toMillis(),
+        event -> {},
+        config);
+  }
+}

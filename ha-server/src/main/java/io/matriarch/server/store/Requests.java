@@ -1,0 +1,170 @@
+package io.matriarch.server.store;
+
+import io.matriarch.core.settings.Section;
+import io.matriarch.core.wire.KeyLayout;
+import io.matriarch.postgres.os.ProgramFolders;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import org.apache.zookeeper.KeeperException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Answers the commands of nodes and joiners. Thread safe; each answer may block. */
+final class Requests implements AdminPort.Handler {
+  private static final Logger LOG = LoggerFactory.getLogger(Requests.class);
+  private static final Duration TO_CHANGE = Duration.ofSeconds(20);
+  private static final long PAUSE_MILLIS = 200;
+
+  private final LocalNode node;
+  private final KeyLayout keys;
+  private final Peer peer;
+
+  Requests(LocalNode node, Peer peer) {
+    this.node = node;
+    this.keys = new KeyLayout(node.cluster());
+    this.peer = peer;
+  }
+
+  @Override
+  public Map<String, Object> answer(Section request) throws IOException, InterruptedException {
+    return switch (request.text("request").orElse("")) {
+      case "status" -> peer.status(keys).encode();
+      case "describe" -> describe(request.flag("witness").orElseThrow());
+      case "admit" ->
+          admit(Membership.Node.decode(request.section("node")), request.text("replace").orElse(""))
+              .encode();
+      case "remove" -> remove(request.text("name").orElseThrow()).encode();
+      default ->
+          throw new Refusal(
+              node
+                  + " does not know this request; upgrade it, and run matriarch store restart there");
+    };
+  }
+
+  /** Tells a joiner all that it needs. The file is read anew, for passwords that have changed. */
+  private Map<String, Object> describe(boolean witness) throws IOException, InterruptedException {
+    LocalNode now = LocalNode.read(node.file());
+    Map<String, Object> answer = new HashMap<>();
+    answer.put("scope", node.cluster().scope());
+    answer.put("namespace", node.cluster().namespace());
+    if (!witness) {
+      answer.put(
+          "major",
+          ProgramFolders.versionOf(now.database())
+              .orElseThrow(
+                  () ->
+                      new Refusal(
+                          node + " has no database yet; wait for it, or join another node")));
+      answer.put("restapi", now.root().section("restapi").all());
+      answer.put("postgresql", now.root().section("postgresql").all());
+    }
+    for (String file : Keys.shared(witness)) {
+      answer.put(file, Disk.read(node.store().keys().path(file)));
+    }
+    answer.put("status", await(StoreStatus::serves).encode());
+    return answer;
+  }
+
+  private StoreStatus admit(Membership.Node joiner, String replaced)
+      throws IOException, InterruptedException {
+    StoreStatus status =
+        change(
+            all -> {
+              Membership rest = all;
+              for (Membership.Node old : all.nodes()) {
+                boolean name = old.name().equals(joiner.name());
+                boolean address = old.listen().equals(joiner.listen());
+                boolean named = old.name().equals(replaced);
+                if (!name && !address && !named) {
+                  continue;
+                }
+                if (!named && !(name && address)) {
+                  throw new Refusal(
+                      "the cluster has %s at %s; choose another %s, or add --replace %s if that machine is lost"
+                          .formatted(
+                              old.name(), old.listen(), name ? "--name" : "--address", old.name()));
+                }
+                if (!StoreStatus.ofAll(List.of(old), node.store().keys()).isEmpty()) {
+                  throw new Refusal(
+                      "%s still runs at %s; join under another name, and then run matriarch store remove %s"
+                          .formatted(old.name(), old.listen(), old.name()));
+                }
+                rest = name && address ? rest.without(old) : without(rest, old);
+              }
+              return rest.with(joiner);
+            });
+    LOG.info("{} at {} is admitted", joiner.name(), joiner.listen());
+    return status;
+  }
+
+  private StoreStatus remove(String name) throws IOException, InterruptedException {
+    StoreStatus status =
+        change(
+            all -> {
+              Membership rest = all.named(name).map(old -> without(all, old)).orElse(all);
+              if (rest.nodes().stream().allMatch(Membership.Node::witness)) {
+                throw new Refusal(
+                    name + " is the last node with PostgreSQL; join another one first");
+              }
+              return rest;
+            });
+    LOG.info("{} is removed", name);
+    return status;
+  }
+
+  /** Without a primary, the node may have the only copy of some commits, or be about to lead. */
+  private Membership without(Membership all, Membership.Node old) {
+    String primary = peer.text(keys.leader());
+    if (primary.equals(old.name())) {
+      throw new Refusal(
+          primary + " is the primary; run matriarchctl switchover first, or wait for the failover");
+    }
+    if (primary.isEmpty() && !old.witness()) {
+      throw new Refusal(
+          "the cluster has no primary, and may need the data of "
+              + old.name()
+              + "; see matriarchctl check first");
+    }
+    return all.without(old);
+  }
+
+  /** Returns once removed servers have lost their votes, so a new one may take such an address. */
+  private StoreStatus change(UnaryOperator<Membership> change)
+      throws IOException, InterruptedException {
+    long begun = System.nanoTime();
+    while (true) {
+      try {
+        Membership written = peer.change(change);
+        return await(status -> status.isSettled() && status.membership().next() >= written.next());
+      } catch (KeeperException conflictOrElection) {
+        pause(begun);
+      }
+    }
+  }
+
+  private StoreStatus await(Predicate<StoreStatus> wanted) throws InterruptedException {
+    long begun = System.nanoTime();
+    while (true) {
+      StoreStatus status = peer.status(keys);
+      if (wanted.test(status)) {
+        return status;
+      }
+      pause(begun);
+    }
+  }
+
+  private void pause(long begun) throws InterruptedException {
+    if (System.nanoTime() - begun > TO_CHANGE.toNanos()) {
+      throw new Refusal(
+          "no majority of the store has answered "
+              + node
+              + "; run matriarch store there, and then repeat this");
+    }
+    Thread.sleep(PAUSE_MILLIS);
+  }
+}

@@ -1,0 +1,217 @@
+package io.matriarch.server.store;
+
+import io.matriarch.core.wire.KeyLayout;
+import java.io.IOException;
+import java.net.BindException;
+import java.net.ServerSocket;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.security.GeneralSecurityException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.util.ServiceUtils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The process of a node's store: runs the server, chooses the voters, and renews certificates. */
+public final class StoreServer {
+  private static final Logger LOG = LoggerFactory.getLogger(StoreServer.class);
+  private static final int TRY_AGAIN = 75;
+  private static final long LEAST_ROOM = 4 << 20;
+  private static final long ROUND_MILLIS = 1000;
+  private static final int ROUNDS_PER_FILE_CHECK = 10;
+
+  /** Moving a single vote interrupts the store, which a new primary needs at first. */
+  private static final int ROUNDS_OF_A_NEW_PRIMARY = 3;
+
+  private static final int ROUNDS_TO_PASS_A_VOTE_ON = 15;
+
+  private final LocalNode node;
+  private final OwnStore store;
+  private final StoreData data;
+  private final KeyLayout keys;
+  private String said = "";
+  private String primary = "";
+  private long primarySince;
+
+  public StoreServer(LocalNode node) {
+    this.node = node;
+    this.store = node.store();
+    this.data = new StoreData(store);
+    this.keys = new KeyLayout(node.cluster());
+  }
+
+  /**
+   * Blocks for as long as the server runs. The caller must end the process afterwards.
+   *
+   * @return the exit code: 0 if the node was removed, and 75 if a new start may help
+   * @throws Refusal the operator must act
+   */
+  @SuppressWarnings("try") // The lock and the port are only held.
+  public int run() throws GeneralSecurityException, InterruptedException {
+    store.refuseIfRemoved();
+    ServiceUtils.setSystemExitProcedure(code -> Runtime.getRuntime().halt(TRY_AGAIN));
+    Thread.setDefaultUncaughtExceptionHandler(
+        (thread, e) -> LOG.error("thread {} has ended: {}", thread.getName(), e.toString()));
+    System.setProperty("io.netty.allocator.type", "unpooled");
+    System.setProperty("io.netty.eventLoopThreads", "2");
+    System.setProperty("io.netty.machineId", "02:00:00:00:00:01");
+    System.setProperty("zookeeper.commitProcessor.numWorkerThreads", "1");
+    try {
+      number();
+      try (FileChannel lock = data.lock()) {
+        requireDisk(true);
+        renew();
+        Peer peer =
+            new Peer(new Membership.Node(number(), node.name(), store.listen(), node.isWitness()));
+        try (ServerSocket port = AdminPort.open(store, new Requests(node, peer))) {
+          peer.start(data.configure());
+          Runtime.getRuntime().addShutdownHook(new Thread(() -> passVoteOn(peer), "shutdown"));
+          watch(peer);
+          return 0;
+        }
+      }
+    } catch (BindException e) {
+      LOG.error(
+          "own_store.listen: '{}' cannot be used ({}); bring the network up, or end what uses it",
+          store.listen(),
+          e.getMessage());
+    } catch (IOException e) {
+      LOG.error("{}: {}", store.dataDir(), e.getMessage());
+    }
+    return TRY_AGAIN;
+  }
+
+  /**
+   * Of two nodes, one that shuts down has just switched over. Its vote must follow before it ends.
+   */
+  private void passVoteOn(Peer peer) {
+    if (!peer.status(keys).leads()) {
+      return;
+    }
+    try {
+      for (int round = 0; round < ROUNDS_TO_PASS_A_VOTE_ON && hasVoteOfAnother(peer); round++) {
+        Thread.sleep(ROUND_MILLIS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** The server stays until it follows the new voter, which shows that this one has taken over. */
+  private boolean hasVoteOfAnother(Peer peer) {
+    StoreStatus status = peer.status(keys);
+    return status.voters().size() == 1
+        && !peer.text(keys.leader()).equals(node.name())
+        && (!status.serves() || (status.leads() && peer.connected().size() > 1));
+  }
+
+  private long number() throws IOException, GeneralSecurityException {
+    return data.number(store.keys().fingerprint())
+        .orElseThrow(
+            () ->
+                new Refusal(
+                    store.dataDir()
+                        + ": the store's data is missing, so this node must not vote; mount its volume, or run matriarch token on another node and its output here"));
+  }
+
+  /** ZooKeeper has no listeners for its role and its followers, so they are looked at in rounds. */
+  private void watch(Peer peer) throws IOException, GeneralSecurityException, InterruptedException {
+    long published = 0;
+    for (long round = 0; peer.isAlive(); round++) {
+      StoreStatus status = peer.status(keys);
+      tell(status);
+      requireDisk(!status.serves());
+      if (round % ROUNDS_PER_FILE_CHECK == 0) {
+        number();
+        data.noteLog();
+        renew();
+      }
+      if (status.isSettled() && status.version() != published) {
+        // ZooKeeper renames its files of voters without a sync of their directory.
+        Disk.sync(data.current());
+        published = publish(status);
+      }
+      if (status.isSettled() && status.membership().hasRemoved(status.number())) {
+        Disk.update(store.removalMark(), "matriarch join brings this node back.\n", Disk.PUBLIC);
+        LOG.info("this node was removed from its cluster, and stops");
+        return;
+      }
+      if (!primary.equals(peer.text(keys.leader()))) {
+        primary = peer.text(keys.leader());
+        primarySince = round;
+      }
+      if (status.leads()) {
+        chooseVoters(peer, status, round - primarySince < ROUNDS_OF_A_NEW_PRIMARY ? "" : primary);
+      }
+      Thread.sleep(ROUND_MILLIS);
+    }
+    throw new IOException("the server has ended");
+  }
+
+  /** A server that cannot write could win each election and fail after it, so it leaves. */
+  private void requireDisk(boolean byWriting) throws IOException {
+    if (Files.exists(store.dataDir()) && store.dataDir().toFile().getUsableSpace() < LEAST_ROOM) {
+      throw new IOException("the disk is full; the store's server stays away until you make room");
+    }
+    if (byWriting) {
+      Files.delete(Files.createTempFile(store.dataDir(), "trial", ""));
+    }
+  }
+
+  /** The keys may lie on another disk, whose trouble must not cost a vote. */
+  private long publish(StoreStatus status) {
+    try {
+      store.publish(status.membership().numbered(status.voters()));
+      return status.version();
+    } catch (IOException e) {
+      LOG.warn("the agent cannot be told of the new voters: {}", e.toString());
+      return 0;
+    }
+  }
+
+  private void renew() {
+    try {
+      if (store.keys().renew(node.name(), store.listen().host(), Instant.now())) {
+        LOG.info("this node's certificates are renewed");
+      }
+    } catch (IOException | GeneralSecurityException e) {
+      LOG.warn("the certificates in {} cannot be renewed: {}", store.keysDir(), e.toString());
+    }
+  }
+
+  private void chooseVoters(Peer peer, StoreStatus status, String preferred)
+      throws IOException, InterruptedException {
+    Membership all = status.membership();
+    Set<Long> current = peer.connected();
+    if (all.wantedVoters(status.voters(), current, preferred).equals(status.voters())) {
+      return;
+    }
+    // A follower that is connected may still be catching up, or sit behind a firewall.
+    Map<Long, StoreStatus> answers = StoreStatus.ofAll(all.numbered(current), store.keys());
+    current.removeIf(number -> !answers.containsKey(number) || !answers.get(number).serves());
+    Set<Long> wanted = all.wantedVoters(status.voters(), current, preferred);
+    try {
+      if (!wanted.equals(status.voters())) {
+        peer.setVoters(all.numbered(wanted), status.version());
+      }
+    } catch (KeeperException e) {
+      LOG.info(
+          "the change of the voters was not confirmed ({}), and is repeated if needed", e.code());
+    }
+  }
+
+  private void tell(StoreStatus status) {
+    String state = !status.serves() ? "looks for a majority" : status.leads() ? "leads" : "follows";
+    List<String> voters =
+        status.membership().numbered(status.voters()).stream().map(Membership.Node::name).toList();
+    String line = state + (voters.isEmpty() ? "" : "; voters: " + String.join(", ", voters));
+    if (!line.equals(said)) {
+      said = line;
+      LOG.info("the store's server on {} {}", node, line);
+    }
+  }
+}

@@ -1,0 +1,58 @@
+package io.matriarch.server.store;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.Optional;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * The right to join until an instant. It is stored nowhere: any node can check its signature.
+ *
+ * @param fingerprint of the store's authority, by which the joiner verifies whom it joins
+ * @param expiry in seconds since 1970
+ * @param signature of the expiry, with that authority's key
+ */
+public record Token(String fingerprint, long expiry, String signature) {
+  /** Reads the keys, and signs a token. */
+  public static Token issue(Keys keys, Instant expiry)
+      throws IOException, GeneralSecurityException {
+    Mac mac = Mac.getInstance("HmacSHA256");
+    mac.init(new SecretKeySpec(keys.identity(Keys.STORE_CA_KEY).key().getEncoded(), "HmacSHA256"));
+    byte[] signed = mac.doFinal(("join until " + expiry.getEpochSecond()).getBytes(UTF_8));
+    return new Token(
+        keys.fingerprint(), expiry.getEpochSecond(), HexFormat.of().formatHex(signed, 0, 16));
+  }
+
+  /** Empty if the text is no token. */
+  public static Optional<Token> parse(String text) {
+    return Optional.of(text.strip())
+        .filter(it -> it.matches("[0-9a-f]{72,73}"))
+        .map(
+            it ->
+                new Token(
+                    it.substring(0, 32),
+                    Long.parseLong(it.substring(64), 16),
+                    it.substring(32, 64)));
+  }
+
+  boolean isValid(Keys keys, Instant now) throws IOException, GeneralSecurityException {
+    String right = issue(keys, Instant.ofEpochSecond(expiry)).text();
+    return MessageDigest.isEqual(right.getBytes(UTF_8), text().getBytes(UTF_8))
+        && now.getEpochSecond() < expiry;
+  }
+
+  public String text() {
+    return fingerprint + signature + "%08x".formatted(expiry);
+  }
+
+  @Override
+  public String toString() {
+    return "Token";
+  }
+}

@@ -1,0 +1,148 @@
+package io.matriarch.server.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.matriarch.agent.config.HostPort;
+import io.matriarch.core.model.ClusterId;
+import io.matriarch.core.settings.Section;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class OwnStoreTest {
+  private static final String HOST = "127.0.0.1";
+  private final Instant now = Instant.now();
+  @TempDir private Path folder;
+  private OwnStore store;
+  private Keys keys;
+
+  @BeforeEach
+  void setUp() throws Exception {
+    store = cluster("ours");
+    keys = store.keys();
+  }
+
+  private OwnStore cluster(String name) throws Exception {
+    Path home = Files.createDirectory(folder.resolve(name));
+    OwnStore made = new OwnStore(new HostPort(HOST, 0), home, home);
+    made.keys().newAuthority(Keys.CA_KEY, "demo");
+    made.keys().newAuthority(Keys.STORE_CA_KEY, "demo");
+    made.keys().renew("node1", HOST, now);
+    return made;
+  }
+
+  @Test
+  void certificatesAreRenewedByAgeAndForANewAddress() throws Exception {
+    assertThat(keys.renew("node1", HOST, now.plus(Duration.ofDays(100)))).isFalse();
+    for (int days : List.of(130, 40 * 365, 0)) {
+      Instant then = now.plus(Duration.ofDays(days));
+      assertThat(keys.renew("node1", HOST, then)).isTrue();
+      for (String file : List.of(Keys.CERTIFICATE, Keys.STORE_IDENTITY)) {
+        assertThat(keys.certificate(file).getNotAfter().toInstant())
+            .isBetween(then.plus(Duration.ofDays(364)), then.plus(Duration.ofDays(365)));
+      }
+    }
+    assertThat(keys.renew("node1", "fd00::7", now)).isTrue();
+    assertThat(keys.certificate(Keys.CERTIFICATE).getSubjectAlternativeNames().toString())
+        .contains("fd00:0:0:0:0:0:0:7");
+  }
+
+  @Test
+  void theOperatorsCertificateStays() throws Exception {
+    String own = Files.readString(cluster("other").keys().path(Keys.CERTIFICATE));
+    Files.writeString(keys.path(Keys.CERTIFICATE), own);
+
+    keys.renew("node1", HOST, now.plus(Duration.ofDays(300)));
+
+    assertThat(keys.path(Keys.CERTIFICATE)).hasContent(own);
+  }
+
+  @Test
+  void onlyANodeOrAValidTokenIsHeard() throws Exception {
+    List<Section> heard = new CopyOnWriteArrayList<>();
+    try (ServerSocket port =
+        AdminPort.open(store, request -> Map.of("heard", heard.add(request)))) {
+      HostPort server = new HostPort(HOST, port.getLocalPort());
+      Token valid = Token.issue(keys, now.plusSeconds(3600));
+      Token old = Token.issue(keys, now.minusSeconds(1));
+      Token prolonged = new Token(old.fingerprint(), valid.expiry(), old.signature());
+      Keys other = cluster("other").keys();
+      Files.writeString(other.path(Keys.STORE_CA), Files.readString(keys.path(Keys.STORE_CA)));
+
+      for (Token token : List.of(old, prolonged)) {
+        assertThatThrownBy(() -> AdminPort.ask(server, token, Map.of()))
+            .hasMessage(
+                "the token is wrong or has expired; run matriarch token on a node of the cluster");
+      }
+      assertThatThrownBy(() -> AdminPort.ask(server, other, Map.of(), AdminPort.PATIENCE))
+          .isInstanceOfAny(IOException.class, Refusal.class);
+      assertThat(heard).isEmpty();
+
+      AdminPort.ask(server, Token.parse(valid.text()).orElseThrow(), Map.of());
+      AdminPort.ask(server, keys, Map.of(), AdminPort.PATIENCE);
+      assertThat(heard).hasSize(2);
+    }
+  }
+
+  @Test
+  void aServerThatOnlyShowsTheAuthorityGetsNoToken() throws Exception {
+    OwnStore other = cluster("other");
+    Files.writeString(
+        other.keys().path(Keys.STORE_IDENTITY),
+        Files.readString(keys.path(Keys.STORE_CA)),
+        StandardOpenOption.APPEND);
+    Token token = Token.issue(keys, now.plusSeconds(3600));
+    try (ServerSocket port = AdminPort.open(other, request -> Map.of())) {
+      assertThatThrownBy(
+              () -> AdminPort.ask(new HostPort(HOST, port.getLocalPort()), token, Map.of()))
+          .hasMessageContaining("is not of the cluster that made this token");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"", "version-2", "version-2/log.1", "version-2/snapshot.100000000", "zoo.cfg"})
+  void aServerThatHasLostFilesHasNoNumber(String lost) throws Exception {
+    StoreData data = new StoreData(store);
+    data.found("node1");
+    Files.createFile(data.current().resolve("version-2/log.1"));
+    data.noteLog();
+    assertThat(data.number(keys.fingerprint())).contains(1L);
+    assertThat(data.number("of a recovered store")).isEmpty();
+
+    Disk.delete(data.current().resolve(lost));
+
+    assertThat(data.number(keys.fingerprint())).isEmpty();
+  }
+
+  @Test
+  void aRecoveryVoidsOldTokensAndKeepsTheAuthorityOfApplications() throws Exception {
+    Token token = Token.issue(keys, now.plusSeconds(3600));
+    X509Certificate shown = keys.certificate(Keys.CERTIFICATE);
+    StoreData data = new StoreData(store);
+
+    data.recover(
+        new LocalNode(
+            folder, "node1", new ClusterId("service", "demo"), store, Section.ofJson("{}")),
+        "42");
+    keys.renew("node1", HOST, now);
+
+    assertThat(token.isValid(keys, now)).isFalse();
+    assertThat(keys.certificate(Keys.CERTIFICATE)).isEqualTo(shown);
+    assertThat(data.number(keys.fingerprint())).isPresent();
+  }
+}
