@@ -138,7 +138,7 @@ A cell with several trials gives their median, and the worst in parentheses. "Ov
 ## Beside Patroni
 
 Three nodes and one server of etcd. The synchronous rows have \`synchronous_mode: on\` and, for Matriarch, fast failover, as
-[the install guide](install.md) has. The first three rows are asynchronous. The agent is that of the build, which is larger than the packaged one.
+[the guide with etcd](install-etcd.md) has. The first three rows are asynchronous. The agent is that of the build, which is larger than the packaged one.
 
 | What | Samples | Matriarch | Patroni | PostgreSQL by a script |
 | --- | --- | --- | --- | --- |
@@ -158,7 +158,7 @@ a renewal of the lease, which is the worst moment. Cells are the time without wr
 ## Fast failover
 
 The same cluster with \`fast_failover\`, which Patroni lacks. The primary's machine vanishes, and cells are the time without writes.
-The first row is the layout of [the install guide](install.md). ZooKeeper has a tick of 500 ms.
+The first row is the layout of [the guide with etcd](install-etcd.md). ZooKeeper has a tick of 500 ms.
 
 | The store's servers | What is lost | Matriarch | Patroni |
 | --- | --- | --- | --- |

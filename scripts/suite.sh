@@ -3,7 +3,7 @@
 
 # These run their sections of scripts/long-tests.txt.
 parts_with_classes=(modules faults agents patroni releases)
-long_parts=("${parts_with_classes[@]}" chart chart-operations year)
+long_parts=("${parts_with_classes[@]}" chart chart-operations year own-store)
 
 # Whether other programs keep all processors busy, in each of five looks.
 machine_is_busy() {
@@ -93,7 +93,8 @@ main_tests_only() {
 more faults on each store, and larger searches: ./verify --long faults
 older versions, the published jars, the packages, and the lints on unchanged files: ./verify --long releases
 the chart: ./verify --long chart chart-operations
-the install guide and a year's operations: ./verify --long year
+the guide with etcd and a year's operations: ./verify --long year
+the install guide and the built-in store's life: ./verify --long own-store
 TEXT
 }
 
@@ -190,6 +191,16 @@ part_chart_operations() {
   ensure_built "$logs/build.log"
   try_chart trial_of_operations
   try_chart trial_of_changes
+}
+
+part_own_store() {
+  need fault-tools
+  if can_have_places && [ "$(own_suite)" = bookworm ] && is_root; then
+    timed "the built-in store" try_own_store
+    timed "an adopted server" try_own_store adopt
+  else
+    note skipped "the built-in store's life: not on this kind of machine: it needs root and namespaces on Debian 12"
+  fi
 }
 
 part_year() {

@@ -132,8 +132,17 @@ bench() {
 try_install() {
   need postgresql fault-tools etcd-3.5 etcdctl pgbackrest
   ensure_built "$logs/build.log"
-  step "docs/install.md as printed, and a failover; see $logs/install.log" \
-    quietly "$logs/install.log" "Following docs/install.md" system-tests/install/trial || true
+  step "docs/install-etcd.md as printed, and a failover; see $logs/install.log" \
+    quietly "$logs/install.log" "Following docs/install-etcd.md" system-tests/install/trial || true
+}
+
+# try_own_store [CHAPTER]
+try_own_store() {
+  local log=$logs/own-store${1:+-$1}.log
+  need postgresql fault-tools etcd-3.5 etcdctl pgbackrest
+  ensure_built "$logs/build.log"
+  step "the built-in store: ${1:-docs/install.md as printed, faults and replacements}; see $log" \
+    quietly "$log" "Trying the built-in store" system-tests/install/own-store "$@" || true
 }
 
 # try_year [MEGABYTES]

@@ -1,4 +1,4 @@
-# One Matriarch node, as docs/install.md sets it up. That guide makes the certificates, replaces the three
+# One Matriarch node, as docs/install-etcd.md sets it up. That guide makes the certificates, replaces the three
 # passwords and prepares pgBackRest. The files of a cluster's nodes differ in name, addresses and data_dir.
 # Variables such as PATRONI_NAME or PATRONI_SUPERUSER_PASSWORD override the file.
 #

@@ -27,7 +27,7 @@ class ExampleFileTest {
   @Test
   @DisplayName("has the values that the installation guide prints")
   void agreesWithTheGuide() throws Exception {
-    String guide = Files.readString(Path.of("../docs/install.md"));
+    String guide = Files.readString(Path.of("../docs/install-etcd.md"));
     String block = guide.split("```yaml\n", 2)[1].split("```", 2)[0];
     Path printed = Files.writeString(folder.resolve("printed.yml"), block);
 
