@@ -396,7 +396,7 @@ final class Needs {
               "not-tried",
               member,
               Effect.UNKNOWN,
-              "was not tried in time, so it may be that it " + reason,
+              "could not be tried, so it may be that it " + reason,
               "Ask again. If it stays so, check the firewall and the load of both machines.");
       case SKIPPED ->
           skip(

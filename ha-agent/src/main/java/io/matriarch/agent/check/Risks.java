@@ -416,9 +416,11 @@ final class Risks {
         WARNING,
         !servers.silent().isEmpty(),
         "The store does not answer at " + String.join(", ", servers.silent()) + ".",
-        seen.view().isPresent()
-            ? "Bring that server back before another one fails."
-            : "Start the servers that are down, or mend the network to them.");
+        seen.view().isPresent() && servers.count() > 0 && servers.silent().size() >= servers.count()
+            ? "If the store was rebuilt without them, wipe their data before they start, or they form a second store. Otherwise start them."
+            : seen.view().isPresent()
+                ? "Bring that server back before another one fails."
+                : "Start the servers that are down, or mend the network to them.");
     cluster(
         "store-version",
         WARNING,

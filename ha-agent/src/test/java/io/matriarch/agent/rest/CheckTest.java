@@ -107,6 +107,9 @@ class CheckTest {
         row(
             "WARNING store-version []",
             c -> c.store = Optional.of(new StoreServers(3, List.of(), List.of("3.4.23"), false))),
+        says(
+            "wipe their data",
+            c -> c.store = Optional.of(new StoreServers(1, List.of("e1", "e2"), List.of(), false))),
         row("WARNING store-cut-off [b]", c -> c.b.facts.put("reads_store", false)),
         row("WARNING no-leash [b]", c -> c.b.facts.put("guarded", false)),
         row(
