@@ -19,6 +19,9 @@ import java.util.stream.Stream;
  * going on loses, and the command for that. {@code list}, {@code why} and the page repeat it.
  */
 record Impasse(Observations seen, Forecast forecast) {
+  private static final String REBUILD =
+      "if the store's majority is lost for good, keep its machines off and rebuild the store from a surviving server"
+          + " (matriarch recover-store, or etcd --force-new-cluster), which gives up the commits that only the lost members have.";
 
   /** Empty if a member leads or may be about to. */
   Optional<String> verdict() {
@@ -37,6 +40,11 @@ record Impasse(Observations seen, Forecast forecast) {
   }
 
   private String withoutStore() {
+    if (!any(MemberFacts::answers)) {
+      // An agent that has started without the store knows no member, not even itself.
+      return "%s reaches neither the store nor a member, so whether a primary runs is not known: ask on the other machines, and start the store's servers or mend the network; %s"
+          .formatted(seen.node(), REBUILD);
+    }
     String waits =
         "No member that answers is a primary, and nobody takes over until the store is back: ";
     List<String> silent =
@@ -51,9 +59,8 @@ record Impasse(Observations seen, Forecast forecast) {
           + "start a majority of its servers, or mend the network to them, and leave the agents running.";
     }
     return waits
-        + ("start %s and the store's servers, or mend the network; if the store's majority is lost for good, keep its machines off and"
-                + " rebuild the store from a surviving server (matriarch recover-store, or etcd --force-new-cluster), which gives up the commits that only the lost members have.")
-            .formatted(Words.list(silent, "and"));
+        + "start %s and the store's servers, or mend the network; %s A member that is only cut off from here may be the primary, so ask there first."
+            .formatted(Words.list(silent, "and"), REBUILD);
   }
 
   private String withoutLeader(ClusterView view) {
@@ -61,8 +68,15 @@ record Impasse(Observations seen, Forecast forecast) {
       return "Nobody takes over until the store has room: compact and defragment etcd, then run etcdctl alarm disarm.";
     }
     if (seen.config().paused()) {
-      return "Nobody takes over while the cluster is paused: run matriarchctl resume %s."
-          .formatted(seen.cluster());
+      String first =
+          view.unguardedPrimary()
+              .filter(name -> !any(m -> m.answers() && m.name().value().equals(name)))
+              .map(
+                  ", and PostgreSQL may still take writes on %s: start its agent before you"
+                      ::formatted)
+              .orElse(":");
+      return "Nobody takes over while the cluster is paused%s run matriarchctl resume %s."
+          .formatted(first, seen.cluster());
     }
     if (view.initialize().filter(id -> !id.value().isEmpty()).isEmpty() && !seen.standbyCluster()) {
       return any(MemberFacts::serverRuns)
@@ -127,14 +141,33 @@ record Impasse(Observations seen, Forecast forecast) {
     }
     String command =
         "make sure that no other primary runs, and run matriarchctl failover " + seen.cluster();
-    return furthest(allowed)
-        .map(
-            name ->
-                "to go on and lose any commits that %s lacks, %s --candidate %s"
-                    .formatted(name, command, name))
-        .orElse(
-            "to go on and lose any commits that the candidate lacks, query %s for your latest rows, %s"
-                .formatted(Words.names(allowed, "and"), command));
+    return passedOver(allowed)
+        + furthest(allowed)
+            .map(
+                name ->
+                    "to go on and lose any commits that %s lacks, %s --candidate %s"
+                        .formatted(name, command, name))
+            .orElse(
+                "to go on and lose any commits that the candidate lacks, query %s for your latest rows, %s"
+                    .formatted(Words.names(allowed, "and"), command));
+  }
+
+  /** A member that cannot be promoted now may have commits that all candidates lack. */
+  private String passedOver(List<MemberFacts> candidates) {
+    Position best =
+        candidates.stream()
+            .flatMap(m -> m.peer().position().stream())
+            .max(Comparator.naturalOrder())
+            .orElseThrow();
+    List<MemberFacts> ahead =
+        members(
+            m ->
+                !m.signals().has(Signal.SPOILED)
+                    && m.peer().position().filter(end -> end.compareTo(best) > 0).isPresent());
+    return ahead.isEmpty()
+        ? ""
+        : "there is later WAL on %s, so first try to mend what matriarchctl why shows there; "
+            .formatted(Words.names(ahead, "and"));
   }
 
   /**

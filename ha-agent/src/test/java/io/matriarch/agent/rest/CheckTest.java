@@ -679,6 +679,36 @@ class CheckTest {
             "--candidate c.",
             c ->
                 leaderless(c.synchronous("on", 0, "c")).nodes.values().forEach(n -> n.behind(200))),
+        verdict(
+            false,
+            "PostgreSQL may still take writes on a: start its agent before",
+            c -> {
+              leaderless(c).keys.config = "{\"pause\": true}";
+              c.beacon = new LeaderBeacon(0, Map.of(LeaderBeacon.UNGUARDED + "a", 1L), List.of());
+            }),
+        verdict(
+            false,
+            "there is later WAL on b",
+            c -> {
+              leaderless(c.synchronous("on", 0, "")).b.tags.put("nofailover", true);
+              c.c.behind(1);
+            }),
+        verdict(
+            false,
+            "there is later WAL on b",
+            c -> {
+              leaderless(c.synchronous("on", 0, "b")).b.tags.put("stuck", stuck);
+              c.b.facts.put("reads_store", false);
+              c.c.behind(1);
+            }),
+        verdict(null, "whether a primary runs is not known", c -> withoutStore(c).nodes.clear()),
+        verdict(
+            null,
+            "A member that is only cut off from here may be the primary",
+            c -> {
+              withoutStore(c, c.b).a.silent();
+              c.c.silent();
+            }),
         verdict(false, "no system identifier", c -> leaderless(c).keys.systemId = ""),
         verdict(
             false,
