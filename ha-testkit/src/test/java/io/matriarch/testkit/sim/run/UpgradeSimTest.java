@@ -25,6 +25,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -87,6 +88,7 @@ class UpgradeSimTest {
     ViewFacts honest = new ViewFacts();
     assertFound(
         "a held copy runs",
+        UpgradeTrial::isPlain,
         PlantedBug.finding(
             ViewFacts.class,
             s ->
@@ -105,6 +107,7 @@ class UpgradeSimTest {
   void aFirstCommitWithoutStandbyIsFound() {
     assertFound(
         "no second copy",
+        UpgradeTrial::isPlain,
         changing(
             effect ->
                 effect instanceof TaskEffect.Start start
@@ -126,6 +129,8 @@ class UpgradeSimTest {
   void aWriteWithoutComparisonIsFound() {
     assertFound(
         "went backwards|without a fault|committed and abandoned",
+        // Writes overtake each other mostly where messages are slow or lost.
+        trial -> true,
         changing(
             effect ->
                 effect instanceof StoreEffect.Put put
@@ -134,11 +139,12 @@ class UpgradeSimTest {
                     : effect));
   }
 
-  private static void assertFound(String pattern, HaMachine planted) {
+  private static void assertFound(
+      String pattern, Predicate<UpgradeTrial> tried, HaMachine planted) {
     assertThat(
             LongStream.rangeClosed(1, HUNT)
                 .mapToObj(seed -> new UpgradeTrial(seed, planted, false))
-                .filter(UpgradeTrial::isPlain)
+                .filter(tried)
                 .map(UpgradeTrial::play)
                 .flatMap(Optional::stream)
                 .findFirst()
