@@ -1,6 +1,5 @@
 package io.matriarch.cli.command;
 
-import io.matriarch.agent.client.ClusterClient;
 import io.matriarch.agent.client.Member;
 import io.matriarch.agent.client.Outcome;
 import io.matriarch.cli.CtlException;
@@ -8,6 +7,7 @@ import io.matriarch.cli.cluster.Cluster;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Switches the automatic management off or on.
@@ -22,12 +22,16 @@ record PauseSwitch(Session session, boolean pause) {
     if (cluster.isPaused() == pause) {
       throw new CtlException("Cluster is " + (pause ? "already" : "not") + " paused");
     }
+    AtomicInteger asked = new AtomicInteger();
     Outcome answer =
         Outcomes.firstAnswer(
             session,
             cluster,
             cluster.leaderFirst(),
-            pause ? ClusterClient::pause : ClusterClient::resume);
+            client -> {
+              asked.incrementAndGet();
+              return pause ? client.pause() : client.resume();
+            });
     if (!answer.isDone()) {
       session
           .terminal()
@@ -38,18 +42,18 @@ record PauseSwitch(Session session, boolean pause) {
       await(cluster);
     }
     session.terminal().line("Success: cluster management is " + word() + "d");
+    boolean noLeaderAnswers = cluster.leaderName().isEmpty() || asked.get() > 1;
     cluster
         .view()
         .unguardedPrimary()
-        .filter(
-            name -> !pause && (cluster.leaderName().isEmpty() || cluster.member(name).isEmpty()))
+        .filter(name -> !pause && (noLeaderAnswers || cluster.member(name).isEmpty()))
         .ifPresent(
             name ->
                 session
                     .terminal()
                     .line(
                         ("Nobody is elected until the agent of %s is back, because its primary may still run."
-                                + " If it is lost, make sure that it is down, and run: matriarchctl failover %s")
+                                + " If it is lost, make sure that its PostgreSQL is down, and run: matriarchctl failover %s")
                             .formatted(name, cluster.name())));
   }
 

@@ -104,6 +104,17 @@ class NoLeaderTest {
     }
   }
 
+  @Test
+  void resumeNamesALostPrimaryWhoseLockStillStands() {
+    batman.write("config", "{\"pause\":true}");
+    batman.lead("pg0", new LeaderBeacon(1, Map.of(LeaderBeacon.UNGUARDED + "pg0", 1L), List.of()));
+    batman.allAnswer("PATCH /config", 200, "{}");
+    batman.api(0).close();
+
+    assertThat(batman.run(terminal, "resume")).isZero();
+    assertThat(terminal.printed()).contains("until the agent of pg0 is back");
+  }
+
   private void loseStore(boolean pg2HasIt) {
     batman.store().down(true);
     batman

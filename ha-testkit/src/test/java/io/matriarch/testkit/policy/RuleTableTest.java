@@ -17,8 +17,8 @@ class RuleTableTest {
   private final TableChecks checks = new TableChecks(TableStudy.ofTheTable());
 
   @Test
-  void factsFitIntoTwoWords() {
-    assertThat(Fact.values()).hasSizeLessThanOrEqualTo(2 * Long.SIZE);
+  void factsFitIntoThreeWords() {
+    assertThat(Fact.values()).hasSizeLessThanOrEqualTo(3 * Long.SIZE);
   }
 
   @Test

@@ -39,10 +39,14 @@ final class FollowingRules {
               .unless(Fact.DIVERGENCE_KNOWN, Fact.REALIGN_FAILED)
               .then(
                   s ->
-                      Plan.of(
-                          NONE,
-                          new Intent.Run(EarlyStream.next(s).orElseThrow()),
-                          "following new leader (" + s.leaderName() + ")")),
+                      EarlyStream.next(s)
+                          .map(
+                              task ->
+                                  Plan.of(
+                                      NONE,
+                                      new Intent.Run(task),
+                                      "following new leader (" + s.leaderName() + ")"))
+                          .orElse(Plan.hold(NONE, "turning to the new leader"))),
           row("800.10", "The leader is not ready to be followed")
               .unless(Fact.SOURCE_KNOWN)
               .then(
