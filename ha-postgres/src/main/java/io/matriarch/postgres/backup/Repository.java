@@ -173,6 +173,10 @@ public final class Repository implements BackupTool {
           if (info.systemId().isEmpty()
               || (wasOurs.test(info.systemId())
                   && !info.systemId().equals(segments().systemId()))) {
+            if (!info.systemId().isEmpty()) {
+              // A restored copy has no archive_command, and must leave the stanza to its original.
+              requireArchiving();
+            }
             tool.onServer(
                 List.of(info.systemId().isEmpty() ? "stanza-create" : "stanza-upgrade"),
                 share -> {});

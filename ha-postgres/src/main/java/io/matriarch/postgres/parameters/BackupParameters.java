@@ -56,6 +56,9 @@ public final class BackupParameters {
     if (!Values.bool(parameters.get("archive_mode")).orElse(true)) {
       return Optional.of("archive_mode is off; remove that parameter");
     }
+    if (!parameters.getOrDefault("archive_library", "").isBlank()) {
+      return Optional.of("archive_library excludes pgBackRest; remove that parameter");
+    }
     if (!command.contains("pgbackrest")) {
       return Optional.of(
           "archive_command does not call pgbackrest; remove that parameter and restore_command");

@@ -499,7 +499,8 @@ public final class UpgradeSteps implements RestoreSteps {
           if (marks.read().filter(Restore::owns).isPresent()) {
             // A promotion makes this history the archive's newest again.
             instance.data().createStandbySignal();
-          } else if (marks.isAt(Stage.HELD)) {
+          }
+          if (marks.isAt(Stage.HELD)) {
             if (instance.postmaster().alive()) {
               stop.run(StopMode.FAST, task);
             }
