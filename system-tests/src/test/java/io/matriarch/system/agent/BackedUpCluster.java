@@ -54,6 +54,11 @@ final class BackedUpCluster {
 
   final DemoCluster cluster;
   final Path root;
+  String walLevel = "replica";
+
+  /** Further lines of each node's section {@code postgresql}. */
+  String local = "";
+
   private final RunningCluster running;
   private final DataOwner owner = DataOwner.ofThisProcess();
   private final long begun = System.nanoTime();
@@ -105,11 +110,14 @@ final class BackedUpCluster {
                   "synchronous_mode: " + System.getProperty("backup.mode", "true") + "\n" + dynamic)
               .replace(
                   "use_pg_rewind: true",
-                  "use_pg_rewind: true\n      parameters: {wal_keep_size: 16MB, min_wal_size: 2MB, max_wal_size: 16MB}")
+                  "use_pg_rewind: true\n      parameters: {wal_keep_size: 16MB, min_wal_size: 2MB, max_wal_size: 16MB, wal_level: "
+                      + walLevel
+                      + "}")
               .replace("- data-checksums", "- data-checksums\n    - wal-segsize: '1'")
               .replace(
                   "  data_dir:",
                   (linked ? "  basebackup: [{waldir: " + node.spec().home() + "/wal}]\n" : "")
+                      + local
                       + "  data_dir:")
               .replace("directories: ''", "directories: " + node.spec().home())
               .replace("  pg_hba:\n", "  pg_hba:\n    - local all all scram-sha-256\n"));
