@@ -18,7 +18,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
@@ -63,7 +62,6 @@ public final class ConfigurationFiles {
   private static final String BY_PATRONI = "# It will be overwritten by Patroni!";
   private static final String SETTING = "\\s*%s\\s*=?\\s*'([^']*+(?:''[^']*+)*+)'.*";
 
-  private static final Map<String, Pattern> PATTERNS = new ConcurrentHashMap<>();
   private static final String AUTO_CONF = "postgresql.auto.conf";
   private static final Pattern MAY_SET_TLS = Pattern.compile("(?i)^\\s*(ssl\\b|include)");
   private static final Pattern MAY_SET_VALIDATOR =
@@ -618,9 +616,7 @@ public final class ConfigurationFiles {
 
   /** The last line counts. */
   static Optional<String> value(List<String> conf, String parameter) {
-    Pattern setting =
-        PATTERNS.computeIfAbsent(
-            parameter, name -> Pattern.compile(SETTING.formatted(Pattern.quote(name))));
+    Pattern setting = Pattern.compile(SETTING.formatted(Pattern.quote(parameter)));
     return conf.stream()
         .filter(line -> line.contains(parameter))
         .map(setting::matcher)
