@@ -103,7 +103,8 @@ public final class OwnAgent {
         ? List.of(
             name,
             text(member, "address"),
-            text(member, "role"),
+            // An agent that has not looked at its data says "uninitialized", as if it had none.
+            text(member, "state").equals("unknown") ? "" : text(member, "role"),
             replication.isEmpty() ? text(member, "state") : replication,
             text(member, "timeline"),
             text(member, "lsn"),

@@ -58,6 +58,7 @@ class NoLeaderTest {
     loseStore(false);
     assertThat(batman.run(terminal, command.split(" ", -1))).isEqualTo(1);
     assertThat(terminal.printed()).contains(silent, answering, VERDICT).doesNotContain("primary");
+    assertThat(terminal.printed()).doesNotContain("| uninitialized");
     assertThat(terminal.errors()).contains("are not known");
   }
 
@@ -126,7 +127,8 @@ class NoLeaderTest {
    {"cluster": "batman", "store_answers": false, "leader": "pg0", "members": [
     {"name": "pg0", "answers": false, "role": "primary", "state": "running"},
     {"name": "pg1", "answers": true, "role": "replica", "state": "running", "lsn": "0/4000060", "reason": "waiting"},
-    {"name": "pg2", "answers": true, "store_answers": %s, "api_url": "http://127.0.0.1:%d/patroni"}]}
+    {"name": "pg2", "answers": true, "role": "uninitialized", "state": "unknown",
+     "store_answers": %s, "api_url": "http://127.0.0.1:%d/patroni"}]}
    """
                 .formatted(pg2HasIt, batman.api(2).port()));
   }
