@@ -25,8 +25,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Restores of four nodes under a writer, of which one node is away throughout. With {@code
- * -Drestore.volumes=true}, which needs root, each node has a volume that is 70 % full.
+ * Restores of four nodes under a writer, of which one node is away throughout. In each round, the
+ * members of {@code -Drestore.kills} die at each step: {@code restoring}, {@code spare}, {@code
+ * third}, or several joined by a plus. With {@code -Drestore.volumes=true}, which needs root, each
+ * node has a volume that is 70 % full.
  */
 @Timeout(3600)
 class RestoreFaultsEndToEnd {
@@ -88,6 +90,57 @@ class RestoreFaultsEndToEnd {
   }
 
   @Test
+  void killedMembersLeaveTheClusterRestored() throws Exception {
+    try (Writer writer = herd.writer()) {
+      for (String victims :
+          System.getProperty("restore.kills", "restoring+spare+third").split(",", -1)) {
+        int kept = writer.ledger().size();
+        BackedUpCluster.awaitWrites(writer);
+        List<Acknowledged> all = writer.ledger().writes();
+        String time = mistake();
+        herd.hold("restore");
+        herd.hold("replay");
+        begin(time);
+        for (String step : List.of("restore", "replay")) {
+          herd.awaitHeld(step);
+          strike(victims, step, step.equals("restore"));
+          herd.release(step);
+        }
+        await(UpgradeRun::isAtTarget);
+        strike(victims, "the target", false);
+        herd.hold("replay");
+        order("promote", "");
+        herd.awaitHeld("replay");
+        strike(victims, "the promotion", false);
+        herd.release("replay");
+        await(UpgradeRun::isNewInForce);
+        strike(victims, "the commit", false);
+        await(it -> it.phase() == Phase.OPEN);
+        strike(victims, "the opening", false);
+        assertThat(herd.sql(STATE)).isEqualTo("good");
+        order("finish", "");
+        strike(victims, "the finish", false);
+        assertWhole("good", writer);
+        assertThat(herd.lost(all.subList(kept, all.size()))).isZero();
+      }
+      oldDataNeverLeads();
+      assertWhole("good", writer);
+    }
+  }
+
+  @Test
+  void aKillDuringTheStopLosesNothing() throws Exception {
+    try (Writer writer = herd.writer()) {
+      String time = mistake();
+      begin(time);
+      strike("restoring+spare+third", "the stop", false);
+      order("abort", "");
+      assertWhole("bad", writer);
+      assertThat(herd.lost(writer.ledger().writes())).isZero();
+    }
+  }
+
+  @Test
   void abortsLoseNothing() throws Exception {
     try (Writer writer = herd.writer()) {
       String time = mistake();
@@ -129,6 +182,17 @@ class RestoreFaultsEndToEnd {
     herd.awaitEverywhere(STATE, "bad");
     herd.kill(away);
     return time;
+  }
+
+  private void oldDataNeverLeads() throws Exception {
+    for (DemoNode node : herd.cluster.nodes()) {
+      herd.kill(node);
+    }
+    herd.start(away);
+    assertNobodyLeads(TTL.multipliedBy(2));
+    herd.refused("matriarchctl failover --force --candidate " + away.name());
+    assertThat(away.isServerAlive()).isFalse();
+    herd.cluster.nodes().stream().filter(node -> !node.equals(away)).forEach(herd::start);
   }
 
   private void assertNobodyLeads(Duration time) throws InterruptedException {
