@@ -6,6 +6,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -66,8 +67,9 @@ public final class BuiltInStore implements DemoStore {
                 .toArray(String[]::new));
     try {
       Files.createSymbolicLink(node.configuration(), Path.of("matriarch.yml"));
+      Files.writeString(node.configuration(), NodeFile.NO_WATCHDOG, StandardOpenOption.APPEND);
     } catch (IOException e) {
-      throw new TrialException("cannot link " + node.configuration(), e);
+      throw new TrialException("cannot write " + node.configuration(), e);
     }
     return said;
   }

@@ -33,6 +33,11 @@ public record NodeFile(
   /** What ZooKeeper servers have unless told otherwise. */
   public static final int USUAL_TICK = 2000;
 
+  /**
+   * For a node that is killed on purpose: under root, the device would reset the user's machine.
+   */
+  public static final String NO_WATCHDOG = "watchdog:\n  mode: 'off'\n";
+
   private static final String TEMPLATE =
       """
       scope: %s

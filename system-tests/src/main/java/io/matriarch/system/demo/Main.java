@@ -96,7 +96,8 @@ public final class Main {
           // In place, so that the file keeps its owner and its permissions.
           Files.writeString(
               node.spec().configuration(),
-              NodeFile.withDynamic(cluster.file().text(node.spec()), "fast_failover: on"));
+              NodeFile.withDynamic(cluster.file().text(node.spec()), "fast_failover: on")
+                  + NodeFile.NO_WATCHDOG);
         }
       }
       if (options.keep()) {
