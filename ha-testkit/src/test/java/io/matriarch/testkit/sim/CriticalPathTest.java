@@ -118,7 +118,7 @@ class CriticalPathTest {
     Duration loop = Duration.ofSeconds(10);
     return new Swarm(
         3,
-        StoreFlavour.values()[0],
+        StoreFlavour.EXACT,
         true,
         half,
         loop,

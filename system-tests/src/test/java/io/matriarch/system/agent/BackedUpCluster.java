@@ -64,7 +64,10 @@ final class BackedUpCluster {
   private final long begun = System.nanoTime();
 
   BackedUpCluster(int nodes) throws Exception {
-    String program = System.getProperty("backup.pgbackrest", Neighbours.pgbackrest().toString());
+    this(nodes, System.getProperty("backup.pgbackrest", Neighbours.pgbackrest().toString()));
+  }
+
+  BackedUpCluster(int nodes, String program) throws Exception {
     running =
         RunningCluster.prepare(
             new Timing((int) TTL.toSeconds(), 1, 4),

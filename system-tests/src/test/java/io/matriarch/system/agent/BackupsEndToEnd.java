@@ -8,6 +8,7 @@ import io.matriarch.system.cluster.DemoCluster;
 import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.ServerPrograms;
 import io.matriarch.system.cluster.Wait;
+import io.matriarch.system.interop.Neighbours;
 import io.matriarch.system.load.Acknowledged;
 import io.matriarch.system.load.Writer;
 import java.nio.file.Files;
@@ -16,7 +17,6 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Follows {@code docs/backups.md}. */
 @Timeout(900)
@@ -221,13 +221,9 @@ class BackupsEndToEnd {
   }
 
   @Test
-  @EnabledIfSystemProperty(
-      named = "backup.pgbackrest",
-      matches = ".+",
-      disabledReason = "needs a pgBackRest that knows the newest PostgreSQL")
   void onlyTheOwnerOfAStanzaUpgradesIt() throws Exception {
     ServerPrograms newer = RunningCluster.named("MATRIARCH_NEWEST_POSTGRES_BIN").orElseThrow();
-    herd = new BackedUpCluster(1);
+    herd = new BackedUpCluster(1, Neighbours.newestPgbackrest().toString());
     for (ServerPrograms programs : List.of(herd.cluster.file().programs(), newer)) {
       Files.createSymbolicLink(herd.root.resolve("bin" + programs.major()), programs.directory());
     }

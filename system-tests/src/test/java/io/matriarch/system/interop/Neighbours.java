@@ -34,6 +34,11 @@ public final class Neighbours {
     return new AgentProgram(command);
   }
 
+  /** A pgBackRest that knows the newest PostgreSQL; skips the test without it. */
+  public static Path newestPgbackrest() {
+    return require("the newest pgBackRest", "pgbackrest-newest", "pgbackrest");
+  }
+
   /** Ours, or what {@link #REFERENCE} names, to see whether the tests themselves are right. */
   static AgentProgram ours() {
     String reference = System.getProperty(REFERENCE);
