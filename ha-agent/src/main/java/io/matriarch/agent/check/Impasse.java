@@ -145,11 +145,32 @@ record Impasse(Observations seen, Forecast forecast) {
         + furthest(allowed)
             .map(
                 name ->
-                    "to go on and lose any commits that %s lacks, %s --candidate %s"
-                        .formatted(name, command, name))
+                    "to go on %s, %s --candidate %s".formatted(price(name, allowed), command, name))
             .orElse(
                 "to go on and lose any commits that the candidate lacks, query %s for your latest rows, %s"
                     .formatted(Words.names(allowed, "and"), command));
+  }
+
+  /**
+   * After a pause the cluster waits for fear of a second primary, not of a loss. If enough listed
+   * standbys run, the furthest member has what they confirmed, unless a disk was set back.
+   */
+  private String price(NodeName furthest, List<MemberFacts> candidates) {
+    Optional<String> ledInPause = seen.view().flatMap(ClusterView::unguardedPrimary);
+    long standbys =
+        candidates.stream()
+            .filter(m -> isListed(m) && !m.signals().has(Signal.TWIN_TIMELINE))
+            .count();
+    boolean complete =
+        passedOver(candidates).isEmpty()
+            && sync()
+                .filter(
+                    sync ->
+                        ledInPause.equals(Optional.of(sync.leader())) && standbys > sync.quorum())
+                .isPresent();
+    return complete
+        ? "with %s, which should have every commit that waited for a standby".formatted(furthest)
+        : "and lose any commits that %s lacks".formatted(furthest);
   }
 
   /** A member that cannot be promoted now may have commits that all candidates lack. */

@@ -56,7 +56,7 @@ final class Needs {
     this.seen = seen;
     for (MemberFacts member : seen.members()) {
       if (!member.serverRuns() || !member.madeTrials()) {
-        skip("what a take-over needs on %s, which tried nothing", member);
+        skip("what a take-over needs on %s, since no test results came from there", member);
       }
       if (member.serverRuns() && seen.leaderName().isPresent()) {
         election(member);
@@ -396,7 +396,7 @@ final class Needs {
               "not-tried",
               member,
               Effect.UNKNOWN,
-              "could not be tried, so it may be that it " + reason,
+              "has a test without a result, so it is not known whether it " + reason,
               "Ask again. If it stays so, check the firewall and the load of both machines.");
       case SKIPPED ->
           skip(

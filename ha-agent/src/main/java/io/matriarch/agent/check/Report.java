@@ -3,7 +3,7 @@ package io.matriarch.agent.check;
 import io.matriarch.agent.client.Assessment;
 import io.matriarch.agent.client.Assessment.Finding;
 import io.matriarch.agent.client.Assessment.Status;
-import io.matriarch.core.config.Json;
+import io.matriarch.core.backup.BackupSchedule;
 import io.matriarch.core.model.NodeName;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,11 +37,12 @@ public final class Report {
     }
     notChecked.add(
         seen.leaderName().isPresent() ? NEVER_TRIED : "what a take-over needs after the election");
-    if (seen.leaderName().isPresent()
-        && Json.object(seen.config().text()).map(keys -> keys.get("backup")).isPresent()) {
+    if (seen.leaderName().isPresent() && !seen.ownResource() && !seen.standbyCluster()) {
       notChecked.add(
-          "your tables; to get a dropped one back, run matriarchctl restore %s --to TIME --beside"
-              .formatted(seen.cluster()));
+          BackupSchedule.of(seen.config().text()).isEmpty()
+              ? "your tables; a dropped one comes back only from a backup of your own, since the agents have no backup schedule"
+              : "your tables; to get a dropped one back, run matriarchctl restore %s --to TIME --beside"
+                  .formatted(seen.cluster()));
     }
     return new Assessment(
         seen.cluster(),

@@ -430,6 +430,15 @@ class CheckTest {
   }
 
   @Test
+  void withoutAScheduleADroppedTableNeedsAnotherBackup() {
+    for (String config : List.of("{}", "{\"backup\": {\"hour\": 2}}")) {
+      assertThat(changed(c -> c.keys.config = config).notChecked())
+          .anyMatch(line -> line.contains("a backup of your own"))
+          .noneMatch(line -> line.contains("matriarchctl restore"));
+    }
+  }
+
+  @Test
   void whatWasNotTriedIsSaid() {
     Assessment report =
         changed(
@@ -440,9 +449,9 @@ class CheckTest {
               c.c.tried(Need.CLIENTS, "", Outcome.SKIPPED);
             });
     assertThat(report.notChecked())
-        .hasSize(4)
+        .hasSize(5)
         .startsWith(
-            "what a take-over needs on b, which tried nothing",
+            "what a take-over needs on b, since no test results came from there",
             "whether c would reach the store without the primary's machine",
             "whether c would admit clients, since why");
   }
@@ -701,6 +710,23 @@ class CheckTest {
               c.b.facts.put("reads_store", false);
               c.c.behind(1);
             }),
+        verdict(
+            false,
+            "to go on with b, which should have every commit",
+            c -> lostInPause(c.synchronous("on", 0, "b"))),
+        verdict(
+            false,
+            "to go on with c, which should have every commit",
+            c -> lostInPause(c.synchronous("quorum", 1, "b,c")).b.behind(1)),
+        verdict(
+            false,
+            "lose any commits that c lacks",
+            c -> lostInPause(c.synchronous("quorum", 1, "b,c")).nodes.remove("b")),
+        verdict(
+            false,
+            "lose any commits that c lacks",
+            c -> lostInPause(c.synchronous("on", 0, "b")).nodes.remove("b")),
+        verdict(false, "lose any commits", CheckTest::lostInPause),
         verdict(null, "whether a primary runs is not known", c -> withoutStore(c).nodes.clear()),
         verdict(
             null,
@@ -729,6 +755,11 @@ class CheckTest {
               withoutStore(c, c.b).a.silent();
               c.c.silent();
             }));
+  }
+
+  private static CheckedCluster lostInPause(CheckedCluster cluster) {
+    cluster.beacon = new LeaderBeacon(0, Map.of(LeaderBeacon.UNGUARDED + "a", 1L), List.of());
+    return leaderless(cluster);
   }
 
   private static CheckedCluster leaderless(CheckedCluster cluster) {

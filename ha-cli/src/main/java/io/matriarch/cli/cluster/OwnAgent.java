@@ -98,7 +98,7 @@ public final class OwnAgent {
     String name = text(member, "name");
     String last =
         name.equals(overview().get("leader")) ? "leader" : text(member, "sync").replace('_', ' ');
-    String replication = text(member, "replication_state");
+    String replication = replication(member);
     return Boolean.TRUE.equals(member.get("answers"))
         ? List.of(
             name,
@@ -110,6 +110,16 @@ public final class OwnAgent {
             text(member, "lsn"),
             last)
         : List.of(name, text(member, "address"), "", "no answer", "", "", last);
+  }
+
+  /** PostgreSQL says "streaming" for up to wal_receiver_timeout after its source has vanished. */
+  private String replication(Map<String, Object> member) {
+    String said = text(member, "replication_state");
+    boolean sourceAnswers =
+        members().stream()
+            .filter(other -> text(other, "name").equals(text(member, "source")))
+            .anyMatch(source -> Boolean.TRUE.equals(source.get("answers")));
+    return said.equals("streaming") && !sourceAnswers ? "" : said;
   }
 
   private Map<String, Object> overview() {

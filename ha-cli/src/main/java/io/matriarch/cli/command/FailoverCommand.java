@@ -24,10 +24,27 @@ final class FailoverCommand implements Runnable {
     SwitchoverDialog dialog = new SwitchoverDialog(session, ACTION, options.force());
     Cluster cluster = dialog.begin(options);
     Optional<String> to = dialog.candidate(cluster, options.candidate());
+    if (!options.force() && !cluster.isStandbyCluster()) {
+      formerPrimary(cluster).ifPresent(line -> session.terminal().error("Warning: " + line));
+    }
     to.flatMap(cluster::member).ifPresent(candidate -> accept(cluster, candidate));
     dialog.confirm(cluster, Optional.empty());
     new Move(ACTION, Optional.empty(), to, Optional.empty(), Optional.empty())
         .carryOut(session, cluster);
+  }
+
+  /** Only a leader's own agent or leash stops its server, and a pause disarms the leash. */
+  private static Optional<String> formerPrimary(Cluster cluster) {
+    Optional<String> ledInPause = cluster.view().unguardedPrimary();
+    if (ledInPause.isPresent()) {
+      return Optional.of(
+          "%s has led during a pause, so its server may still take writes. Unless its agent runs, make sure that the server is down, or there will be two primaries."
+              .formatted(ledInPause.get()));
+    }
+    return cluster.leaderName().isPresent()
+        ? Optional.empty()
+        : Optional.of(
+            "this command does not stop a former primary that still runs. Make sure that it is down, or there will be two primaries.");
   }
 
   /** An asynchronous node may lack what clients were told is safe. */

@@ -72,6 +72,35 @@ class NoLeaderTest {
   }
 
   @Test
+  void aStreamIsShownOnlyIfItsSourceAnswers() {
+    loseStore(false);
+    batman.run(terminal, "list");
+    assertThat(terminal.printed())
+        .containsPattern("pg1 .* running")
+        .containsPattern("pg3 .* streaming");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "false, true, a former primary",
+    "true, true, pg0 has led during a pause",
+    "true, false, pg0 has led during a pause"
+  })
+  void failoverWarnsOfAPrimaryThatMayStillRun(boolean pause, boolean lockGone, String warning) {
+    if (pause) {
+      batman.lead(
+          "pg0", new LeaderBeacon(1, Map.of(LeaderBeacon.UNGUARDED + "pg0", 1L), List.of()));
+    }
+    if (lockGone) {
+      batman.store().removeLeader();
+    }
+    FakeTerminal declines = new FakeTerminal("n");
+
+    assertThat(batman.run(declines, "failover", "--candidate", "pg1")).isEqualTo(1);
+    assertThat(declines.shown()).containsSubsequence(warning, "is down", "Are you sure");
+  }
+
+  @Test
   void aMemberThatStillHasTheStoreMakesTheCheck() {
     loseStore(true);
     batman.api(2).answers("GET /ha/check", 200, report("pg2 knows more."));
@@ -126,7 +155,9 @@ class NoLeaderTest {
             """
    {"cluster": "batman", "store_answers": false, "leader": "pg0", "members": [
     {"name": "pg0", "answers": false, "role": "primary", "state": "running"},
-    {"name": "pg1", "answers": true, "role": "replica", "state": "running", "lsn": "0/4000060", "reason": "waiting"},
+    {"name": "pg1", "answers": true, "role": "replica", "state": "running", "lsn": "0/4000060", "reason": "waiting",
+     "replication_state": "streaming", "source": "pg0"},
+    {"name": "pg3", "answers": true, "role": "replica", "state": "running", "replication_state": "streaming", "source": "pg1"},
     {"name": "pg2", "answers": true, "role": "uninitialized", "state": "unknown",
      "store_answers": %s, "api_url": "http://127.0.0.1:%d/patroni"}]}
    """
