@@ -44,7 +44,7 @@ class ServiceFileTest {
 
     assertThat(Duration.ofSeconds(Long.parseLong(seconds)))
         .isGreaterThanOrEqualTo(NodeRuntime.LONGEST_CLOSE.plusSeconds(20));
-    assertThat(Path.of("../docs/install-etcd.md"))
+    assertThat(Path.of("../ha-testkit/spec/setups.md"))
         .content()
         .contains("`TimeoutStopSec=" + seconds + "`");
   }
