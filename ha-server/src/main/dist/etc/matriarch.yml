@@ -64,6 +64,7 @@ bootstrap:
         archive_timeout: 60
       recovery_conf:
         restore_command: pgbackrest --stanza=demo archive-get %f "%p"
+  # A restored cluster does not archive into the stanza that it came from; see archive_owner in docs/archive.md.
   #method: restore          # by default initdb
   #restore:
   #  command: /usr/bin/pgbackrest --stanza=demo restore
