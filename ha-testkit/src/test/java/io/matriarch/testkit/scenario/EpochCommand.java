@@ -53,7 +53,7 @@ final class EpochCommand implements Command {
         .map(
             copy ->
                 new Epochs(
-                    copy,
+                    copy.equals("unnamed") ? "" : copy,
                     number(words, "seen"),
                     number(words, "closed"),
                     opening(words, "joined")));

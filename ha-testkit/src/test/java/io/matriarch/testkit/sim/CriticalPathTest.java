@@ -37,13 +37,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CriticalPathTest {
   /**
    * The counts are the medians of five runs, from the read that shows no leader to the promotion.
+   * The calls are the claim, the document and one read; after a take-over, another read runs beside
+   * the closing.
    */
   @ParameterizedTest
   @CsvSource({
-    "SWITCHOVER, SYNC, 5, 0",
-    "SWITCHOVER, QUORUM, 4, 1",
-    "NODE_CRASH, SYNC, 5, 1",
-    "NODE_CRASH, QUORUM, 5, 1"
+    "SWITCHOVER, SYNC, 3, 0",
+    "SWITCHOVER, QUORUM, 3, 1",
+    "NODE_CRASH, SYNC, 4, 1",
+    "NODE_CRASH, QUORUM, 4, 1"
   })
   void fewCallsPrecedeThePromotionAndNoneTheFirstCommit(
       Fault fault, Replication mode, int storeCalls, int surveys) {

@@ -61,10 +61,13 @@ final class Maintenance {
     }
     boolean later = canWait(draft);
     StoreState store = draft.store;
-    if (store.reachable() && store.dirtySince().isEmpty() && store.writing().isEmpty()) {
+    boolean current = store.dirtySince().isEmpty();
+    if (store.reachable()
+        && store.writing().isEmpty()
+        && (current || SyncPlanner.isWinning(draft.situation()))) {
       boolean documents = store.showsOwnWrites() && draft.reached(store.noDocumentBefore());
       (documents ? synchronize(draft, synchronizing) : Optional.<Write>empty())
-          .or(() -> later ? Optional.empty() : firstWrite(draft.situation(), documents))
+          .or(() -> later || !current ? Optional.empty() : firstWrite(draft.situation(), documents))
           .ifPresent(write -> emit(draft, write));
     }
     configure(draft);

@@ -88,9 +88,11 @@ final class ObservationScheduler {
         && draft.situation().running(Role.REPLICA)
         && draft.situation().epoch().isPresent()
         && draft.lease instanceof LeaseState.Held) {
-      // Only a read after the winner's write lets it promote, and an earlier one would be in the
-      // way.
+      // Only a read after the winner's write lets it promote. An earlier one is in the way.
       gap = MonoTime.later(gap, store.writes().askedAt().plus(SHORTEST_REREAD));
+    }
+    if (SyncPlanner.isWinning(draft.situation())) {
+      gap = MonoTime.later(gap, store.leaseCalls().askedAt().plus(SHORTEST_REREAD));
     }
     if (store.dirtySince().isPresent()) {
       return gap;

@@ -57,6 +57,16 @@ public final class EpochPlanner {
   }
 
   /**
+   * This member is about to name its copy. Until the document has that name, failovers are slower.
+   */
+  static boolean isUnnamed(Situation s, String name) {
+    return member(s, name)
+        .flatMap(MemberRecord::epochs)
+        .filter(own -> own.copy().isEmpty())
+        .isPresent();
+  }
+
+  /**
    * The next document, with an epoch above all that this node has heard of.
    *
    * @param before the document that it follows; members that stay listed keep their copies

@@ -6,6 +6,7 @@ import io.matriarch.core.internal.election.Closing;
 import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SyncMembers;
+import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.StandbyProgress;
 import io.matriarch.core.internal.state.StandbyProgress.Pace;
@@ -189,6 +190,22 @@ public final class SyncPlanner {
         && !state.resource().askedAt().isBefore(state.sync().orderedAt());
   }
 
+  /**
+   * {@return whether this replica has claimed the lock, and has neither read nor written since} Its
+   * document needs no newer view: it replaces only the version that the votes were for. That does
+   * not hold for what only an operator allows, who may have changed their mind.
+   */
+  public static boolean isWinning(Situation s) {
+    StoreState store = s.state().store();
+    return (s.lease().isPresent() || s.state().lease() instanceof LeaseState.Claiming)
+        && s.epoch().isPresent()
+        && s.running(Role.REPLICA)
+        && s.leader().isEmpty()
+        && store.showsOwnWrites()
+        && !s.state().config().paused()
+        && !FailoverRequests.decidedFor(s, s.self());
+  }
+
   /** {@return whether a replica is awaited: nothing else tells when it has confirmed} */
   public static boolean awaits(Situation s) {
     return s.lease().isPresent()
@@ -234,7 +251,10 @@ public final class SyncPlanner {
                             < wanted.standbys()
                         || Standbys.standsIn(s, seen)
                         || awaited(seen).names().stream()
-                            .anyMatch(name -> !EpochPlanner.hasStreamed(s, name)))
+                            .anyMatch(
+                                name ->
+                                    !EpochPlanner.hasStreamed(s, name)
+                                        || EpochPlanner.isUnnamed(s, name)))
             .isPresent();
   }
 
