@@ -79,6 +79,7 @@ final class Reconnector implements AutoCloseable {
   /** Takes in a look, and returns at once. */
   synchronized void seen(ResourceReport report) {
     clonedWithoutStream &= !report.streaming();
+    watch.ifPresent(running -> running.streams = report.streaming());
     awaited =
         report
             .position()
@@ -131,6 +132,10 @@ final class Reconnector implements AutoCloseable {
     private boolean hasStreamed;
     private int attempts;
     private volatile boolean diagnosing;
+
+    /** False once a look has shown no stream. A WAL receiver outlives the end of a timeline. */
+    private volatile boolean streams;
+
     private volatile Optional<Lsn> removed = Optional.empty();
     private int probes;
 
@@ -216,7 +221,8 @@ final class Reconnector implements AutoCloseable {
       attempts = 0;
       probes = 0;
       Optional<ProcessHandle> process = ProcessHandle.of(receiver);
-      while (process.filter(ProcessHandle::isAlive).isPresent()) {
+      streams = true;
+      while (streams && process.filter(ProcessHandle::isAlive).isPresent()) {
         if (!pause(1)) {
           return;
         }

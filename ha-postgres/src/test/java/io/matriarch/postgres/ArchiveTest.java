@@ -31,6 +31,8 @@ import java.util.concurrent.Callable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** An archive that is behind, slow, silent or has a stranger's timeline. */
 class ArchiveTest {
@@ -485,11 +487,18 @@ class ArchiveTest {
     }
   }
 
-  @Test
-  void inStrictModeNoQueryKeepsAReplicaFromTheNextPrimary() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void inStrictModeNoQueryKeepsAReplicaFromTheNextPrimary(boolean followsBefore) throws Exception {
     TestNode b = replicaOf(a, "b");
     TestNode c = replicaOf(a, "c");
     configure(c, "\"synchronous_mode\": true, \"synchronous_mode_strict\": true");
+    if (followsBefore) {
+      // Its WAL receiver outlives the end of the timeline.
+      b.retainFor("c");
+      c.resource.follow(new FollowRequest(b.asSource(), c.cluster), new TestTask());
+      await().during(Duration.ofSeconds(1)).until(() -> c.look().streaming());
+    }
     try (Connection inTheWay = c.connect();
         Statement reader = inTheWay.createStatement()) {
       reader.execute("BEGIN; " + ROWS);
@@ -499,7 +508,10 @@ class ArchiveTest {
       b.retainFor("c");
       c.resource.follow(new FollowRequest(b.asSource(), c.cluster), new TestTask());
 
-      until(() -> c.look().streaming());
+      until(
+          () ->
+              c.look().streaming()
+                  && "2".equals(c.ask("SELECT max(received_tli) FROM pg_stat_wal_receiver")));
     }
   }
 

@@ -3,6 +3,8 @@ package io.matriarch.postgres;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.TaskCancelled;
@@ -14,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -95,6 +98,30 @@ class StopPreparationTest {
                 .takeWhile(line -> !line.contains("received fast shutdown")))
         .filteredOn(line -> line.contains("terminating connection"))
         .hasSize(22);
+  }
+
+  @Test
+  void aSynchronousPrimaryStopsEarlyInASegmentSoThatNewStreamsRepeatLittle() throws Exception {
+    a = harness.node("a").primary();
+    b = harness.node("b").cloneFrom(a);
+    a.resource.waitFor(
+        Optional.of(new SyncStandbys(false, 1, SyncStandbys.names(List.of("b")))), TestNode.call());
+    long segment = Long.parseLong(a.ask("SELECT bytes_per_wal_segment FROM pg_control_init()"));
+    a.sql(
+        "SELECT pg_switch_wal(), pg_logical_emit_message(true, '', repeat('x', "
+            + segment / 2
+            + "))");
+
+    a.resource.stop(
+        StopMode.GRACEFUL,
+        new TestTask() {
+          @Override
+          public List<NodeName> successors() {
+            return List.of(NodeName.of("b"));
+          }
+        });
+
+    assertThat(a.look().position().orElseThrow().offset() % segment).isLessThan(segment / 16);
   }
 
   @Test

@@ -128,9 +128,7 @@ final class ServerProcesses {
    * where nobody collects orphans, as in many a container.
    */
   static boolean isAlive(long pid) {
-    if (ProcessHandle.of(pid).filter(ProcessHandle::isAlive).isEmpty()) {
-      return false;
-    }
+
     Optional<Character> state = state(pid);
     return state.isPresent()
         ? state.get() != 'Z' && state.get() != 'X'

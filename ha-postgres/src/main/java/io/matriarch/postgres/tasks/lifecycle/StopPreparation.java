@@ -35,8 +35,8 @@ final class StopPreparation {
       """
       SELECT CASE WHEN pg_is_in_recovery() OR current_setting('archive_mode') <> 'off'
                     OR current_setting('synchronous_standby_names') = '' THEN NULL
-                  WHEN (pg_walfile_name_offset(pg_current_wal_insert_lsn())).file_offset > 1048576
-                  THEN pg_switch_wal() END
+                  WHEN (pg_walfile_name_offset(pg_current_wal_insert_lsn())).file_offset
+                       > (SELECT bytes_per_wal_segment / 16 FROM pg_control_init()) THEN pg_switch_wal() END
       """;
 
   /** An advisory lock must last as long as others can write. A few sessions do not delay a stop. */
