@@ -152,22 +152,24 @@ record Impasse(Observations seen, Forecast forecast) {
   }
 
   /**
-   * After a pause the cluster waits for fear of a second primary, not of a loss. If enough listed
-   * standbys run, the furthest member has what they confirmed, unless a disk was set back.
+   * After a pause the cluster waits for fear of a second primary, not of a loss. A loss is named
+   * all the same wherever the failover itself would warn of one.
    */
   private String price(NodeName furthest, List<MemberFacts> candidates) {
-    Optional<String> ledInPause = seen.view().flatMap(ClusterView::unguardedPrimary);
-    long standbys =
-        candidates.stream()
-            .filter(m -> isListed(m) && !m.signals().has(Signal.TWIN_TIMELINE))
-            .count();
+    ClusterView view = seen.view().orElseThrow();
+    MemberFacts member = members(m -> m.name().equals(furthest)).get(0);
+    Position end = member.peer().position().orElseThrow();
     boolean complete =
-        passedOver(candidates).isEmpty()
-            && sync()
-                .filter(
-                    sync ->
-                        ledInPause.equals(Optional.of(sync.leader())) && standbys > sync.quorum())
-                .isPresent();
+        view.unguardedPrimary().isPresent()
+            && sync().filter(sync -> sync.provesComplete(furthest)).isPresent()
+            && view.status()
+                .required()
+                .filter(required -> required.offset() > end.offset())
+                .isEmpty()
+            && !member.signals().has(Signal.RESTARTED)
+            && !member.signals().has(Signal.TWIN_TIMELINE)
+            && passedOver(candidates).isEmpty();
+
     return complete
         ? "with %s, which should have every commit that waited for a standby".formatted(furthest)
         : "and lose any commits that %s lacks".formatted(furthest);

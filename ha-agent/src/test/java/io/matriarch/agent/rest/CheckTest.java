@@ -716,7 +716,7 @@ class CheckTest {
             c -> lostInPause(c.synchronous("on", 0, "b"))),
         verdict(
             false,
-            "to go on with c, which should have every commit",
+            "lose any commits that c lacks",
             c -> lostInPause(c.synchronous("quorum", 1, "b,c")).b.behind(1)),
         verdict(
             false,
@@ -727,6 +727,10 @@ class CheckTest {
             "lose any commits that c lacks",
             c -> lostInPause(c.synchronous("on", 0, "b")).nodes.remove("b")),
         verdict(false, "lose any commits", CheckTest::lostInPause),
+        verdict(
+            false,
+            "lose any commits that b lacks",
+            c -> lostInPause(c.synchronous("on", 0, "b")).b.tags.put("restarted", true)),
         verdict(null, "whether a primary runs is not known", c -> withoutStore(c).nodes.clear()),
         verdict(
             null,
