@@ -15,9 +15,8 @@ import java.util.TreeMap;
  * is from before the restore.
  *
  * @param branch the restored timeline, as {@code NUMBER/FORK}; empty before the commit
- * @param former the branch of an earlier restore that was in force when this one began; or empty
  */
-public record Restore(RestorePoint point, String branch, String former) {
+public record Restore(RestorePoint point, String branch) {
   /** A mark of a restore has one of these in the place of a system identifier. */
   public static final String SPARE = "restore-spare";
 
@@ -27,15 +26,14 @@ public record Restore(RestorePoint point, String branch, String former) {
     return mark.systemId().equals(SPARE) || mark.systemId().startsWith(COPY);
   }
 
-  /** The copy is known to be on the wrong side of the restore, so it must not lead. */
-  public boolean excludes(ResourceReport report, boolean inForce) {
-    Position end = report.position().filter(at -> at.epoch() > 0).orElse(null);
-    if (end == null) {
-      return false;
-    }
-    String needed = inForce ? branch : former;
-    return (!needed.isEmpty() && !has(needed, end, report.history()).orElse(true))
-        || (!inForce && !branch.isEmpty() && has(branch, end, report.history()).orElse(false));
+  /** The copy is known to contradict one of {@link UpgradeRun#branches}. */
+  static boolean excludes(String signed, ResourceReport report) {
+    return report
+        .position()
+        .filter(at -> at.epoch() > 0)
+        .flatMap(end -> has(signed.substring(1), end, report.history()))
+        .filter(has -> has != signed.startsWith("+"))
+        .isPresent();
   }
 
   /** Empty if the history does not reach back to that branch. */
@@ -91,7 +89,7 @@ public record Restore(RestorePoint point, String branch, String former) {
   }
 
   Map<String, Object> encode() {
-    return new TreeMap<>(Map.of("point", point.encode(), "branch", branch, "former", former));
+    return new TreeMap<>(Map.of("point", point.encode(), "branch", branch));
   }
 
   /**
@@ -100,8 +98,7 @@ public record Restore(RestorePoint point, String branch, String former) {
   static Restore decode(Map<String, Object> json) {
     return new Restore(
         RestorePoint.decode(json.get("point")).orElseThrow(IllegalArgumentException::new),
-        branch(json.get("branch")),
-        branch(json.get("former")));
+        branch(json.get("branch")));
   }
 
   private static String branch(Object field) {

@@ -27,15 +27,13 @@ public final class RestoreChange {
       return new UpgradeChange.To(last.get());
     }
     String systemId = view.initialize().map(Versioned::value).orElse("");
-    String former =
-        last.flatMap(run -> run.restore().map(it -> run.isNewInForce() ? it.branch() : it.former()))
-            .orElse("");
     UpgradeRun run =
         UpgradeRun.begun(id, version, version, member, systemId)
+            .after(view)
             .withNewSystemId(systemId)
             .withSpare(Optional.of(primary))
             .withAnalyzed(true)
-            .withRestore(Optional.of(new Restore(point, "", former)));
+            .withRestore(Optional.of(new Restore(point, "")));
     List<String> refusals =
         UpgradeRequest.ofStore(run, view)
             .map(List::of)
@@ -51,8 +49,7 @@ public final class RestoreChange {
     return new UpgradeChange.To(
         restore.point().equals(point)
             ? run
-            : run.withReady(List.of())
-                .withRestore(Optional.of(new Restore(point, "", restore.former()))));
+            : run.withReady(List.of()).withRestore(Optional.of(new Restore(point, ""))));
   }
 
   public static UpgradeChange promote(UpgradeRun run) {

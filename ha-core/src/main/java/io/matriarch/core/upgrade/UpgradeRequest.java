@@ -86,6 +86,7 @@ public record UpgradeRequest(
             : spare.or(() -> others.stream().max(missedLeastLast).map(MemberRecord::name));
     return UpgradeRun.begun(
             id, from, version, leader, view.initialize().map(Versioned::value).orElse(""))
+        .after(view)
         .withSpare(kept)
         .withAllowNoReplica(allowNoReplica)
         .withPatience(SHORTEST_PATIENCE)

@@ -9,6 +9,7 @@ import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Versioned;
+import io.matriarch.core.resource.ResourceReport;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Collections;
@@ -45,6 +46,7 @@ import java.util.stream.Stream;
  * @param analyzed the work after the start is over
  * @param notes what that work has left to the operator
  * @param restore present if the run restores a backup instead
+ * @param earlier the {@link #branches} of the run that this one has replaced
  */
 @RecordBuilder
 public record UpgradeRun(
@@ -68,7 +70,8 @@ public record UpgradeRun(
     String message,
     boolean analyzed,
     List<String> notes,
-    Optional<Restore> restore)
+    Optional<Restore> restore,
+    List<String> earlier)
     implements UpgradeRunBuilder.With {
 
   public static final String KEY = ConfigChange.UPGRADE_KEY;
@@ -117,6 +120,7 @@ public record UpgradeRun(
     failed = Collections.unmodifiableSortedMap(new TreeMap<>(failed));
     synchronous = List.copyOf(synchronous);
     notes = List.copyOf(notes);
+    earlier = List.copyOf(earlier);
   }
 
   /** A run in its first phase, with no member but the leader. */
@@ -142,7 +146,30 @@ public record UpgradeRun(
         "",
         false,
         List.of(),
-        Optional.empty());
+        Optional.empty(),
+        List.of());
+  }
+
+  /** This run in the place of the stored one, whose restores still bar members that were away. */
+  public UpgradeRun after(ClusterView view) {
+    return withEarlier(of(view).map(UpgradeRun::branches).orElse(List.of()));
+  }
+
+  /**
+   * The restored timelines that the cluster's history has, each after a plus, and those that were
+   * taken back, each after a minus. A new version begins without any.
+   */
+  List<String> branches() {
+    Stream<String> own = restore.map(Restore::branch).filter(it -> !it.isEmpty()).stream();
+    return isNewInForce()
+        ? own.map(it -> "+" + it).toList()
+        : Stream.concat(earlier.stream(), own.map(it -> "-" + it)).toList();
+  }
+
+  /** The copy is known to be on the wrong side of a restore, so it must not lead. */
+  public boolean excludes(ResourceReport report) {
+    return report.systemId().orElse(oldSystemId).equals(oldSystemId)
+        && branches().stream().anyMatch(branch -> Restore.excludes(branch, report));
   }
 
   /** The stored run, if it {@linkplain #fits fits} the cluster. */
@@ -308,6 +335,7 @@ public record UpgradeRun(
     json.put("analyzed", analyzed);
     json.put("notes", notes);
     restore.ifPresent(it -> json.put("restore", it.encode()));
+    json.put("earlier", earlier);
     json.values().removeAll(List.of("", List.of(), Map.of()));
     return json;
   }
@@ -343,7 +371,10 @@ public record UpgradeRun(
                   text(json.get("message")),
                   Boolean.TRUE.equals(json.get("analyzed")),
                   texts(json.get("notes")),
-                  Json.asObject(json.get("restore")).map(Restore::decode)))
+                  Json.asObject(json.get("restore")).map(Restore::decode),
+                  texts(json.get("earlier")).stream()
+                      .filter(branch -> branch.matches("[+-]\\d{1,18}/\\d{1,18}"))
+                      .toList()))
           .filter(run -> !run.systemIdInForce().isEmpty());
     } catch (IllegalArgumentException unreadable) {
       return Optional.empty();

@@ -2,6 +2,7 @@ package io.matriarch.core.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.ConfigChange;
 import io.matriarch.core.model.ClusterView;
@@ -11,11 +12,13 @@ import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.model.Term;
 import io.matriarch.core.model.Versioned;
+import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.rolling.Server;
 import io.matriarch.core.rolling.Snapshot;
@@ -167,6 +170,39 @@ class UpgradeChangeTest {
     assertThat(Snapshot.of(view(OPEN), ClusterConfig.parse(OPEN.into("{}")), Map.of()).servers())
         .extracting(Server::name)
         .containsExactly(A, B);
+  }
+
+  @Test
+  void laterRunsStillBarTheDataThatARestoreGaveUp() {
+    RestorePoint point = new RestorePoint(Instant.EPOCH, 1, "full", 0);
+    for (Phase end : List.of(Phase.FINISHED, Phase.RETURNED)) {
+      UpgradeRun first =
+          OPEN.withOldSystemId("2")
+              .withRestore(Optional.of(new Restore(point, "2/100")))
+              .withPhase(end);
+      UpgradeRun second =
+          ((UpgradeChange.To) RestoreChange.begin(view(first), 8, 15, A, B, point))
+              .run()
+              .abandoned("");
+      UpgradeRun upgrade = REQUEST.plan(view(second), A, 15, Instant.EPOCH).withNewSystemId("3");
+      for (UpgradeRun run :
+          List.of(first, second, upgrade.abandoned(""), upgrade.withPhase(Phase.RETURNED))) {
+        UpgradeRun stored = UpgradeRun.of(view(run)).orElseThrow();
+        assertThat(stored.excludes(forkedAt(100, "2"))).isEqualTo(end == Phase.RETURNED);
+        assertThat(stored.excludes(forkedAt(200, "2"))).isEqualTo(end == Phase.FINISHED);
+      }
+      assertThat(upgrade.withPhase(Phase.RETURNING).excludes(forkedAt(200, "3"))).isFalse();
+      assertThat(upgrade.withPhase(Phase.FINISHED).branches()).isEmpty();
+    }
+  }
+
+  private static ResourceReport forkedAt(long lsn, String systemId) {
+    return ResourceReport.builder(
+            ResourceReport.DataState.PRESENT, ResourceReport.RunPhase.STOPPED, Role.REPLICA)
+        .identity(Optional.of(systemId))
+        .position(new Position(2, 300))
+        .history(List.of(new ResourceReport.HistoryEntry(1, lsn, "", "")))
+        .build();
   }
 
   private String refusals(UpgradeRequest request, String config) {

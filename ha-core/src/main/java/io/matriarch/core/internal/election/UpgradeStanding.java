@@ -58,13 +58,8 @@ public final class UpgradeStanding {
   /** The data is from before a restore, or from one that was taken back. */
   public static boolean isRolledBack(Situation s) {
     return run(s)
-        .filter(
-            run ->
-                run.restore().isPresent() && s.dataOfThisCluster() && !s.state().inStandbyCluster())
-        .flatMap(
-            run ->
-                s.report()
-                    .filter(report -> run.restore().get().excludes(report, run.isNewInForce())))
+        .filter(run -> s.dataOfThisCluster() && !s.state().inStandbyCluster())
+        .flatMap(run -> s.report().filter(run::excludes))
         .isPresent();
   }
 

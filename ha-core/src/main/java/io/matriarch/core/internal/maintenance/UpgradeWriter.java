@@ -50,6 +50,7 @@ public final class UpgradeWriter implements WritePlanner {
           store(
               s,
               UpgradeRun.begun(id, 0, 0, s.self(), s.initialize().orElseThrow())
+                  .after(s.view().orElseThrow())
                   .abandoned("it was removed from the dynamic configuration")));
     }
     UpgradeRun run = UpgradeStanding.run(s).filter(it -> it.phase().standsStill()).orElse(null);
@@ -128,12 +129,7 @@ public final class UpgradeWriter implements WritePlanner {
     Restore restore = run.restore().orElseThrow();
     return UpgradeStanding.mark(s)
         .filter(any -> isAt(s, run, Stage.CONVERTED))
-        .map(
-            mark ->
-                new Restore(
-                    restore.point(),
-                    mark.systemId().substring(Restore.COPY.length()),
-                    restore.former()))
+        .map(mark -> new Restore(restore.point(), mark.systemId().substring(Restore.COPY.length())))
         .map(done -> run.withRestore(Optional.of(done)).withPhase(Phase.COMMITTED));
   }
 

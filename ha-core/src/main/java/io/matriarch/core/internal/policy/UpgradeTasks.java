@@ -152,8 +152,8 @@ public final class UpgradeTasks {
                 && (!report.realignPossible()
                     || stored
                         .flatMap(UpgradeRun::restore)
-                        .orElseThrow()
-                        .isFarBehind(s.position().orElseThrow())));
+                        .filter(it -> it.isFarBehind(s.position().orElseThrow()))
+                        .isPresent()));
     return clones && !s.state().leftAlone()
         ? Optional.of(
             task(
@@ -208,7 +208,9 @@ public final class UpgradeTasks {
   }
 
   private String prefix() {
-    return stored.flatMap(UpgradeRun::restore).isPresent() || mark.filter(Restore::owns).isPresent()
+    return stored.flatMap(UpgradeRun::restore).isPresent()
+            || mark.filter(Restore::owns).isPresent()
+            || UpgradeStanding.isRolledBack(s)
         ? "restore: "
         : "major upgrade: ";
   }
