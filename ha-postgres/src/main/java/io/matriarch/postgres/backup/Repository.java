@@ -16,6 +16,7 @@ import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.control.NodeFiles;
 import io.matriarch.postgres.control.PostmasterFile;
 import io.matriarch.postgres.instance.Instance;
+import io.matriarch.postgres.os.Poll;
 import io.matriarch.postgres.os.ProgressMonitor;
 import io.matriarch.postgres.os.Signals;
 import io.matriarch.postgres.parameters.BackupParameters;
@@ -68,8 +69,13 @@ public final class Repository implements BackupTool {
             instance.config()));
   }
 
-  /** Why this member could not carry out the backups of a proposed configuration. */
-  public List<String> refusals(String stored, String proposed, List<MemberRecord> members)
+  /**
+   * Why this member could not carry out the backups of a proposed configuration.
+   *
+   * @param sources the file from which the running server has each parameter that is not blank
+   */
+  public List<String> refusals(
+      String stored, String proposed, List<MemberRecord> members, Map<String, String> sources)
       throws InterruptedException {
     Optional<BackupSchedule> before = BackupSchedule.of(stored);
     BackupSchedule wanted = BackupSchedule.of(proposed).orElse(null);
@@ -79,13 +85,8 @@ public final class Repository implements BackupTool {
     String stanza = BackupParameters.stanza(wanted, instance.config());
     boolean fresh = before.filter(old -> old.stanza().equals(wanted.stanza())).isEmpty();
     try {
-      Optional<String> objection =
-          BackupParameters.objection(EffectiveSettings.merge(instance.config(), proposed), stanza);
-      if (objection.isPresent()
-          && (fresh
-              || BackupParameters.objection(
-                      EffectiveSettings.merge(instance.config(), stored), stanza)
-                  .isEmpty())) {
+      Optional<String> objection = objection(proposed, stanza, sources);
+      if (objection.isPresent() && (fresh || objection(stored, stanza, sources).isEmpty())) {
         return List.of("backup: " + objection.get());
       }
       if (!wanted.copyDir().equals(before.flatMap(BackupSchedule::copyDir))
@@ -118,6 +119,24 @@ public final class Repository implements BackupTool {
     } catch (IOException | ResourceException e) {
       return List.of("backup: " + e.getMessage());
     }
+  }
+
+  private Optional<String> objection(String config, String stanza, Map<String, String> sources)
+      throws ResourceException {
+    EffectiveSettings settings = EffectiveSettings.merge(instance.config(), config);
+    for (String name : BackupParameters.unconfigured(settings, instance.config())) {
+      Optional<Path> file =
+          instance
+              .files()
+              .baseThatSets(name, settings)
+              .or(() -> Optional.ofNullable(sources.get(name)).map(Path::of))
+              .filter(it -> !it.equals(instance.files().main()));
+      if (file.isPresent()) {
+        return Optional.of(
+            "%s is set in %s; remove it there, and reload".formatted(name, file.get()));
+      }
+    }
+    return BackupParameters.objection(settings, stanza);
   }
 
   private static PgBackRest.Info read(PgBackRest tool)
@@ -257,14 +276,16 @@ public final class Repository implements BackupTool {
               segments.start(Lsn.parse(ask("SELECT pg_switch_wal()")).bytes() - 1)
                   + segments.bytes();
           MonoTime limit = instance.in(instance.settings().archive().patience());
-          while (ArchiveCommand.ready(instance).stream()
-              .map(file -> file.getFileName().toString())
-              .anyMatch(name -> Segments.isSegment(name) && segments.start(name) < end)) {
-            if (instance.ticker().now().hasReached(limit)) {
+          for (Path ready : ArchiveCommand.ready(instance)) {
+            String name = ready.getFileName().toString();
+            Path status =
+                instance.data().path().resolve("pg_wal/archive_status/" + name + ".ready");
+            if (Segments.isSegment(name)
+                && segments.start(name) < end
+                && !Poll.until(() -> Files.notExists(status), limit, instance.ticker())) {
               throw new ResourceException(
                   "the newest WAL has not reached the archive within archive_patience; see matriarchctl check");
             }
-            Thread.sleep(100);
           }
           return end;
         });
@@ -287,6 +308,11 @@ public final class Repository implements BackupTool {
           Map<String, Path> tablespaces = tablespaces(data);
           Path folder = copy(use).folder();
           long room = Disk.freeBytes(folder) + Directories.bytes(folder);
+          Path drill = copy(Use.DRILL).folder();
+          if (use != Use.DRILL && drill.getParent().equals(folder.getParent())) {
+            // A drill gives way.
+            room += Directories.bytes(drill);
+          }
           if (use == Use.IN_PLACE) {
             Path wal = data.resolve("pg_wal");
             if (Files.isSymbolicLink(wal)
@@ -303,10 +329,10 @@ public final class Repository implements BackupTool {
                           ? 0
                           : Disk.freeBytes(tablespace));
             }
-          } else if (!ofBackup.containsAll(tablespaces.keySet())) {
-            throw new ResourceException(
-                "a tablespace is newer than the backup %s, and replay would write into this member's own; take a backup, or restore on another machine"
-                    .formatted(point.backup()));
+          } else if (!ofBackup.containsAll(tablespaces.keySet())
+              && instance.programs().major(instance.in(ASKING)) < 14) {
+            // Early releases of 13 empty the location before they fail to link to it.
+            throw new ResourceException(RestoredCopy.NEW_TABLESPACE);
           }
           FreeSpace space =
               new FreeSpace(

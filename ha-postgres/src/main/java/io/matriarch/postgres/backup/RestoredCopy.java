@@ -28,7 +28,10 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -37,6 +40,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -50,6 +54,9 @@ import java.util.stream.Stream;
  * each step may be repeated after a crash.
  */
 public final class RestoredCopy {
+  static final String NEW_TABLESPACE =
+      "a tablespace is newer than the backup, and a copy must not write into its location; run matriarchctl backup for later times, or restore into a new cluster";
+
   private static final int PORT = 50433;
   private static final Duration ASKING = Duration.ofSeconds(30);
   private static final Duration BETWEEN_LOOKS = Duration.ofMillis(200);
@@ -282,6 +289,7 @@ public final class RestoredCopy {
       String log = tail();
       // Replay also pauses where the primary had higher limits, so only the log tells the target.
       if (address().isPresent() && (promote || log.contains("pausing at the end of recovery"))) {
+        allowNewTablespaces(true);
         return;
       }
       if (log.contains("is a lower setting than") && raise(limits)) {
@@ -338,6 +346,7 @@ public final class RestoredCopy {
     }
     // Kubernetes opens the files of a volume to a group when it starts a pod.
     instance.data().create(data());
+    allowNewTablespaces(false);
     Path file = folder.resolve("postgresql.conf");
     instance.data().write(file, BackupParameters.lines(values));
     instance.data().write(folder.resolve("pg_hba.conf"), "local all all trust\n");
@@ -357,6 +366,24 @@ public final class RestoredCopy {
                     "--config-file=" + file),
                 workers.environment(),
                 folder));
+  }
+
+  /**
+   * Replay of CREATE TABLESPACE links to the location in the WAL, where the member's own server has
+   * its files. With a read-only {@code pg_tblspc}, replay fails before it writes a file there.
+   */
+  private void allowNewTablespaces(boolean allowed) throws IOException {
+    Path links = data().resolve("pg_tblspc");
+    if (inPlace || !Files.isDirectory(links, LinkOption.NOFOLLOW_LINKS)) {
+      return;
+    }
+    Set<PosixFilePermission> mode =
+        PosixFilePermissions.fromString(allowed ? "rwx------" : "r-x------");
+    Files.setPosixFilePermissions(links, mode);
+    if (!allowed && !Files.getPosixFilePermissions(links).equals(mode)) {
+      throw new IOException(
+          folder.getParent() + " ignores file modes; set backup.copy_dir to another volume");
+    }
   }
 
   /** A socket's path holds 107 bytes. */
@@ -415,7 +442,8 @@ public final class RestoredCopy {
     return "pg_amcheck found no damage";
   }
 
-  private void stop(Runnable working) throws ResourceException, InterruptedException {
+  private void stop(Runnable working)
+      throws ResourceException, TaskCancelled, InterruptedException {
     Optional<PostmasterFile> file = server();
     ProcessHandle server = file.flatMap(it -> ProcessHandle.of(it.pid())).orElse(null);
     if (server == null) {
@@ -423,11 +451,10 @@ public final class RestoredCopy {
     }
     Signals.send(Signals.Signal.INT, server.pid());
     ProgressMonitor monitor = monitor(working);
-    while (server().isPresent()) {
+    while (!Poll.until(() -> server().isEmpty(), instance.in(BETWEEN_LOOKS), instance.ticker())) {
       if (monitor.isOver(server)) {
         throw new ResourceException("the restored server does not stop");
       }
-      Thread.sleep(BETWEEN_LOOKS.toMillis());
     }
     removeSockets(file);
   }
@@ -449,6 +476,7 @@ public final class RestoredCopy {
         Poll.until(() -> server().isEmpty(), instance.in(Duration.ofSeconds(5)), instance.ticker());
       }
       workers.end(instance.in(ASKING));
+      allowNewTablespaces(true);
       removeSockets(file);
       Files.deleteIfExists(data().resolve("postmaster.pid"));
     } finally {
@@ -480,6 +508,9 @@ public final class RestoredCopy {
 
   private ResourceException ended() {
     String log = tail();
+    if (!inPlace && log.contains("for Tablespace/CREATE")) {
+      return new ResourceException(NEW_TABLESPACE);
+    }
     return new ResourceException(
         "the restored server has ended: "
             + last("(?:FATAL|PANIC): +(?!the database system)(.*)", log)

@@ -61,7 +61,8 @@ public final class ChangeReviewer {
       ChangeEffects change = new ChangeEffects(instance.config(), role, stored, proposed, autoConf);
       List<String> hbaInForce = DataDirectory.lines(instance.files().hba());
       Review review = new Review(role, change, ServerFacts.of(instance), hbaInForce);
-      review.refusals.addAll(new Repository(instance).refusals(stored, proposed, members));
+      review.refusals.addAll(
+          new Repository(instance).refusals(stored, proposed, members, review.facts.sources()));
       return review.result(members);
     } catch (IOException e) {
       throw new ResourceException("cannot read the server's configuration: " + Disk.reason(e), e);

@@ -160,6 +160,18 @@ record ServerFacts(
     return values;
   }
 
+  /** The file of each parameter that is not blank. */
+  Map<String, String> sources() {
+    Map<String, String> files = new HashMap<>();
+    settings.forEach(
+        (name, setting) -> {
+          if (!setting.value().isBlank() && !setting.file().isEmpty()) {
+            files.put(name, setting.file());
+          }
+        });
+    return files;
+  }
+
   Password password(HbaClient client) {
     return passwords.getOrDefault(client.role().user(), Password.SCRAM);
   }

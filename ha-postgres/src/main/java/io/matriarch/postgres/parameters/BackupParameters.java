@@ -4,6 +4,8 @@ import io.matriarch.core.backup.BackupSchedule;
 import io.matriarch.core.config.Values;
 import io.matriarch.postgres.PostgresConfig;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -25,10 +27,35 @@ public final class BackupParameters {
     String program = program(stanza(schedule, local), local.dataDir());
     parameters.putIfAbsent("archive_mode", "on");
     parameters.putIfAbsent("archive_timeout", "60");
-    parameters.putIfAbsent("archive_command", program + " archive-push \"%p\"");
+    parameters.putIfAbsent("archive_command", archiveCommand(schedule, local));
     if (!standby) {
       recovery.putIfAbsent("restore_command", program + " archive-get %f \"%p\"");
     }
+  }
+
+  private static String archiveCommand(BackupSchedule schedule, PostgresConfig local) {
+    return program(stanza(schedule, local), local.dataDir()) + " archive-push \"%p\"";
+  }
+
+  /** The ways of archiving that the operator leaves to the section {@code backup}. */
+  public static List<String> unconfigured(EffectiveSettings settings, PostgresConfig local) {
+    Map<String, String> parameters = settings.parameters(ServerRole.PRIMARY);
+    List<String> names = new ArrayList<>();
+    if (impliesCommand(parameters, settings, local)) {
+      names.add("archive_command");
+    }
+    if (!parameters.containsKey("archive_library")) {
+      names.add("archive_library");
+    }
+    return names;
+  }
+
+  static boolean impliesCommand(
+      Map<String, String> parameters, EffectiveSettings settings, PostgresConfig local) {
+    return BackupSchedule.of(settings.clusterConfig())
+        .filter(
+            schedule -> archiveCommand(schedule, local).equals(parameters.get("archive_command")))
+        .isPresent();
   }
 
   /** The beginning of a command that the server gives to a shell. */

@@ -191,6 +191,11 @@ public final class ConfigurationFiles {
       throws ResourceException, InterruptedException {
     Map<String, String> parameters = new TreeMap<>(settings.parameters(role));
     parameters.putAll(settings.recovery());
+    if (BackupParameters.impliesCommand(parameters, settings, local.get())
+        && baseThatSets("archive_command", settings).isPresent()) {
+      // The operator's archive goes on, and a backup fails if that is not pgBackRest's.
+      parameters.remove("archive_command");
+    }
     Map<String, String> usable = check.parameters(parameters, settings, role, found(settings));
     libraries.removeMissing(usable);
     OldArchive oldArchive = new OldArchive(data.path());
@@ -205,6 +210,13 @@ public final class ConfigurationFiles {
       usable.put(STANDBY_NAMES_OF, self());
     }
     return usable;
+  }
+
+  /** The included file, if it gives the parameter a value that is not blank. */
+  public Optional<Path> baseThatSets(String parameter, EffectiveSettings settings)
+      throws ResourceException {
+    Path file = settings.customConf().map(this::file).orElse(base());
+    return value(lines(file), parameter).filter(text -> !text.isBlank()).map(any -> file);
   }
 
   private UsableSettings.Found found(EffectiveSettings settings) throws ResourceException {
