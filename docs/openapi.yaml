@@ -479,7 +479,7 @@ paths:
       tags: [control]
       summary: This member's last backup, drill and copy; it does not read the repository
       responses:
-        "200": {description: "The jobs backup, drill and beside, each with id, member, message and a state: running, done or failed. Also the copy's address, and failure, late and last_backup.", content: &object {application/json: {schema: {type: object}}}}
+        "200": {description: "The jobs backup, drill and beside, each with id, member, message and a state: running, done, failed or cancelled. Also the copy's address, and failure, late and last_backup.", content: &object {application/json: {schema: {type: object}}}}
     post:
       tags: [control]
       summary: List the backups, or remove this member's copy; on the leader also begin a backup, a drill or a copy

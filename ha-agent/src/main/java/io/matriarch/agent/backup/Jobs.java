@@ -34,7 +34,11 @@ final class Jobs {
   private final Map<String, String> cancelled = new ConcurrentHashMap<>();
   private final BackupTool tool;
 
-  Jobs(BackupTool tool) {
+  /** Gets the kind of each job that has ended. */
+  private final Consumer<String> ended;
+
+  Jobs(BackupTool tool, Consumer<String> ended) {
+    this.ended = ended;
     this.tool = tool;
     Json.object(tool.kept())
         .orElse(Map.of())
@@ -102,15 +106,20 @@ final class Jobs {
                                   : now)));
       LOG.info("{}: {}", kind, end.message());
     } catch (ResourceException | TaskCancelled e) {
-      end =
-          job.with(Job.State.FAILED, cancelled.getOrDefault(kind, String.valueOf(e.getMessage())));
-      LOG.warn("{} failed: {}", kind, end.message());
+      if (cancelled.containsKey(kind)) {
+        end = job.with(Job.State.CANCELLED, cancelled.get(kind));
+        LOG.info("{} ended: {}", kind, end.message());
+      } else {
+        end = job.with(Job.State.FAILED, String.valueOf(e.getMessage()));
+        LOG.warn("{} failed: {}", kind, end.message());
+      }
     } catch (RuntimeException e) {
       LOG.error("{} failed unexpectedly", kind, e);
     } finally {
       // An interrupted thread cannot write a file.
       Thread.interrupted();
       put(kind, Optional.of(end));
+      ended.accept(kind);
     }
   }
 

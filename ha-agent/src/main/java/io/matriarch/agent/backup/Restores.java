@@ -37,7 +37,7 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
   /** The stored run, and how far this member is with it. */
   public Map<String, Object> progress() {
     Map<String, Object> json = new TreeMap<>();
-    NodeStatus status = backups.status();
+    NodeStatus status = backups.self().status();
     json.put("store_answers", status.view().isPresent());
     status
         .view()
@@ -46,6 +46,7 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
             run -> {
               json.put("run", run.encode());
               backups
+                  .self()
                   .steps()
                   .filter(any -> run.leader().equals(status.name()) && run.phase().isBeforeCommit())
                   .ifPresent(
@@ -74,7 +75,7 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
   public CommandResult start(
       Instant time, OptionalLong timeline, Optional<NodeName> named, boolean planOnly)
       throws ResourceException, TaskCancelled {
-    ClusterView view = backups.view();
+    ClusterView view = backups.self().view();
     UpgradeRun open = UpgradeRun.of(view).filter(run -> !run.phase().hasEnded()).orElse(null);
     if (open != null) {
       if (open.restore().isEmpty()
@@ -87,13 +88,13 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
     Instant now = ticker.wallClock();
     long id =
         Math.max(now.toEpochMilli(), UpgradeRun.stored(view).map(last -> last.id() + 1).orElse(1L));
-    RestorePoint point = backups.locate(time, timeline, now);
+    RestorePoint point = backups.orders().locate(time, timeline, now);
     for (MemberRecord member : view.members().values()) {
       // A member that does not know of restores would elect the old data.
-      backups.call(member, Map.of("action", "ping"));
+      backups.self().call(member, Map.of("action", "ping"));
     }
-    NodeName member = backups.choose(point, BackupTool.Use.IN_PLACE, named).name();
-    NodeStatus status = backups.status();
+    NodeName member = backups.orders().choose(point, BackupTool.Use.IN_PLACE, named).name();
+    NodeStatus status = backups.self().status();
     int version =
         status
                 .report()
@@ -118,6 +119,7 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
     // The primary has archived a commit after the time that the run's id stands for.
     RestorePoint point =
         backups
+            .self()
             .tool()
             .catalog(wanted, 0)
             .pointAt(
@@ -132,7 +134,7 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
   }
 
   private List<String> plan(ClusterView view, NodeName member, RestorePoint point, Instant now) {
-    NodeStatus status = backups.status();
+    NodeStatus status = backups.self().status();
     Duration lost = Duration.between(point.time(), now);
     List<String> lines = new ArrayList<>();
     lines.add(
@@ -151,6 +153,7 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
     lines.add(
         "Unlogged tables will be empty. Standby clusters and subscriptions must be set up anew.");
     backups
+        .self()
         .attribute("logical_slots")
         .ifPresent(names -> lines.add("These logical slots will be gone: " + names));
     if (status.config().synchronous().strict()) {

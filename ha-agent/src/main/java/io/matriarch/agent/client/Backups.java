@@ -430,7 +430,7 @@ public final class Backups {
                 new Progress(
                     job.began(),
                     NodeName.of(job.member()),
-                    State.valueOf(job.state().name()),
+                    job.isUnfinished() ? State.FAILED : State.valueOf(job.state().name()),
                     job.message(),
                     Optional.ofNullable(address).map(String::valueOf)));
   }

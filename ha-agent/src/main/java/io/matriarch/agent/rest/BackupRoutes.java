@@ -1,6 +1,7 @@
 package io.matriarch.agent.rest;
 
 import io.matriarch.agent.backup.BackupService;
+import io.matriarch.agent.backup.Copies;
 import io.matriarch.agent.backup.Restores;
 import io.matriarch.core.backup.BackupTool.Use;
 import io.matriarch.core.backup.RestorePoint;
@@ -46,7 +47,7 @@ final class BackupRoutes {
             BackupService.ROUTE,
             Set.of("action", "full", "to", "timeline", "member"),
             this::backups),
-        post(BackupService.MEMBER_ROUTE, Set.of("action", "use", "point"), this::work),
+        post(Copies.ROUTE, Set.of("action", "use", "point"), this::work),
         Route.get(Restores.ROUTE, request -> Answer.json(restores.progress())),
         post(Restores.ROUTE, Set.of("action", "to", "timeline", "member"), this::restore));
   }
@@ -82,9 +83,10 @@ final class BackupRoutes {
         switch (action) {
           case "list" -> backups.list();
           case "backup" -> backups.backUp(UpgradeRoutes.flag(body, "full")).encode();
-          case "drill" -> backups.drill(member(body)).encode();
-          case "beside" -> backups.beside(time(body), timeline(body), member(body)).encode();
-          case "remove" -> Map.<String, Object>of("removed", backups.removeCopy());
+          case "drill" -> backups.orders().drill(member(body)).encode();
+          case "beside" ->
+              backups.orders().beside(time(body), timeline(body), member(body)).encode();
+          case "remove" -> Map.<String, Object>of("removed", backups.copies().removeCopy());
           default -> throw refused("action: write list, backup, drill, beside or remove");
         });
   }
@@ -93,11 +95,12 @@ final class BackupRoutes {
       throws ResourceException, TaskCancelled {
     switch (action) {
       case "drill", "beside" -> {
-        return Answer.json(backups.begin(use(action), point(body)).encode());
+        return Answer.json(backups.copies().begin(use(action), point(body)).encode());
       }
-      case "review" -> backups.review(point(body), use(body.get("use")));
+      case "review" -> backups.copies().review(point(body), use(body.get("use")));
+      case "ended" -> backups.orders().gather();
       case "ping" -> {}
-      default -> throw refused("action: write ping, review, drill or beside");
+      default -> throw refused("action: write ping, review, drill, beside or ended");
     }
     return Answer.json(Map.of());
   }

@@ -81,17 +81,14 @@ public record BackupSchedule(
         || !now.isBefore(next(catalog.newest().orElseThrow().start(), incremental));
   }
 
-  /** No backup leads to the present, or a whole interval has passed since one was due. */
-  public boolean isLate(Catalog catalog, Instant now) {
-    return catalog.needsBackup()
+  /**
+   * No backup leads to the present and none is under way, or a whole interval has passed since one
+   * was due.
+   */
+  public boolean isLate(Catalog catalog, Instant now, boolean underWay) {
+    Instant last = catalog.newest().map(Catalog.Backup::stop).orElse(now);
+    return (catalog.needsBackup() && !underWay)
         || Stream.concat(full.stream(), incremental.stream())
-            .anyMatch(
-                every ->
-                    catalog
-                        .newest()
-                        .orElseThrow()
-                        .stop()
-                        .plus(every.multipliedBy(2))
-                        .isBefore(now));
+            .anyMatch(every -> last.plus(every.multipliedBy(2)).isBefore(now));
   }
 }

@@ -23,7 +23,14 @@ public record Job(long id, String member, State state, String message) {
   public enum State {
     RUNNING,
     DONE,
-    FAILED
+    FAILED,
+    /** The agent has ended it, which says nothing about the backups. */
+    CANCELLED
+  }
+
+  /** It has ended without its result. */
+  public boolean isUnfinished() {
+    return state == State.FAILED || state == State.CANCELLED;
   }
 
   public Instant began() {

@@ -36,8 +36,12 @@ class BackupScheduleTest {
             false);
     assertThat(firstHour(at -> schedule.isDue(catalog, at))).isEqualTo(14);
     assertThat(firstHour(at -> schedule.isFullDue(catalog, at))).isEqualTo(62);
-    assertThat(firstHour(at -> schedule.isLate(catalog, at))).isEqualTo(49);
+    assertThat(firstHour(at -> schedule.isLate(catalog, at, true))).isEqualTo(49);
     assertThat(schedule.drill()).isEmpty();
+
+    Catalog none = new Catalog(1, List.of(), Optional.empty(), List.of(), List.of(), false, false);
+    assertThat(schedule.isLate(none, NOON, false)).isTrue();
+    assertThat(schedule.isLate(none, NOON, true)).isFalse();
   }
 
   @Test

@@ -1,0 +1,100 @@
+package io.matriarch.agent.backup;
+
+import io.matriarch.core.backup.BackupTool.Use;
+import io.matriarch.core.backup.Job;
+import io.matriarch.core.backup.RestorePoint;
+import io.matriarch.core.model.Ticker;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.TaskCancelled;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Restores a drill's or an operator's copy beside this member. Thread safe; a method that throws
+ * blocks.
+ */
+public final class Copies {
+  public static final String ROUTE = "ha/backup-work";
+
+  private static final String GAVE_WAY = "it gave way to a restore";
+
+  private final LocalMember self;
+  private final Ticker ticker;
+  private volatile boolean copiesAsLeader;
+  private volatile boolean tidied;
+
+  Copies(LocalMember self, Ticker ticker) {
+    this.self = self;
+    this.ticker = ticker;
+  }
+
+  /** Throws if this member cannot restore the point. Changes nothing. */
+  public void review(RestorePoint point, Use use) throws ResourceException, TaskCancelled {
+    if (self.jobs().runs(Job.BESIDE)) {
+      throw new ResourceException(
+          "it is restoring a copy; wait, or run matriarchctl restore --beside --remove");
+    }
+    self.tool().review(point, use);
+  }
+
+  /** Begins a drill or a copy on this member. */
+  public Job begin(Use use, RestorePoint point) throws ResourceException, TaskCancelled {
+    review(point, use);
+    copiesAsLeader = self.status().leading();
+    return self.jobs()
+        .start(
+            kind(use),
+            ticker.wallClock(),
+            self.status().name(),
+            progress -> {
+              if (use == Use.DRILL) {
+                return self.tool().drill(point, progress);
+              }
+              self.jobs().cancel(Job.DRILL, GAVE_WAY);
+              self.jobs().awaitEnd(Job.DRILL);
+              self.tool().restoreBeside(point, progress);
+              return "a read-only copy shows the data as of " + RestorePoint.text(point.time());
+            });
+  }
+
+  /** Ends this member's copy and deletes it; true if there was one. */
+  public boolean removeCopy() throws ResourceException, TaskCancelled {
+    boolean known = self.jobs().get(Job.BESIDE).isPresent();
+    self.jobs().cancel(Job.BESIDE, "an operator has removed it");
+    self.jobs().awaitEnd(Job.BESIDE);
+    self.tool().remove(Use.BESIDE);
+    self.jobs().put(Job.BESIDE, Optional.empty());
+    return known;
+  }
+
+  private static String kind(Use use) {
+    return use == Use.DRILL ? Job.DRILL : Job.BESIDE;
+  }
+
+  /** Removes the unfinished copies of a former agent. */
+  void tidy() throws ResourceException, TaskCancelled {
+    Jobs jobs = self.jobs();
+    synchronized (jobs) {
+      for (Use use : tidied ? List.<Use>of() : List.of(Use.DRILL, Use.BESIDE)) {
+        if (jobs.get(kind(use)).filter(Job::isUnfinished).isPresent()) {
+          self.tool().remove(use);
+        }
+      }
+    }
+    tidied = true;
+  }
+
+  void endOutdatedDrill(Jobs jobs) {
+    if (!jobs.runs(Job.DRILL)) {
+      return;
+    }
+    if (self.status().leading() && !copiesAsLeader) {
+      jobs.cancel(Job.DRILL, "this member became the leader");
+    } else if (self.openRun()
+        .filter(run -> run.restore().isPresent() && run.phase().isBeforeCommit())
+        .filter(run -> run.leader().equals(self.status().name()))
+        .isPresent()) {
+      jobs.cancel(Job.DRILL, GAVE_WAY);
+    }
+  }
+}

@@ -1,0 +1,183 @@
+package io.matriarch.agent.backup;
+
+import io.matriarch.agent.peers.Peers;
+import io.matriarch.agent.peers.Reply;
+import io.matriarch.agent.status.StatusJson;
+import io.matriarch.agent.upgrade.Upgrades;
+import io.matriarch.core.api.NodeStatus;
+import io.matriarch.core.backup.BackupSchedule;
+import io.matriarch.core.backup.BackupTool;
+import io.matriarch.core.backup.Catalog;
+import io.matriarch.core.backup.Job;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.Position;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.model.RunState;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.TaskCancelled;
+import io.matriarch.core.upgrade.RestoreSteps;
+import io.matriarch.core.upgrade.UpgradeRun;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * This member's state, jobs and calls to others, as backups and restores need them. Thread safe.
+ */
+final class LocalMember {
+  private static final Duration MEMBER_CALL = Duration.ofSeconds(3);
+  private static final Duration REVIEW = Duration.ofMinutes(2);
+
+  private final Upgrades.Node node;
+  private final Peers peers;
+  private volatile Optional<Jobs> loaded = Optional.empty();
+
+  LocalMember(Upgrades.Node node, Peers peers) {
+    this.node = node;
+    this.peers = peers;
+  }
+
+  BackupSchedule requireLeader() throws ResourceException {
+    BackupSchedule schedule = requireSchedule();
+    if (!leads()) {
+      throw new ResourceException(
+          status().name() + " is not the running primary; see matriarchctl list");
+    }
+    return schedule;
+  }
+
+  BackupSchedule requireSchedule() throws ResourceException {
+    return schedule().orElseThrow(() -> new ResourceException(BackupSchedule.OFF));
+  }
+
+  Optional<BackupSchedule> schedule() {
+    return BackupSchedule.of(status().config().text());
+  }
+
+  boolean leads() {
+    NodeStatus status = status();
+    return status.leading() && status.role() == Role.PRIMARY && status.state() == RunState.RUNNING;
+  }
+
+  long timeline() throws ResourceException {
+    return status()
+        .report()
+        .flatMap(ResourceReport::position)
+        .map(Position::epoch)
+        .filter(number -> number > 0)
+        .orElseThrow(
+            () ->
+                new ResourceException(status().name() + " does not know its timeline; try again"));
+  }
+
+  Optional<Object> attribute(String name) {
+    return status().report().flatMap(report -> StatusJson.value(report, name));
+  }
+
+  NodeStatus status() {
+    return node.status().get();
+  }
+
+  ClusterView view() throws ResourceException {
+    return node.reread()
+        .get()
+        .toCompletableFuture()
+        .join()
+        .view()
+        .orElseThrow(() -> new ResourceException("DCS is not accessible"));
+  }
+
+  Optional<RestoreSteps> steps() {
+    return node.upgradeSteps()
+        .get()
+        .filter(RestoreSteps.class::isInstance)
+        .map(RestoreSteps.class::cast);
+  }
+
+  BackupTool tool() throws ResourceException {
+    return steps()
+        .orElseThrow(() -> new ResourceException("its resource has no backups"))
+        .backups();
+  }
+
+  synchronized Jobs jobs() throws ResourceException {
+    if (loaded.isEmpty()) {
+      loaded = Optional.of(new Jobs(tool(), this::tellLeader));
+    }
+    return loaded.get();
+  }
+
+  /** The jobs, unless they are still to be read from the disk. */
+  Optional<Jobs> loaded() {
+    return loaded;
+  }
+
+  Catalog catalog() throws ResourceException, TaskCancelled {
+    return tool()
+        .catalog(
+            timeline(),
+            status()
+                .report()
+                .map(report -> report.slots().get(ResourceReport.ARCHIVE_SLOTS + "lsn"))
+                .orElse(0L));
+  }
+
+  /** The restore or upgrade that has not ended. */
+  Optional<UpgradeRun> openRun() {
+    return status().view().flatMap(UpgradeRun::of).filter(run -> !run.phase().hasEnded());
+  }
+
+  /** A leader that misses this call learns of the drill's end with its next read. */
+  @SuppressWarnings("FutureReturnValueIgnored")
+  private void tellLeader(String kind) {
+    status()
+        .view()
+        .filter(any -> kind.equals(Job.DRILL))
+        .flatMap(view -> view.leader().flatMap(lock -> view.member(lock.holder())))
+        .ifPresent(
+            leader ->
+                peers.call(
+                    leader,
+                    Peers.Request.post(
+                        Copies.ROUTE, Json.compact(Map.of("action", "ended")), REVIEW)));
+  }
+
+  /** The {@link BackupService#document} of each member; empty for one that does not answer. */
+  List<Map<String, Object>> askAll() {
+    return peers
+        .callAll(
+            status().view().map(view -> view.members().values()).orElse(List.of()),
+            Peers.Request.get(BackupService.ROUTE, MEMBER_CALL))
+        .join()
+        .values()
+        .stream()
+        .map(Reply::document)
+        .toList();
+  }
+
+  Map<String, Object> call(MemberRecord member, Map<String, Object> body) throws ResourceException {
+    Reply reply =
+        peers.call(member, Peers.Request.post(Copies.ROUTE, Json.compact(body), REVIEW)).join();
+    int code = reply.code().orElse(0);
+    if (code != 200) {
+      throw new ResourceException(
+          member.name()
+              + ": "
+              + switch (code) {
+                case 0 ->
+                    reply.failure() + "; try again when it is back, or has left matriarchctl list";
+                case 409, 503 -> reply.body();
+                case 404, 405, 501 -> "it runs Patroni or an older agent; update it first";
+                default ->
+                    "it answers the leader with HTTP "
+                        + code
+                        + "; check restapi's authentication and allowlist";
+              });
+    }
+    return reply.document();
+  }
+}
