@@ -2,6 +2,7 @@ package io.matriarch.system.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.matriarch.core.backup.Job;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.system.cluster.DataOwner;
@@ -9,6 +10,7 @@ import io.matriarch.system.cluster.DemoCluster;
 import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.Launcher;
 import io.matriarch.system.cluster.NodeFile;
+import io.matriarch.system.cluster.PeerLeaseStatus;
 import io.matriarch.system.cluster.StoreKind;
 import io.matriarch.system.cluster.Timing;
 import io.matriarch.system.cluster.Wait;
@@ -32,8 +34,9 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A cluster with a real pgBackRest, whose commands a test can hold up. {@code -Dbackup.pgbackrest}
- * names another program, and {@code -Dbackup.mode} the {@code synchronous_mode}.
+ * A synchronous cluster with fast failover and a real pgBackRest, whose commands a test can hold
+ * up. {@code -Dbackup.pgbackrest} names another program, {@code -Dbackup.store} another store, and
+ * {@code -Dbackup.mode} the {@code synchronous_mode}.
  */
 final class BackedUpCluster {
   static final Duration SOON = Duration.ofSeconds(Long.getLong("backup.seconds", 150));
@@ -48,7 +51,7 @@ final class BackedUpCluster {
         *" backup "*) step=backup ;;
         *) step=other ;;
       esac
-      while [ -e HOLDS/$step ]; do touch HOLDS/$step.reached; sleep 0.2; done
+      while [ -e HOLDS/$step ]; do : >>HOLDS/$step.reached; sleep 0.2; done
       exec PROGRAM "$@"
       """;
 
@@ -72,7 +75,7 @@ final class BackedUpCluster {
         RunningCluster.prepare(
             new Timing((int) TTL.toSeconds(), 1, 4),
             nodes,
-            StoreKind.ETCD,
+            StoreKind.valueOf(System.getProperty("backup.store", "ZOOKEEPER")),
             RunningCluster.named(
                 System.getProperty("backup.postgres", "MATRIARCH_UPGRADED_POSTGRES_BIN")));
     cluster = running.cluster();
@@ -110,7 +113,10 @@ final class BackedUpCluster {
           node.spec().configuration(),
           NodeFile.withDynamic(
                   cluster.file().text(node.spec()),
-                  "synchronous_mode: " + System.getProperty("backup.mode", "true") + "\n" + dynamic)
+                  "synchronous_mode: "
+                      + System.getProperty("backup.mode", "true")
+                      + "\nfast_failover: true\nfast_failover_scale: 2\n"
+                      + dynamic)
               .replace(
                   "use_pg_rewind: true",
                   "use_pg_rewind: true\n      parameters: {wal_keep_size: 16MB, min_wal_size: 2MB, max_wal_size: 16MB, wal_level: "
@@ -165,6 +171,22 @@ final class BackedUpCluster {
 
   void awaitHeld(String step) throws InterruptedException {
     Wait.until("the " + step, SOON, () -> Files.exists(root.resolve("holds/" + step + ".reached")));
+  }
+
+  /** Lets a step go on once it has lasted three leases, during which nothing else may happen. */
+  void releaseLate(String step, Wait.Condition forbidden) throws Exception {
+    awaitHeld(step);
+    Instant reached =
+        Files.getLastModifiedTime(root.resolve("holds/" + step + ".reached")).toInstant();
+    assertThat(
+            Wait.within(
+                Duration.between(Instant.now(), reached.plus(TTL.multipliedBy(3))), forbidden))
+        .isFalse();
+    release(step);
+  }
+
+  void awaitFastFailover() throws InterruptedException {
+    Wait.until("fast failover", SOON, () -> PeerLeaseStatus.of(primary()).voters() > 0);
   }
 
   void release(String step) throws IOException {
@@ -263,6 +285,9 @@ final class BackedUpCluster {
                     json ->
                         Boolean.FALSE.equals(json.get("late"))
                             && !json.containsKey("failure")
+                            && Job.decode(json.get(Job.BACKUP))
+                                .filter(job -> job.state() == Job.State.RUNNING)
+                                .isEmpty()
                             && ((Number) json.get("last_backup")).longValue()
                                 <= Instant.now().getEpochSecond())
                 .isPresent());

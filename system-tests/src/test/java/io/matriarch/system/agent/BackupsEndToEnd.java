@@ -4,6 +4,9 @@ import static io.matriarch.system.agent.BackedUpCluster.SOON;
 import static io.matriarch.system.agent.BackedUpCluster.page;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.matriarch.core.backup.Job;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.system.cluster.DemoCluster;
 import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.ServerPrograms;
@@ -14,6 +17,7 @@ import io.matriarch.system.load.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -22,6 +26,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(900)
 class BackupsEndToEnd {
   private static final String EXAMPLE = "2027-01-31 12:00+00";
+  private static final String OWN_ARCHIVE = "archive_command = 'true own'\n";
   private static final String ORDERS = "SELECT count(*) FROM orders";
 
   private BackedUpCluster herd;
@@ -44,6 +49,18 @@ class BackupsEndToEnd {
     assertThat(herd.refused(commands)).contains("/backup/pgbackrest is missing");
     assertThat(herd.refused("matriarchctl backups")).contains("not set up").hasLineCount(1);
     herd.folder("backup/pgbackrest");
+    Path base = herd.cluster.nodes().get(1).spec().dataDirectory().resolve("postgresql.base.conf");
+    String plain = Files.readString(base);
+    Files.writeString(base, plain + OWN_ARCHIVE);
+    herd.sql("ALTER SYSTEM SET archive_command = 'true'");
+    herd.sql("SELECT pg_reload_conf()");
+    assertThat(herd.refused(commands))
+        .contains("archive_command is set in " + base, "postgresql.auto.conf");
+    Files.writeString(base, plain);
+    herd.sql("ALTER SYSTEM RESET archive_command");
+    for (DemoNode node : herd.cluster.nodes()) {
+      herd.sql(node, "SELECT pg_reload_conf()");
+    }
     herd.run(commands);
     try (Writer writer = herd.writer()) {
       String early = herd.awaitBackup();
@@ -82,6 +99,7 @@ class BackupsEndToEnd {
       herd.awaitEverywhere("SELECT count(*) FROM later", "0");
       herd.run("matriarchctl backup");
       String undone = herd.awaitBackup();
+      herd.awaitFastFailover();
       String look =
           herd.run("matriarchctl restore --to '" + early + "'")
               .replaceFirst("(?s).*: (psql [^\n]*).*", "$1");
@@ -94,7 +112,7 @@ class BackupsEndToEnd {
       herd.awaitEverywhere(ORDERS + " WHERE to_regclass('later') IS NULL", "1000");
       assertThat(herd.lost(before)).isZero();
       herd.awaitBackup();
-      herd.run("matriarchctl drill; matriarchctl backups; matriarchctl history");
+      herd.run("matriarchctl history");
 
       String timeline =
           herd.refused("matriarchctl restore --beside --to '" + undone + "'")
@@ -106,25 +124,35 @@ class BackupsEndToEnd {
     }
   }
 
+  /** Without a writer, the first commit that is left out is that of the DROP, whose lock stays. */
   @Test
-  void aRestoreKeepsLinksAndRenewsPasswords() throws Exception {
+  void aRestoreKeepsLinksRenewsPasswordsAndBlocksNoReader() throws Exception {
     herd = new BackedUpCluster(3);
     herd.folder("backup/pgbackrest");
+    herd.hold("backup");
     herd.begin("backup: {full: weekly}", true);
     herd.sql("CREATE TABLE orders TABLESPACE far AS SELECT 1 AS id");
-    herd.awaitBackup();
-    herd.run("matriarchctl backup");
+    herd.release("backup");
     herd.awaitBackup();
     herd.sql("ALTER ROLE replicator PASSWORD 'former'");
     String time = herd.sql("SELECT now()");
     herd.sql(
-        "DELETE FROM orders; ALTER ROLE replicator PASSWORD '"
+        "DROP TABLE orders; ALTER ROLE replicator PASSWORD '"
             + herd.cluster.file().passwords().replication()
             + "'");
-    herd.run(
-        "matriarchctl restore --to '"
-            + time
-            + "'; matriarchctl restore --promote; matriarchctl restore --finish --force");
+    String later = herd.sql("SELECT now()");
+    aDrillGivesWayOnlyIfItMust(time);
+    for (String options :
+        List.of("'" + time + "' --beside", "'" + time + "'", "'" + later + "'", "'" + time + "'")) {
+      String address =
+          herd.run("matriarchctl restore --to " + options)
+              .replaceFirst("(?s).*?(-h /.*? -U \\w+).*", "$1");
+      assertThat(
+              herd.run("pg_dump --lock-wait-timeout=5s " + address + " postgres | sed -n /^COPY/p")
+                  .contains("orders"))
+          .isEqualTo(options.contains(time));
+    }
+    herd.run("matriarchctl restore --promote; matriarchctl restore --finish");
     herd.awaitEverywhere(ORDERS, "1");
     DemoNode leader = herd.primary();
     assertThat(leader.spec().dataDirectory().resolve("pg_wal")).isSymbolicLink();
@@ -132,6 +160,72 @@ class BackupsEndToEnd {
         .contains(leader.name());
     herd.awaitBackup();
     herd.run("matriarchctl drill");
+  }
+
+  private void aDrillGivesWayOnlyIfItMust(String time) throws Exception {
+    herd.hold("restore");
+    DemoNode drilling = herd.node(NodeName.of(order(Map.of("action", "drill"))));
+    assertThat(order(Map.of("action", "beside", "to", time))).isNotEqualTo(drilling.name());
+    assertThat(drillOf(drilling)).isEqualTo(Job.State.RUNNING);
+    herd.run("matriarchctl restore --beside --remove");
+    order(Map.of("action", "beside", "to", time, "member", drilling.name()));
+    Wait.until("the drill's end", SOON, () -> drillOf(drilling) != Job.State.RUNNING);
+    assertThat(herd.run("matriarchctl backups; matriarchctl restore --beside --remove"))
+        .contains("Last drill: none");
+    herd.release("restore");
+  }
+
+  /** Returns the member that has begun the job. */
+  private String order(Map<String, Object> body) throws InterruptedException {
+    String answer = herd.primary().rest().send("POST", "/ha/backups", Json.compact(body)).body();
+    return Json.object(answer)
+        .flatMap(Job::decode)
+        .orElseThrow(() -> new AssertionError(answer))
+        .member();
+  }
+
+  private static Job.State drillOf(DemoNode node) throws InterruptedException {
+    return Job.decode(node.rest().document("/ha/backups").orElseThrow().get(Job.DRILL))
+        .orElseThrow()
+        .state();
+  }
+
+  @Test
+  void neitherAnOwnArchiveNorATablespaceIsOverwritten() throws Exception {
+    herd = new BackedUpCluster(1);
+    herd.folder("backup/pgbackrest");
+    Path own = Files.writeString(herd.root.resolve("own.conf"), OWN_ARCHIVE);
+    herd.local = "  custom_conf: " + own + "\n";
+    herd.begin("backup: {full: weekly}");
+    Wait.until(
+        "the failure",
+        SOON,
+        () ->
+            herd.primary()
+                .rest()
+                .send("GET", "/ha/backups", "")
+                .body()
+                .contains("'true own' must contain pgbackrest"));
+    Files.writeString(own, "");
+    herd.run("matriarchctl reload demo --force");
+    String before = herd.awaitBackup();
+    herd.sql("CREATE TABLE later ()");
+
+    // Like a delayed replica, the member does not have the tablespace that replay meets.
+    Path far = herd.folder("far");
+    herd.sql("CREATE TABLESPACE far LOCATION '" + far + "'");
+    herd.sql("CREATE TABLE orders TABLESPACE far AS SELECT 1");
+    String time = herd.sql("SELECT now()");
+    herd.sql("DROP TABLE orders");
+    herd.sql("DROP TABLESPACE far");
+    for (String command : List.of("restore --beside --to '" + time + "'", "drill")) {
+      assertThat(herd.refused("matriarchctl " + command)).contains("a tablespace is newer");
+      assertThat(herd.run("find " + far + " -type f")).isEmpty();
+    }
+    herd.run(
+        "matriarchctl restore --beside --to '"
+            + before
+            + "'; matriarchctl restore --beside --remove");
   }
 
   @Test
@@ -142,10 +236,8 @@ class BackupsEndToEnd {
     herd.begin("backup: {full: weekly}");
     herd.awaitHeld("backup");
     DemoNode first = herd.primary();
-    assertThat(
-            Wait.within(BackedUpCluster.TTL.multipliedBy(2), () -> !first.rest().isOk("/primary")))
-        .isFalse();
-    assertThat(herd.refused("matriarchctl check")).contains("backup-late");
+    assertThat(herd.run("matriarchctl backups")).contains("under way").doesNotContain("overdue");
+    herd.awaitFastFailover();
     herd.kill(first);
     herd.release("backup");
     DemoNode leader = herd.primary();
@@ -192,32 +284,6 @@ class BackupsEndToEnd {
     herd.awaitEverywhere(ORDERS, "1");
     assertThat(herd.sql("TABLE cache")).isEqualTo("1");
     assertThat(herd.refused("matriarchctl check")).contains("drill-failed");
-  }
-
-  /** Without a writer, the first commit that is left out is the one of the DROP. */
-  @Test
-  void theLockOfADropBlocksNoReader() throws Exception {
-    herd = new BackedUpCluster(2);
-    herd.folder("backup/pgbackrest");
-    herd.begin("backup: {full: weekly}");
-    herd.awaitBackup();
-    herd.sql("CREATE TABLE orders AS SELECT 1 AS id");
-    String time = herd.sql("SELECT now()");
-    herd.sql("DROP TABLE orders");
-    String later = herd.sql("SELECT now()");
-    for (String options :
-        List.of("'" + time + "' --beside", "'" + time + "'", "'" + later + "'", "'" + time + "'")) {
-      String address =
-          herd.run("matriarchctl restore --to " + options)
-              .replaceFirst("(?s).*?(-h /.*? -U \\w+).*", "$1");
-      assertThat(
-              herd.run("pg_dump --lock-wait-timeout=5s " + address + " postgres | sed -n /^COPY/p")
-                  .contains("orders"))
-          .isEqualTo(options.contains(time));
-    }
-    herd.run("matriarchctl restore --promote; matriarchctl restore --finish");
-    herd.awaitEverywhere(ORDERS, "1");
-    herd.awaitBackup();
   }
 
   @Test

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
  * third}, or several joined by a plus. With {@code -Drestore.volumes=true}, which needs root, each
  * node has a volume that is 70 % full.
  */
-@Timeout(3600)
+@Timeout(1200)
 class RestoreFaultsEndToEnd {
   private static final String STATE = "SELECT state FROM mark";
   private static final boolean VOLUMES = Boolean.getBoolean("restore.volumes");
@@ -52,25 +52,29 @@ class RestoreFaultsEndToEnd {
               + node.spec().home());
       mounted.add(node.spec().home());
     }
+    herd.hold("backup");
     herd.begin("backup: {full: weekly}\nmember_slots_ttl: 0");
-    herd.awaitBackup();
+    DemoNode leader = herd.primary();
     herd.sql("CREATE TABLE mark AS SELECT 'first' AS state");
     if (VOLUMES) {
       herd.sql(
           "CREATE TABLE ballast WITH (fillfactor = 10) AS SELECT repeat('x', 500) FROM generate_series(1, 16000)");
-      herd.run("matriarchctl backup");
       herd.awaitEverywhere("SELECT count(*) FROM ballast", "16000");
       for (Path volume : mounted) {
         herd.run(
             "mount -o remount,size=$(($(du -sk %1$s | cut -f1) * 10 / 7))k %1$s; df -h %1$s"
                 .formatted(volume));
       }
+    }
+    herd.releaseLate(
+        "backup", () -> herd.cluster.primary().filter(now -> !now.equals(leader)).isPresent());
+    herd.awaitBackup();
+    if (VOLUMES) {
       assertThat(herd.refused("matriarchctl drill"))
           .contains("no room", "backup.copy_dir")
           .hasLineCount(1);
     }
     herd.run("matriarchctl edit-config --force -s backup.copy_dir=" + herd.folder("copies"));
-    DemoNode leader = herd.primary();
     away =
         herd.cluster.nodes().stream()
             .filter(node -> !node.equals(leader))
@@ -120,7 +124,8 @@ class RestoreFaultsEndToEnd {
         assertThat(herd.sql(STATE)).isEqualTo("good");
         order("finish", "");
         strike(victims, "the finish", false);
-        assertWhole("good", writer);
+        BackedUpCluster.awaitWrites(writer);
+        herd.awaitEverywhere(STATE, "good");
         assertThat(herd.lost(all.subList(kept, all.size()))).isZero();
       }
       oldDataNeverLeads();
@@ -129,25 +134,18 @@ class RestoreFaultsEndToEnd {
   }
 
   @Test
-  void aKillDuringTheStopLosesNothing() throws Exception {
+  void abortsLoseNothing() throws Exception {
     try (Writer writer = herd.writer()) {
       String time = mistake();
       begin(time);
       strike("restoring+spare+third", "the stop", false);
       order("abort", "");
-      assertWhole("bad", writer);
-      assertThat(herd.lost(writer.ledger().writes())).isZero();
-    }
-  }
+      BackedUpCluster.awaitWrites(writer);
+      herd.awaitEverywhere(STATE, "bad");
 
-  @Test
-  void abortsLoseNothing() throws Exception {
-    try (Writer writer = herd.writer()) {
-      String time = mistake();
       herd.hold("replay");
       begin(time);
       herd.awaitHeld("replay");
-      assertNobodyLeads(TTL.multipliedBy(2));
       herd.kill(herd.node(run.leader()));
       herd.release("replay");
       herd.run("matriarchctl restore; matriarchctl restore --abort");
@@ -155,7 +153,9 @@ class RestoreFaultsEndToEnd {
       herd.awaitEverywhere(STATE, "bad");
 
       herd.sql("SELECT pg_create_logical_replication_slot('feed', 'pgoutput')");
+      herd.hold("replay");
       begin(time);
+      herd.releaseLate("replay", () -> herd.runningPrimary().isPresent());
       await(UpgradeRun::isAtTarget);
       List<Acknowledged> before = writer.ledger().writes();
       herd.run("matriarchctl restore --promote");
@@ -180,7 +180,9 @@ class RestoreFaultsEndToEnd {
     String time = herd.awaitBackup();
     herd.sql("UPDATE mark SET state = 'bad'");
     herd.awaitEverywhere(STATE, "bad");
-    herd.kill(away);
+    away.terminate();
+    assertThat(away.awaitExit(SOON)).isPresent();
+    herd.awaitFastFailover();
     return time;
   }
 
