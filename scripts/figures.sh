@@ -4,7 +4,7 @@ figures_folder=target/verify/figures
 figure_seconds=900
 
 # figures [PATTERN]: writes target/verify/figures.md; with a pattern, only from the parts whose names match it.
-# It needs a built tree, etcd, Patroni, PgBouncer, HAProxy, the fault tools, and two versions of PostgreSQL.
+# It needs a built tree, etcd, Patroni, PgBouncer, HAProxy, pgBackRest, the fault tools, and two versions of PostgreSQL.
 figures() {
   local wanted=${1:-.} started=$SECONDS load
   rm -rf "$figures_folder" && mkdir -p "$figures_folder"
@@ -15,8 +15,8 @@ figures() {
   short_figures &
   wait
   # Patroni waits for a lease in each of these faults, so two of its clusters can share the machine.
-  { silent_figures patroni --patroni && site_figures patroni --patroni; } &
-  store_figures patroni --patroni &
+  silent_figures patroni --patroni &
+  { site_figures patroni --patroni && store_figures patroni --patroni; } &
   wait
   trap - INT TERM
   figures_page | tee "$figures_folder.md"
@@ -36,22 +36,20 @@ short_figures() {
   site_figures matriarch --fast-failover --repeat 2
   figure matriarch-sites-30ms site_lost 2+2+1 quorum --fast-failover --repeat 2 --round-trip 30
   figure matriarch-fast timed_faults --fast-failover --only primary-vanishes --repeat 5
-  store_figures matriarch --fast-failover
+  store_figures matriarch --fast-failover --repeat 3
   silent_figures matriarch
+  figure matriarch-built-in built_in_store
   figure patroni-headline headline patroni
 }
 
 # silent_figures AGENT [OPTION]
 silent_figures() { figure "$1-silent" timed_faults "${@:2}" --only primary-vanishes,standby-vanishes,disk-stalled; }
 
-# store_figures AGENT OPTION
-store_figures() {
-  local zookeeper=(--dcs zookeeper --tick 500) apart=(--store apart --only primary-vanishes-twice)
-  figure "$1-etcd-nodes" timed_faults "$2" --only store-leader-vanishes-too
-  figure "$1-zookeeper-nodes" timed_faults "$2" "${zookeeper[@]}" --only primary-vanishes,store-leader-vanishes-too
-  figure "$1-etcd-apart" timed_faults "$2" "${apart[@]}"
-  figure "$1-zookeeper-apart" timed_faults "$2" "${zookeeper[@]}" "${apart[@]}"
-}
+# store_figures AGENT OPTIONS...
+store_figures() { figure "$1-etcd-nodes" timed_faults "${@:2}" --only store-leader-vanishes-too; }
+
+# The package on the machines of docs/install.md.
+built_in_store() { deploy/deb/build && system-tests/install/own-store install failovers failovers failovers; }
 
 # site_figures AGENT OPTIONS...
 site_figures() {
@@ -91,7 +89,8 @@ figure() {
 silence() {
   local log=$figures_folder/$1.log over=
   ! grep -q "^failed: $2, .*writes did not go on" "$log" || over='over '
-  sed -n "s/^  $2, seed [0-9]*: no write for \([0-9.]*\) s.*/\1/p" "$log" | sort -n | LC_ALL=C awk -v over="$over" '
+  sed -n "s/^  $2, seed [0-9]*: no write for \([0-9.]*\) s.*/\1/p
+    s/.*: $2: 0 of .* longest wait \([0-9.]*\) s/\1/p" "$log" | sort -n | LC_ALL=C awk -v over="$over" '
     { time[NR] = $1 }
     END {
       worst = over ? "over 60 s" : sprintf("%.1f s", time[NR])
@@ -158,16 +157,14 @@ a renewal of the lease, which is the worst moment. Cells are the time without wr
 ## Fast failover
 
 The same cluster with \`fast_failover\`, which Patroni lacks. The primary's machine vanishes, and cells are the time without writes.
-The first row is the layout of [the guide with etcd](install-etcd.md). ZooKeeper has a tick of 500 ms.
+The built-in store runs as [the install guide](install.md) sets it up, from the package and with TLS.
 
-| The store's servers | What is lost | Matriarch | Patroni |
+| The store on the nodes | Lost with the primary | Matriarch | Patroni |
 | --- | --- | --- | --- |
-| etcd on the nodes | the primary and a follower of the store | $(silence matriarch-fast primary-vanishes) | as above |
-| | the primary and the store's leader | $(both etcd-nodes store-leader-vanishes-too) |
-| ZooKeeper on the nodes | the primary and a follower of the store | $(both zookeeper-nodes primary-vanishes) |
-| | the primary and the store's leader | $(both zookeeper-nodes store-leader-vanishes-too) |
-| etcd on other machines | the primary, and 5 s later the next one | $(both etcd-apart primary-vanishes-twice) |
-| ZooKeeper on other machines | the primary, and 5 s later the next one | $(both zookeeper-apart primary-vanishes-twice) |
+| built-in | a follower of the store | $(silence matriarch-built-in "the primary vanishes, with the store's follower") | |
+| | the store's leader | $(silence matriarch-built-in "the primary vanishes, with the store's leader") | |
+| etcd | a follower of the store | $(silence matriarch-fast primary-vanishes) | $(silence patroni-silent primary-vanishes) |
+| | the store's leader | $(both etcd-nodes store-leader-vanishes-too) |
 
 ## Sites
 
@@ -181,7 +178,7 @@ The primary's site vanishes with its server of etcd, a follower. No site is larg
 | 2+2+1 | \`quorum\` | $(both sites-2+2+1 primary-site-lost) |
 | 2+2+1, round trip of 30 ms | \`quorum\` | $(silence matriarch-sites-30ms primary-site-lost) | not measured |
 
-| The last three tables | Trials | Commits lost | Trials with two writers |
+| The last three tables, on etcd | Trials | Commits lost | Trials with two writers |
 | --- | --- | --- | --- |
 $(harm Matriarch)
 $(harm Patroni)
