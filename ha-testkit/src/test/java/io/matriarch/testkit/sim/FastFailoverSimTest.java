@@ -132,6 +132,22 @@ class FastFailoverSimTest {
                     || line.matches("SERVER (STOP|DYING).* primary.*"));
   }
 
+  @ParameterizedTest
+  @CsvSource({"61,70", "70,4", "80,4"})
+  void aForgottenPromiseEndsWithATakeOver(int cutOffAt, double longest) {
+    List<PlannedFault> faults =
+        List.of(
+            ofLeader(Fault.STORE_OUTAGE, 0, 22),
+            Calm.of(NEXT, Fault.AGENT_CRASH, 58, 1),
+            Calm.of(LAST, Fault.AGENT_CRASH, 58, 1),
+            ofLeader(Fault.CUT_OFF, cutOffAt, 50));
+
+    RunResult run = run(1, Calm.fast(3, Replication.SYNC, true, 0, faults));
+
+    assertThat(time(run, "BECOMING PRIMARY") - time(run, "FAULT") - cutOffAt)
+        .isBetween(1.0, longest);
+  }
+
   @Test
   void aPrimaryThatHearsNothingIsReplaced() {
     RunResult run =

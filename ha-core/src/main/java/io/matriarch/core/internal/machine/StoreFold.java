@@ -159,6 +159,11 @@ final class StoreFold {
       if (primary.isPresent()
           && view.sentAt().hasReached(draft.promises.bornAt().plus(StoreState.LONGEST_LAG))) {
         draft.promises = draft.promises.withLastPrimary(primary);
+        if (peerLease
+            .filter(it -> it.writtenBy(primary.get()) && !it.voters().isEmpty())
+            .isPresent()) {
+          draft.promises = draft.promises.withLastPeerLease(peerLease.map(PeerLease::id));
+        }
       }
     }
   }

@@ -67,7 +67,24 @@ public final class FailsafeFacts implements FactFinder {
     }
     SortedMap<NodeName, String> listed = listed(s);
     boolean member = listed.remove(s.self()) != null;
-    return member && !allDeny(s, listed) && !hasSteppedAside(s);
+    return member && !allDeny(s, listed) && !hasSteppedAside(s) && !wasTakenOver(s);
+  }
+
+  /**
+   * The voters have ended the peer lease that this process last saw, and no failsafe vote frees its
+   * leader. That was primary with the lock after this process began, so no other member can still
+   * count on an earlier promise.
+   */
+  private static boolean wasTakenOver(Situation s) {
+    Optional<String> inForce = s.state().promises().lastPeerLease();
+    return !s.survey().tellsOfPrimary()
+        && s.state()
+            .store()
+            .documents()
+            .peerLease()
+            .filter(
+                lease -> !lease.takenOverBy().isEmpty() && inForce.equals(Optional.of(lease.id())))
+            .isPresent();
   }
 
   /**

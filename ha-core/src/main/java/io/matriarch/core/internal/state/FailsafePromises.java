@@ -24,6 +24,7 @@ import java.util.SortedMap;
  * @param missingSince members of the failsafe topology that have had no record since then
  * @param lastPrimary the last member that the store has shown as primary with the lock, by a read
  *     too late to show the time before this process
+ * @param lastPeerLease the id of the last peer lease that such a read has shown in force for it
  */
 @RecordBuilder
 public record FailsafePromises(
@@ -34,7 +35,8 @@ public record FailsafePromises(
     SortedMap<String, Long> pingedSlots,
     MonoTime othersStandUntil,
     SortedMap<NodeName, MonoTime> missingSince,
-    Optional<NodeName> lastPrimary)
+    Optional<NodeName> lastPrimary,
+    Optional<String> lastPeerLease)
     implements FailsafePromisesBuilder.With {
 
   static FailsafePromises initial(MonoTime bornAt) {
@@ -47,6 +49,7 @@ public record FailsafePromises(
         .othersStandUntil(MonoTime.MIN)
         .missingSince(Collections.emptySortedMap())
         .lastPrimary(Optional.empty())
+        .lastPeerLease(Optional.empty())
         .build();
   }
 
