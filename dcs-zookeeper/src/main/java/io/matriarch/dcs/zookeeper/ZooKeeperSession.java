@@ -58,6 +58,9 @@ final class ZooKeeperSession implements Watcher {
   /** The client pauses for up to a second before it connects again. */
   private static final Duration RECONNECTING = Duration.ofSeconds(2);
 
+  /** Each takes 100 ms at least, so these outlast an election among the servers. */
+  private static final int QUICK_ATTEMPTS = 15;
+
   private final Ticker ticker;
   private final Observer observer;
   private final Queue<MonoTime> unanswered = new ConcurrentLinkedQueue<>();
@@ -74,6 +77,9 @@ final class ZooKeeperSession implements Watcher {
   private volatile MonoTime patientUntil = MonoTime.MIN;
   private volatile CompletableFuture<Void> nextConnection = new CompletableFuture<>();
   private Watcher next;
+
+  /** For the client's sending thread. Zero before the first connection, which has no pause. */
+  private int quickAttemptsLeft;
 
   ZooKeeperSession(Ticker ticker, Observer observer) {
     this.ticker = ticker;
@@ -107,12 +113,28 @@ final class ZooKeeperSession implements Watcher {
             server -> {
               attemptBegunAt = ticker.now();
               dialled = server;
-              return route.apply(server);
+              InetSocketAddress address = route.apply(server);
+              skipPause();
+              return address;
             },
-            () -> connectionBegunAt = attemptBegunAt);
+            () -> {
+              connectionBegunAt = attemptBegunAt;
+              quickAttemptsLeft = QUICK_ATTEMPTS;
+            });
     handle = new Client(servers.toString(), millis, this, order, config);
     dialer.credentials().authData().forEach(this::authenticate);
     return handle;
+  }
+
+  /**
+   * The client is about to sleep for a random part of a second, which a fast failover would wait
+   * for. It has no setting for that, but takes an interrupt as the end of the pause.
+   */
+  private void skipPause() {
+    if (hurriedUntil.isFinite() && quickAttemptsLeft > 0) {
+      quickAttemptsLeft--;
+      Thread.currentThread().interrupt();
+    }
   }
 
   /** The client presents it on this connection and on all later ones. */

@@ -123,6 +123,27 @@ class TakeOverTest {
     }
   }
 
+  /** With the client's own pauses, 20 connections take 12 s on average. */
+  @Test
+  void a_voter_connects_again_without_a_random_pause() throws Exception {
+    try (Link link = new Link(server.port());
+        ZooKeeperStore a = Given.store("again", "a", List.of(server.address()), TICK);
+        ZooKeeperStore b = Given.store("again", "b", List.of(link.address()), TICK)) {
+      grant(a, held(a.acquire(claim("a"), call())).token());
+      b.read(call());
+      b.read(call());
+      MonoTime begun = Given.TICKER.now();
+
+      for (int i = 0; i < 20; i++) {
+        link.cut();
+        link.heal();
+        assertThat(b.takeOver("none", "{}", call())).isEqualTo(CONFLICT);
+      }
+
+      assertThat(Given.since(begun)).isLessThan(Duration.ofSeconds(8));
+    }
+  }
+
   /** A session reads the clock just before it sends; this one pauses there before a transaction. */
   private static final class PausingTicker implements Ticker {
     volatile Runnable meanwhile = () -> {};
