@@ -66,7 +66,7 @@ final class Listener {
    * @param threads read requests, and wait for the rest of those that come in pieces
    */
   void start(Executor threads, HttpHandler handler) {
-    server.setExecutor(threads);
+    server.setExecutor(tls.isPresent() ? ReverseLookups.avoidedIn(threads) : threads);
     server.createContext("/", handler);
     server.start();
   }
