@@ -1,5 +1,6 @@
 package io.matriarch.server.setup;
 
+import io.matriarch.server.store.AdminPort;
 import io.matriarch.server.store.LocalNode;
 import io.matriarch.server.store.OwnStore;
 import io.matriarch.server.store.Refusal;
@@ -8,6 +9,8 @@ import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -24,14 +27,44 @@ final class Invite implements Callable<Integer> {
   @Option(names = "--minutes", paramLabel = "N", description = "how long the token is valid (60)")
   int minutes = 60;
 
+  @Option(
+      names = "--revoke",
+      paramLabel = "TOKEN",
+      description = "make all nodes refuse this token")
+  Optional<String> revoked = Optional.empty();
+
   @Override
   public Integer call() throws IOException, GeneralSecurityException {
+    if (revoked.isPresent()) {
+      revoke(machine.node().store());
+      return 0;
+    }
     if (minutes < 1 || minutes > LONGEST) {
       throw new Refusal(
           "--minutes: " + minutes + " cannot be used; write a number from 1 to " + LONGEST);
     }
     Console.say(line(machine.node(), Duration.ofMinutes(minutes)));
     return 0;
+  }
+
+  private void revoke(OwnStore store) throws IOException, GeneralSecurityException {
+    Optional<Token> token = revoked.flatMap(Token::parse);
+    if (token.isEmpty() || !token.get().isSigned(store.keys())) {
+      throw new Refusal(
+          "--revoke: this is no token of this cluster; copy the whole word after --token");
+    }
+    try {
+      AdminPort.ask(
+          store.listen(),
+          store.keys(),
+          Map.of("request", "revoke", "expiry", token.get().expiry()),
+          AdminPort.PATIENCE);
+    } catch (IOException silent) {
+      throw new Refusal(
+          store.listen()
+              + " does not answer, so the token may still be valid; repeat this on another node");
+    }
+    Console.say("The token is revoked. Whoever has used it already keeps the keys and passwords.");
   }
 
   static String line(LocalNode node, Duration valid) throws IOException, GeneralSecurityException {

@@ -85,8 +85,7 @@ public final class AdminPort {
       try {
         if (!isNode(socket) && !hasToken(request, keys)) {
           LOG.warn("{} came without a valid token", plain.getInetAddress().getHostAddress());
-          throw new Refusal(
-              "the token is wrong or has expired; run matriarch token on a node of the cluster");
+          throw new Refusal(Token.REFUSED);
         }
         limit.cancel(false);
         limit = closeAfter(plain, PATIENCE);

@@ -18,7 +18,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import javax.security.sasl.SaslException;
+import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.admin.ZooKeeperAdmin;
 import org.apache.zookeeper.client.ZKClientConfig;
 import org.apache.zookeeper.data.Stat;
@@ -191,6 +193,16 @@ final class Peer extends QuorumPeerMain {
               Membership.decode(new String(client.getData(Membership.PATH, false, stat), UTF_8)));
       client.setData(Membership.PATH, next.encode().getBytes(UTF_8), stat.getVersion());
       return next;
+    } finally {
+      client.close();
+    }
+  }
+
+  /** Creates a key. Blocks. */
+  void create(String path, String text) throws IOException, KeeperException, InterruptedException {
+    ZooKeeperAdmin client = connect();
+    try {
+      client.create(path, text.getBytes(UTF_8), ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
     } finally {
       client.close();
     }

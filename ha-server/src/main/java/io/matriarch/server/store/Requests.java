@@ -5,9 +5,11 @@ import io.matriarch.core.wire.KeyLayout;
 import io.matriarch.postgres.os.ProgramFolders;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.apache.zookeeper.KeeperException;
@@ -19,6 +21,9 @@ final class Requests implements AdminPort.Handler {
   private static final Logger LOG = LoggerFactory.getLogger(Requests.class);
   private static final Duration TO_CHANGE = Duration.ofSeconds(20);
   private static final long PAUSE_MILLIS = 200;
+
+  /** A key for each revoked token. Its expiry names it, and is no secret. */
+  private static final String REVOKED = "/matriarch-revoked-";
 
   private final LocalNode node;
   private final KeyLayout keys;
@@ -32,6 +37,18 @@ final class Requests implements AdminPort.Handler {
 
   @Override
   public Map<String, Object> answer(Section request) throws IOException, InterruptedException {
+    Optional<Token> token = request.text("token").flatMap(Token::parse);
+    if (token.isPresent()) {
+      // A server without a majority may have missed the revocation.
+      await(StoreStatus::serves);
+      if (!peer.text(REVOKED + token.get().expiry()).isEmpty()) {
+        LOG.warn("somebody came with a revoked token");
+        throw new Refusal(Token.REFUSED);
+      }
+      LOG.info(
+          "somebody uses the token that is valid until {}",
+          Instant.ofEpochSecond(token.get().expiry()));
+    }
     return switch (request.text("request").orElse("")) {
       case "status" -> peer.status(keys).encode();
       case "describe" -> describe(request.flag("witness").orElseThrow());
@@ -39,6 +56,7 @@ final class Requests implements AdminPort.Handler {
           admit(Membership.Node.decode(request.section("node")), request.text("replace").orElse(""))
               .encode();
       case "remove" -> remove(request.text("name").orElseThrow()).encode();
+      case "revoke" -> revoke(request.integer("expiry", "").orElseThrow());
       default ->
           throw new Refusal(
               node
@@ -100,6 +118,20 @@ final class Requests implements AdminPort.Handler {
             });
     LOG.info("{} at {} is admitted", joiner.name(), joiner.listen());
     return status;
+  }
+
+  private Map<String, Object> revoke(long expiry) throws IOException, InterruptedException {
+    long begun = System.nanoTime();
+    while (true) {
+      try {
+        peer.create(REVOKED + expiry, node.name());
+        return Map.of();
+      } catch (KeeperException.NodeExistsException already) {
+        return Map.of();
+      } catch (KeeperException election) {
+        pause(begun);
+      }
+    }
   }
 
   private StoreStatus remove(String name) throws IOException, InterruptedException {

@@ -19,6 +19,9 @@ import javax.crypto.spec.SecretKeySpec;
  * @param signature of the expiry, with that authority's key
  */
 public record Token(String fingerprint, long expiry, String signature) {
+  static final String REFUSED =
+      "the token is wrong or has expired; run matriarch token on a node of the cluster";
+
   /** Reads the keys, and signs a token. */
   public static Token issue(Keys keys, Instant expiry)
       throws IOException, GeneralSecurityException {
@@ -42,9 +45,13 @@ public record Token(String fingerprint, long expiry, String signature) {
   }
 
   boolean isValid(Keys keys, Instant now) throws IOException, GeneralSecurityException {
+    return isSigned(keys) && now.getEpochSecond() < expiry;
+  }
+
+  /** Reads the keys, and tells whether their cluster has made this token. */
+  public boolean isSigned(Keys keys) throws IOException, GeneralSecurityException {
     String right = issue(keys, Instant.ofEpochSecond(expiry)).text();
-    return MessageDigest.isEqual(right.getBytes(UTF_8), text().getBytes(UTF_8))
-        && now.getEpochSecond() < expiry;
+    return MessageDigest.isEqual(right.getBytes(UTF_8), text().getBytes(UTF_8));
   }
 
   public String text() {
