@@ -41,8 +41,8 @@ public final class MissingLeash implements Watchdog, Suspender {
   public void suspendAt(MonoTime instant, Duration within) throws ResourceException {
     if (!instant.equals(MonoTime.MAX)) {
       throw new ResourceException(
-          "only the compiled leash can suspend PostgreSQL, which needs Linux, a C compiler (cc) and"
-              + " a leash that is switched on: "
+          "only the compiled leash can suspend PostgreSQL, which needs Linux, a C compiler (cc),"
+              + " a writable ~/.cache and a leash that is switched on: "
               + problem);
     }
   }
