@@ -141,6 +141,8 @@ try_own_store() {
   local log=$logs/own-store${1:+-$1}.log
   need postgresql fault-tools etcd-3.5 etcdctl pgbackrest
   ensure_built "$logs/build.log"
+  # The run without a chapter comes first, and leaves its package for the other.
+  [ $# -gt 0 ] || step "the Debian package" quietly "$logs/deb.log" "Building the package" deploy/deb/build || return 0
   step "the built-in store: ${1:-docs/install.md as printed, faults and replacements}; see $log" \
     quietly "$log" "Trying the built-in store" system-tests/install/own-store "$@" || true
 }
