@@ -131,7 +131,9 @@ final class SharedSession {
 
   private ZooKeeperSession await(CuratorSession session, Call call)
       throws StoreUnavailableException {
-    Duration timeout = session.hasBeenConnected() ? CONNECT_PATIENCE : FIRST_PATIENCE;
+    int roundTrips = servers.dialer().credentials().tls().isPresent() ? 2 : 1;
+    Duration timeout =
+        session.hasBeenConnected() ? CONNECT_PATIENCE : FIRST_PATIENCE.multipliedBy(roundTrips);
     MonoTime patienceEnds = ticker.now().plus(timeout);
     Optional<ZooKeeperSession> connected =
         session.gate().await(MonoTime.earlier(call.deadline(), patienceEnds), ticker);
