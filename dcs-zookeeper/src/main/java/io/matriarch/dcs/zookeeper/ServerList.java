@@ -33,6 +33,7 @@ final class ServerList {
   private final Dialer dialer;
   private final AtomicInteger first;
   private volatile boolean slow;
+  private volatile boolean anyAnswered;
 
   /** Addresses may be unresolved: they are resolved anew for every attempt. */
   ServerList(List<InetSocketAddress> servers, Dialer dialer) {
@@ -144,12 +145,15 @@ final class ServerList {
     /**
      * While the ensemble elects, the living servers refuse at once, and each round would spend a
      * whole attempt on the dead one. A distant server only looks silent, so it has its turn again
-     * well before the session ends.
+     * well before the session ends. The first round of a new process does the same, since a command
+     * has no time for a dead machine.
      */
     private void passOverSilent() {
-      if (everConnected
-          && servers.size() > 1
-          && System.nanoTime() - lostNanos < timeout.toNanos() / 3) {
+      boolean urgent =
+          everConnected
+              ? System.nanoTime() - lostNanos < timeout.toNanos() / 3
+              : !anyAnswered && !slow && failures < servers.size();
+      if (urgent && servers.size() > 1) {
         for (int i = 0; i < servers.size() && dialer.isSilent(servers.get(next)); i++) {
           next = (next + 1) % servers.size();
         }
@@ -183,6 +187,7 @@ final class ServerList {
       accepted.run();
       connected = true;
       everConnected = true;
+      anyAnswered = true;
       slowFailures = 0;
       slow = attemptIsSlow();
       first.set(last());

@@ -76,7 +76,8 @@ class ServerListTest {
   }
 
   @Test
-  void a_session_that_has_lost_its_server_passes_over_a_silent_machine() throws IOException {
+  void the_first_session_and_one_that_has_lost_its_server_pass_over_a_silent_machine()
+      throws IOException {
     List<Socket> queued = new ArrayList<>();
     try (ServerSocket full = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         ServerSocket open = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
@@ -96,7 +97,7 @@ class ServerListTest {
                       .toList(),
                   Given.plainDialer())
               .forSession(TTL, identity(), () -> {});
-      session.next(0);
+      assertThat(ports(session, 2)).containsOnly(open.getLocalPort());
       session.onConnected();
 
       assertThat(ports(session, 3)).containsOnly(open.getLocalPort());
