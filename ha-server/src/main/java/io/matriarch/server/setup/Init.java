@@ -17,6 +17,7 @@ import io.matriarch.server.store.StoreData;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.net.InterfaceAddress;
 import java.net.NetworkInterface;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -31,6 +32,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.YAMLException;
@@ -201,7 +204,9 @@ final class Init implements Callable<Integer> {
           options.database(name),
           Programs.postgres(options.binDir, OptionalInt.empty()),
           model);
-      rules.addAll(List.of("local all all peer", "hostssl all all samenet scram-sha-256"));
+      rules.add("local all all peer");
+      // With samenet, a primary in another subnet would refuse the clients of this one.
+      subnets().forEach(subnet -> rules.add("hostssl all all " + subnet + " scram-sha-256"));
       applySettings(dynamic);
       document.put(
           "bootstrap",
@@ -238,6 +243,25 @@ final class Init implements Callable<Integer> {
     byte[] password = new byte[16];
     RANDOM.nextBytes(password);
     return map("username", user, "password", HexFormat.of().formatHex(password));
+  }
+
+  private static Set<String> subnets() throws IOException {
+    Set<String> subnets = new TreeSet<>();
+    for (NetworkInterface device : NetworkInterface.networkInterfaces().toList()) {
+      for (InterfaceAddress own : device.getInterfaceAddresses()) {
+        byte[] address = own.getAddress().getAddress();
+        for (int bit = own.getNetworkPrefixLength(); bit < address.length * 8; bit++) {
+          address[bit / 8] &= (byte) ~(0x80 >> (bit % 8));
+        }
+        if (!own.getAddress().isLinkLocalAddress()) {
+          subnets.add(
+              InetAddress.getByAddress(address).getHostAddress()
+                  + "/"
+                  + own.getNetworkPrefixLength());
+        }
+      }
+    }
+    return subnets;
   }
 
   private static String onlyAddress() throws IOException {
