@@ -76,6 +76,9 @@ final class Forecast {
     if (seen.config().paused()) {
       return cannot(member, "is paused");
     }
+    if (seen.standsStillForRestore()) {
+      return cannot(member, "waits for the restore");
+    }
     if (seen.storeFull()) {
       return cannot(member, "cannot write to the store, which is full");
     }
@@ -232,7 +235,20 @@ final class Forecast {
         seen.leaderName()
             .map(name -> opening.replace("%s", name.value()))
             .orElse("Nobody leads, and ");
-    return premise + outcome() + ".";
+    // After a failover, the reader first needs to know that it has worked.
+    String present =
+        seen.leader()
+            .filter(m -> m.peer().primary() && !m.commitsBlocked() && !seen.missing().isEmpty())
+            .map(
+                m ->
+                    "%s is the primary, without %s. "
+                        .formatted(
+                            m.name(),
+                            Words.list(
+                                seen.missing().stream().map(NodeName::value).sorted().toList(),
+                                "and")))
+            .orElse("");
+    return present + premise + outcome() + ".";
   }
 
   /** The second half of the verdict. */

@@ -28,6 +28,9 @@ record Impasse(Observations seen, Forecast forecast) {
     if (seen.view().isEmpty()) {
       return seen.downWithoutStore() ? Optional.of(withoutStore()) : Optional.empty();
     }
+    if (seen.standsStillForRestore()) {
+      return seen.upgrade().map(UpgradeRun::summary);
+    }
     if (seen.leaderName().isPresent()
         || !forecast.candidates().isEmpty()
         || any(m -> m.peer().primary() || m.answersLate() || (m.answers() && m.runsPatroni()))) {

@@ -54,6 +54,12 @@ public record Observations(
     return view.flatMap(UpgradeRun::of).filter(run -> !run.phase().hasEnded());
   }
 
+  boolean standsStillForRestore() {
+    return upgrade()
+        .filter(run -> run.restore().isPresent() && run.phase().standsStill())
+        .isPresent();
+  }
+
   Optional<NodeName> leaderName() {
     return view.flatMap(ClusterView::leader).map(LeaderRecord::holder);
   }

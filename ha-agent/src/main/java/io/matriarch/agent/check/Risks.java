@@ -54,8 +54,12 @@ final class Risks {
   /** The rows that hold, the worst first. */
   static List<Finding> find(Observations seen, Needs needs, Forecast forecast, List<Loss> losses) {
     Risks risks = new Risks(seen, forecast);
-    risks.takeOver();
-    needs.lacks().forEach(risks::lack);
+    risks.secondPrimary();
+    // A restore stops the servers on purpose, and has a finding of its own.
+    if (!seen.standsStillForRestore()) {
+      risks.takeOver();
+      needs.lacks().forEach(risks::lack);
+    }
     risks.addresses();
     risks.replicas();
     risks.sites(losses);
@@ -106,12 +110,7 @@ final class Risks {
         seen.synchronous()
             ? "Start a replica, or mend one; matriarchctl why shows what it waits for."
             : "Correct synchronous_standby_names, or start the standby that it names.");
-    members(
-        "second-primary",
-        CRITICAL,
-        m -> seen.leaderName().isPresent() && !seen.leads(m) && m.peer().primary(),
-        "PostgreSQL runs as a primary without the leader lock on %s.",
-        "Keep clients away from it, and run matriarchctl why.");
+
     cluster(
         "paused",
         CRITICAL,
@@ -176,6 +175,15 @@ final class Risks {
             });
   }
 
+  private void secondPrimary() {
+    members(
+        "second-primary",
+        CRITICAL,
+        m -> seen.leaderName().isPresent() && !seen.leads(m) && m.peer().primary(),
+        "PostgreSQL runs as a primary without the leader lock on %s.",
+        "Keep clients away from it, and run matriarchctl why.");
+  }
+
   private void replicas() {
     List<String> missing = seen.missing().stream().map(NodeName::value).sorted().toList();
     if (!missing.isEmpty()) {
@@ -189,10 +197,15 @@ final class Risks {
                   + " down, or cut off from the store.",
               "Start its agent, or replace it. If it has left for good, run matriarchctl reload "
                   + seen.cluster()
-                  + "."));
+                  + ". With the built-in store, first see matriarch store."));
     }
     Predicate<MemberFacts> follows =
-        m -> seen.leaderName().isPresent() && !seen.leads(m) && m.answers() && !m.peer().primary();
+        m ->
+            seen.leaderName().isPresent()
+                && !seen.leads(m)
+                && m.answers()
+                && !m.peer().primary()
+                && !seen.standsStillForRestore();
     Predicate<MemberFacts> cutOffStandbyLeader =
         m -> seen.standbyCluster() && seen.leads(m) && m.serverRuns() && !m.receivesWal();
     members(
@@ -343,8 +356,14 @@ final class Risks {
   private void backups() {
     cluster(
         "restore-unfinished",
+        CRITICAL,
+        seen.standsStillForRestore(),
+        "A restore has stopped the writes.",
+        "Run matriarchctl restore, which names the next step.");
+    cluster(
+        "restore-unfinished",
         WARNING,
-        seen.upgrade().flatMap(UpgradeRun::restore).isPresent(),
+        seen.upgrade().flatMap(UpgradeRun::restore).isPresent() && !seen.standsStillForRestore(),
         "A restore has not ended. " + seen.upgrade().map(UpgradeRun::summary).orElse(""),
         "Run matriarchctl restore, which names the next step.");
     each(

@@ -98,7 +98,10 @@ final class RestoreCommand extends BackupWork {
           backups,
           backups
               .restore()
-              .orElseThrow(() -> new CtlException("no restore is known; begin with --to TIME")));
+              .orElseThrow(
+                  () ->
+                      new CtlException(
+                          "no restore of the cluster is known; begin with --to TIME, or remove a copy with --beside --remove")));
     }
   }
 
@@ -155,6 +158,8 @@ final class RestoreCommand extends BackupWork {
     say(
         "  pg_dump %s -t TABLE DATABASE | psql %s%s -q1 -v ON_ERROR_STOP=1 -f - DATABASE"
             .formatted(address, primary, address.substring(address.lastIndexOf(" -U "))));
+    say(
+        "psql may ask for the superuser's password, which is in the agent's file. Views and foreign keys that were dropped with the table are not fetched.");
     say("To remove the copy:");
     say("  matriarchctl restore " + cluster.name() + " --beside --remove");
   }

@@ -158,7 +158,7 @@ record PgBackRest(Instance instance, String stanza, Duration patience) {
           .run(List.of("test", "-w", folder), Map.of(), instance.in(ASKING))
           .succeeded()) {
         throw new ResourceException(
-            "the repository %s is missing, or %s cannot write there; mount it, or correct repo1-path in pgbackrest.conf"
+            "the repository %s is missing, or %s cannot write there; mount or create it, or correct repo1-path in pgbackrest.conf"
                 .formatted(folder, instance.user().name()));
       }
     }

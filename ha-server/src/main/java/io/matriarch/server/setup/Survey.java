@@ -123,8 +123,8 @@ record Survey(StoreStatus view, Map<Long, StoreStatus> answers) {
             .filter(node -> !serves(node.number()))
             .map(
                 node ->
-                    "\nSee the log of matriarch-store on %s. If that machine is lost, run: matriarch store remove %s"
-                        .formatted(node.name(), node.name()))
+                    "\nSee the log of matriarch-store on %s. If that machine is lost, run matriarch token here, and its join with --replace %s on a new machine. To do without it, run matriarch store remove %s."
+                        .formatted(node.name(), node.name(), node.name()))
             .collect(Collectors.joining());
   }
 }

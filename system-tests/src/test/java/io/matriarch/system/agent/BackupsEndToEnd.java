@@ -105,6 +105,9 @@ class BackupsEndToEnd {
               .replaceFirst("(?s).*: (psql [^\n]*).*", "$1");
       assertThat(herd.refused(look + " -c 'TABLE orders'")).contains("does not exist");
       assertThat(herd.run("matriarchctl list")).contains("has paused").doesNotContain("crashed");
+      assertThat(herd.run("matriarchctl check || true"))
+          .contains("has paused", "CRITICAL restore-unfinished")
+          .doesNotContain("takes over", "leader-down", "not-streaming");
       for (String command : page("Roll the cluster back").last().lines().toList()) {
         herd.run(command.replace(EXAMPLE, time));
       }
