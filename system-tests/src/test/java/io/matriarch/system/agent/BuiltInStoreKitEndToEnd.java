@@ -1,0 +1,123 @@
+package io.matriarch.system.agent;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.matriarch.core.api.Stores;
+import io.matriarch.core.api.SystemTicker;
+import io.matriarch.core.model.ClusterId;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Ticker;
+import io.matriarch.core.store.ClusterStore;
+import io.matriarch.core.store.StoreSettings;
+import io.matriarch.testkit.tck.Capability;
+import io.matriarch.testkit.tck.ConnectedStoreConformanceKit;
+import io.matriarch.testkit.tck.Link;
+import io.matriarch.testkit.tck.LinkedFixture;
+import io.matriarch.testkit.tck.PeerLeaseConformance;
+import io.matriarch.testkit.tck.StoreFixture;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.ZKUtil;
+import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.client.ZKClientConfig;
+
+/** The conformance kit, over TLS to a follower of three servers that init and join have set up. */
+class BuiltInStoreKitEndToEnd extends ConnectedStoreConformanceKit implements PeerLeaseConformance {
+  @Override
+  protected StoreFixture open() throws Exception {
+    return new Fixture();
+  }
+
+  private static final class Fixture extends LinkedFixture {
+    private final Ticker ticker = new SystemTicker();
+    private final ThreeServers three = new ThreeServers();
+    private final ZooKeeper outside;
+
+    Fixture() throws Exception {
+      ZKClientConfig config = new ZKClientConfig();
+      config.setProperty(ZKClientConfig.SECURE_CLIENT, "true");
+      config.setProperty(
+          ZKClientConfig.ZOOKEEPER_CLIENT_CNXN_SOCKET,
+          "org.apache.zookeeper.ClientCnxnSocketNetty");
+      config.setProperty("zookeeper.ssl.keyStore.location", three.store.key("store.pem"));
+      config.setProperty("zookeeper.ssl.trustStore.location", three.store.key("store-ca.crt"));
+      config.setProperty("zookeeper.ssl.trustStore.type", "PEM");
+      outside = new ZooKeeper("127.0.0.1:" + port(), 60_000, event -> {}, config);
+      outside.exists("/", false);
+    }
+
+    /** Only a server can end another client's session. */
+    @Override
+    public Set<Capability> capabilities() {
+      return EnumSet.complementOf(EnumSet.of(Capability.EXPIRE));
+    }
+
+    @Override
+    public int edition() {
+      return 3;
+    }
+
+    @Override
+    protected int port() {
+      return three.store.clientPort(three.nodes.get(1));
+    }
+
+    @Override
+    protected ClusterStore client(ClusterId cluster, NodeName node, Link link) {
+      return Stores.provider("zookeeper")
+          .open(new StoreSettings(cluster, node, three.store.settings(link.address()), ticker));
+    }
+
+    @Override
+    public Optional<String> raw(String key) throws Exception {
+      try {
+        return Optional.of(new String(outside.getData(key, false, null), UTF_8));
+      } catch (KeeperException.NoNodeException absent) {
+        return Optional.empty();
+      }
+    }
+
+    @Override
+    public void write(String key, String text) throws Exception {
+      try {
+        outside.create(
+            key, text.getBytes(UTF_8), ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+      } catch (KeeperException.NodeExistsException present) {
+        outside.setData(key, text.getBytes(UTF_8), -1);
+      } catch (KeeperException.NoNodeException noParent) {
+        write(key.substring(0, key.lastIndexOf('/')), "");
+        write(key, text);
+      }
+    }
+
+    @Override
+    public void erase(String key) throws Exception {
+      if (outside.exists(key, false) != null) {
+        ZKUtil.deleteRecursive(outside, key);
+      }
+    }
+
+    @Override
+    public Ticker ticker() {
+      return ticker;
+    }
+
+    @Override
+    public Duration ttl() {
+      return Duration.ofSeconds(3);
+    }
+
+    @Override
+    public void stop() throws Exception {
+      try (three) {
+        super.stop();
+        outside.close();
+      }
+    }
+  }
+}
