@@ -1,6 +1,7 @@
 package io.matriarch.system.release;
 
 import io.matriarch.system.cluster.AgentProgram;
+import io.matriarch.system.cluster.BuiltInStore;
 import io.matriarch.system.cluster.CleanEnd;
 import io.matriarch.system.cluster.DemoCluster;
 import io.matriarch.system.cluster.DemoNode;
@@ -59,9 +60,12 @@ public final class Training {
         // What does not depend on the store is learnt on the first one.
         boolean first = runs == 0;
         StoreKind kind = StoreKind.named(store).orElseThrow();
+        Path folder = work.path().resolve(store);
+        // The built-in store is a ZooKeeper, and its cluster also loads what TLS needs.
         on(
-            DemoCluster.prepare(
-                work.path().resolve(store), programs, Timing.DEFAULT, first ? 3 : 1, kind));
+            kind == StoreKind.ZOOKEEPER
+                ? DemoCluster.init(folder, programs, Timing.DEFAULT)
+                : DemoCluster.prepare(folder, programs, Timing.DEFAULT, first ? 3 : 1, kind));
       }
       return 0;
     } finally {
@@ -72,12 +76,15 @@ public final class Training {
   private void on(DemoCluster cluster) throws IOException, InterruptedException {
     try {
       for (DemoNode node : cluster.nodes()) {
+        startOwnStore(cluster, node);
         node.use(new AgentProgram(List.of(bin.resolve("matriarch").toString())));
         // Nobody listens on that socket, but the agent loads what it needs under systemd.
         node.start(
             Map.of(
                 "MATRIARCH_JAVA_OPTS",
                 LIST_CLASSES + nextList("matriarch"),
+                "LC_ALL",
+                "C",
                 "NOTIFY_SOCKET",
                 node.spec().home().resolve("notify").toString()));
       }
@@ -98,6 +105,17 @@ public final class Training {
       throw e;
     } finally {
       cluster.stop();
+    }
+  }
+
+  private static void startOwnStore(DemoCluster cluster, DemoNode node)
+      throws InterruptedException {
+    BuiltInStore store = cluster.builtInStore().orElse(null);
+    if (store != null && node.equals(cluster.nodes().get(0))) {
+      store.start(node.spec());
+    } else if (store != null) {
+      cluster.awaitPrimary(LONGEST);
+      store.join(node.spec());
     }
   }
 
