@@ -43,7 +43,7 @@ YAML
     await 60 "MinIO; see $trial_dir/minio.log" grep API: "$trial_dir/minio.log"
 }
 
-has_backup() { kubectl exec "$trial_release-0" -c backup -- pgbackrest info | grep 'full backup'; }
+has_backup() { kubectl exec "$trial_release-0" -- pgbackrest "--stanza=$trial_release" info | grep 'full backup'; }
 
 # issue_certificate NAME: into the Secret tls.
 issue_certificate() {
@@ -55,20 +55,6 @@ switch_on_tls_and_backup() {
   issue_certificate db && start_s3 &&
     upgrade_release -f "$trial_dir/repository.yaml" --set backup.enabled=true,tls.enabled=true,tls.existingSecret=tls &&
     expect TLS t "$(trial_sql 'SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()')" && await 300 "a backup" has_backup
-}
-
-is_archived() { [ "$(trial_sql "SELECT last_archived_wal >= '$1' FROM pg_stat_archiver")" = t ]; }
-
-# The copy has passwords of its own, and the table that was dropped after the time.
-restore_to_a_time() {
-  local time segment source=$trial_release
-  acknowledged >"$trial_dir/acknowledged" && time=$(trial_sql 'SELECT now()') && trial_sql 'DROP TABLE writes' &&
-    segment=$(trial_sql 'SELECT pg_walfile_name(pg_switch_wal())') && await 120 "the archive" is_archived "$segment" &&
-    uninstall_release && kubectl delete pod writer >/dev/null || return 1
-  trial_release=copy trial_pods=2
-  install_and_write -f "$trial_dir/repository.yaml" --set "restore.from=$source,restore.targetTime=$time,persistence.wal.size=1Gi" &&
-    wal_has_its_volume &&
-    expect "lost writes" 0 "$(count_lost)" && uninstall_release && kubectl delete pod writer >/dev/null
 }
 
 # Patroni 4.1 with Spilo's labels, paths and users, on Endpoints. It runs on this machine's Python.
@@ -155,7 +141,7 @@ trial_of_operations() {
     trial_of_pgbouncer &&
     under_writes "uninstall, and install again" reinstall --set "service.primary.spec.clusterIP=$(service_address "$trial_release")" &&
     under_writes "an upgrade switches TLS and backup to S3 on" switch_on_tls_and_backup &&
-    trial_step "a new cluster is restored from S3 to a point in time" restore_to_a_time &&
+    uninstall_release && kubectl delete pod writer >/dev/null &&
     trial_of_moving_in
 }
 

@@ -39,6 +39,20 @@ job_follows_the_planner() {
     job_does '{"ttl": 30}' 0 delete db-2 delete db-1 switchover at db-0 delete db-0
 }
 
+# The pods refuse every change that is not forced. An operator adds a drill.
+job_schedules_backups_before_it_replaces_pods() {
+  local wanted='{"ttl": 20, "backup": {"full": "1h"}}'
+  pods_are 'new ready' 'new ready' 'old ready' && touch refusal && : >applied && say '{"refusals": ["backup: no bucket"]}' >review &&
+    job_does "$wanted" 0 'patch {"backup":{"full":"1h"}}' delete db-2 && job_said 'no bucket' && rm refusal &&
+    say '{"ttl": 20, "backup": {"full": "1h", "drill": "1h"}}' >stored && job_does '{"ttl": 20}' 0 'patch {"backup":null,"ttl":20}' &&
+    say "$wanted" >stored && : >applied && job_does '{"ttl": 20}' 3 && job_said 'still has a schedule'
+}
+
+job_leaves_a_restore_alone() {
+  say '{"run": {"phase": "open"}}' >restore && pods_are 'old ready' 'old unready' 'old ready' &&
+    job_does '{"ttl": 20}' 3 && job_said 'a restore has not ended'
+}
+
 job_ends_with_a_headless_service() {
   job_does '{"ttl": 20}' 0 && expect "the service" service-address:6432 "$(cat service)" &&
     say None >cluster-ip && job_does '{"ttl": 20}' 0 && expect "a headless service" db-0:5432 "$(cat service)"
@@ -150,5 +164,5 @@ image_scripts_work() {
     job_corrects_a_parameter_without_the_broken_pod job_replaces_broken_pods_first job_leaves_an_election_alone \
     job_stops_at_a_crashing_agent job_keeps_strict_mode_for_ready_pods job_fails_at_a_refusal job_tells_what_the_pods_ignore \
     job_outlives_a_new_password job_upgrades_by_a_value job_mends_sites_once site_is_the_node_in_one_zone \
-    wal_moves_to_its_volume image_takes_a_major_version
+    wal_moves_to_its_volume image_takes_a_major_version job_schedules_backups_before_it_replaces_pods job_leaves_a_restore_alone
 }

@@ -28,12 +28,12 @@ application_writes() {
 }
 
 backup_metrics_have() {
-  kubectl exec writer -- curl -s -m 10 --noproxy '*' "http://$(of_pods '{.status.podIP}' role=primary):9854/metrics" | grep "$1"
+  kubectl exec writer -- curl -s -m 10 --noproxy '*' "http://$(of_pods '{.status.podIP}' role=primary):8008/metrics" | grep "$1"
 }
 
 backup_fails_visibly() {
-  await 60 "a failed backup" backup_metrics_have '_failed{.*} 1' && in_node mkdir /var/lib/s3/later &&
-    await 180 "a backup" backup_metrics_have '_seconds{.*} [1-9]' && backup_metrics_have '_failed{.*} 0' >/dev/null
+  await 60 "a failed backup" backup_metrics_have 'backup_failed{.*} 1' && in_node mkdir /var/lib/s3/later &&
+    await 180 "a backup" backup_metrics_have 'backup_last_timestamp_seconds{.*} [1-9]' && backup_metrics_have 'backup_failed{.*} 0' >/dev/null
 }
 
 has_full_backups() { [ "$(has_backup | wc -l)" -eq "$1" ]; }

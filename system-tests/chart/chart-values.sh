@@ -30,6 +30,7 @@ chart_takes_good_values() {
     chart_does lint 0 '0 chart(s) failed' --strict --set "$chart_options" &&
     expect "mentions of prefer_remote, which only a new cluster reads" 1 \
       "$(helm_without_cluster template "$chart" --set synchronous.enabled=true | grep -c prefer_remote)" &&
+    chart_does template 0 '"backup":{"full":"168h","incremental":"1000d"}' --set "$chart_options,backup.incrementalEveryHours=24000" &&
     chart_does template 0 policy/v1beta1 --kube-version 1.20.2 &&
     chart_does template 0 '"shared_buffers":"384MB"' --set resources.limits.memory=1.5Gi &&
     chart_does template 0 'kind: Certificate' --set tls.enabled=true,tls.issuerRef.name=ca &&
@@ -152,13 +153,13 @@ chart_lets_pg_hba_count() {
       '- local all all md5'
 }
 
-# The backups are good for an hour, and then fail, are three days old, or are not scraped. Another cluster is paused.
+# The backups are good for an hour, and then fail, are late, or are not scraped. Another cluster is paused.
 chart_alerts() (
   cmp deploy/monitoring/alerts.yml "$chart/alerts.yml" || { say "copy the first file over the second" && exit 1; }
   dir=$(mktemp -d) && trap 'rm -rf "$dir"' EXIT && own='{namespace="default", scope="db"}' &&
     render '{prometheusRule: {enabled: true}, backup: {enabled: true, options: {repo1-type: posix}}}' -s templates/prometheusrule.yaml |
     sed '1,/^spec:/d' >"$dir/rules.yml" || exit 1
-  for later in '1x60 0x60' '0x60 -259200x60' 'stale stale'; do
+  for later in '1x60 0x60' '0x60 1x60' 'stale stale'; do
     cat >"$dir/test.yml" <<YAML
 rule_files: [rules.yml]
 tests:
@@ -166,8 +167,8 @@ tests:
     input_series:
       - {series: 'patroni_primary$own', values: 1x120}
       - {series: 'patroni_is_paused{namespace="default", scope="other"}', values: 1x120}
-      - {series: 'matriarch_backup_failed$own', values: 0x60 ${later% *}}
-      - {series: 'matriarch_backup_last_success_timestamp_seconds$own', values: 0x60 ${later#* }}
+      - {series: 'patroni_backup_failed$own', values: 0x60 ${later% *}}
+      - {series: 'patroni_backup_late$own', values: 0x60 ${later#* }}
     promql_expr_test:
       - {expr: ALERTS, eval_time: 59m}
       - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 99m, exp_samples: [{labels: '{alertname="MatriarchBackupFails"}', value: 1}]}

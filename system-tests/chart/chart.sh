@@ -21,6 +21,8 @@
 . system-tests/chart/chart-pgbouncer.sh
 # shellcheck source=system-tests/chart/chart-upgrade.sh
 . system-tests/chart/chart-upgrade.sh
+# shellcheck source=system-tests/chart/chart-backups.sh
+. system-tests/chart/chart-backups.sh
 
 chart=deploy/helm/matriarch
 chart_namespace=trial

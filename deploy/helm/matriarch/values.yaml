@@ -95,15 +95,15 @@ tls: # of PostgreSQL, which then refuses connections without it
   issuerRef: {} # or cert-manager's issuer: name, kind
   extraDnsNames: []
 
-backup: # by pgBackRest
+backup: # by pgBackRest, within the server's resources
   enabled: false
   s3: {bucket: "", endpoint: "", region: ""}
   existingSecret: "" # with the key secret.conf: [global], repo1-s3-key=..., repo1-s3-key-secret=...
   fullEveryHours: 168
   incrementalEveryHours: 24
+  drillEveryHours: 0 # a trial restore, which needs room for a second copy; 0: never
   keepFull: 2
   options: {} # more of pgBackRest's, e.g. repo1-s3-uri-style: path; a list repeats the option
-  resources: {}
 restore: # makes a new cluster from the repository that backup names
   from: "" # the name of the cluster that was backed up
   targetTime: "" # e.g. 2026-01-31 12:00:00+00; by default the end of the archive

@@ -28,4 +28,6 @@ def standbys_needed:
 # Strict mode would hold all commits until the new pods have their copies.
 | if $pods != "ready" and ($stored * . | standbys_needed) > ($stored | standbys_needed)
   then del(.synchronous_mode, .synchronous_mode_strict, .synchronous_node_count) else . end
+# A first schedule is sent apart. The chart's schedule goes whole, since any rest of it would keep archiving on.
+| if $stored.backup == null then del(.backup) elif has("backup") and $new.backup == null then .backup = null else . end
 | select($stored * . != $stored)

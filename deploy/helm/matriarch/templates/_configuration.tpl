@@ -19,6 +19,15 @@
 {{- end -}}
 {{- if kindIs "bool" .Values.fastFailover }}{{ $_ := set $own "fast_failover" .Values.fastFailover }}{{ end -}}
 {{- if include "matriarch.replacesOriginal" . }}{{ $_ := set $own "archive_owner" (include "matriarch.name" .) }}{{ end -}}
+{{- if .Values.backup.enabled -}}
+{{- $_ := set $own "backup" dict -}}
+{{- range $kind := list "full" "incremental" "drill" -}}
+{{- with get $.Values.backup (print $kind "EveryHours") | int -}}
+{{- /* An interval has four digits at most. */ -}}
+{{- $_ := set $own.backup $kind (ternary (printf "%dh" .) (printf "%dd" (min 9999 (div . 24))) (lt . 10000)) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
 {{- $all := mergeOverwrite $own (deepCopy .Values.dynamicConfiguration) -}}
 {{- include "matriarch.dropEmptyKeys" $all -}}
 {{- with include "matriarch.dynamicHba" . }}{{ $_ := set $all.postgresql "pg_hba" (fromJsonArray .) }}{{ end -}}

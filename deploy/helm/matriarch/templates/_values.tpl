@@ -38,7 +38,7 @@ service:
   pgbouncer: *service
 pgbouncer: {enabled: false, replicaCount: 2, settings: {}, databases: {}, podAnnotations: {}, resources: {}, followerResources: {}}
 tls: {enabled: false, issuerRef: {}}
-backup: {s3: {bucket: "", endpoint: "", region: ""}, fullEveryHours: 168, incrementalEveryHours: 24, keepFull: 2, options: {}, resources: {}}
+backup: {s3: {bucket: "", endpoint: "", region: ""}, fullEveryHours: 168, incrementalEveryHours: 24, keepFull: 2, options: {}}
 restore: {from: "", newOwner: ""}
 rollout: {check: true, replacePods: true, deadlineSeconds: 3600, podAnnotations: {}, resources: {}}
 terminationGracePeriodSeconds: 300

@@ -30,6 +30,6 @@ spec:
     - {ports: [{port: 5432}], from: [{podSelector: {matchLabels: {{ include "matriarch.pgbouncerSelector" . }}}}]}
     {{- end }}
     {{- with .Values.networkPolicy.operators }}
-    - {ports: [{port: 8008}, {port: 9854}], from: {{ toJson . }}}
+    - {ports: [{port: 8008}], from: {{ toJson . }}}
     {{- end }}
 {{- end }}

@@ -17,8 +17,7 @@ spec:
         - alert: MatriarchBackupFails
           expr: >-
             count by (namespace, scope) (patroni_primary{{ $own }} == 1)
-            unless on (namespace, scope) (matriarch_backup_failed == 0
-            and time() - matriarch_backup_last_success_timestamp_seconds < {{ mul 2 (min .Values.backup.incrementalEveryHours .Values.backup.fullEveryHours) }} * 3600)
+            unless on (namespace, scope) (patroni_backup_failed + patroni_backup_late == 0)
           for: 30m
           labels: {severity: warning}
           annotations:

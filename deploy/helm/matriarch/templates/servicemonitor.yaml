@@ -14,7 +14,4 @@ spec:
       interval: {{ quote .Values.serviceMonitor.interval }}
       # Under one job, the two targets of a pod would write the same series "up".
       relabelings: [{targetLabel: job, replacement: matriarch-check}]
-    {{- if .Values.backup.enabled }}
-    - {port: backup, interval: {{ quote .Values.serviceMonitor.interval }}}
-    {{- end }}
 {{- end }}

@@ -13,9 +13,6 @@ spec:
   ports:
     - {name: postgresql, port: 5432, appProtocol: tcp}
     - {name: restapi, port: 8008, appProtocol: tcp}
-    {{- if .Values.backup.enabled }}
-    - {name: backup, port: 9854, appProtocol: tcp}
-    {{- end }}
 {{- range $role, $service := omit .Values.service (ternary "" "pgbouncer" .Values.pgbouncer.enabled) }}
 {{- $primary := eq $role "primary" }}
 ---

@@ -107,15 +107,6 @@ spec:
             - {name: pgbackrest, mountPath: /etc/pgbackrest}
             {{- end }}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
-        {{- if .Values.backup.enabled }}
-        - name: backup
-          {{- include "matriarch.container" . | nindent 10 }}
-          args: [back-up, "{{ int .Values.backup.fullEveryHours }}", "{{ int .Values.backup.incrementalEveryHours }}"]
-          resources: {{ toJson .Values.backup.resources }}
-          ports: [{name: backup, containerPort: 9854}]
-          env: {{ append .Values.extraEnvVars (dict "name" "PGBACKREST_STANZA" "value" $name) | toJson }}
-          volumeMounts: *mounts
-        {{- end }}
         {{- with .Values.sidecars }}{{ toYaml . | nindent 8 }}{{ end }}
       initContainers:{{ if not (or .Values.initContainers $volume.wal.size) }} []{{ end }}
         {{- with .Values.initContainers }}{{ toYaml . | nindent 8 }}{{ end }}
