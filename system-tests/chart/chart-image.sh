@@ -4,6 +4,7 @@
 # The Dockerfile's Debian with the Dockerfile's packages. Its name changes with them.
 image_suite=$(sed -n 's/^ARG DEBIAN=//p' deploy/image/Dockerfile)
 image_base=$cache/image-$image_suite-$(cksum <deploy/image/packages | cut -d ' ' -f 1)
+image_layers=$PWD/target/image-layers
 
 # shellcheck disable=SC2016
 build_image_base() {
@@ -34,13 +35,16 @@ add_newest_postgres() (
 )
 
 # build_image NAME: takes the Dockerfile's other steps on top of the base, and gives the result to the node.
-# With two_versions set, the image has the newest PostgreSQL too.
+# With two_versions set, the image has the newest PostgreSQL too. The next trial takes the same layer if its files are the same.
 # shellcheck disable=SC2016
 build_image() {
-  local dir variables
+  local dir variables inputs layer=$image_layers/${1##*:}${two_versions:+-$NEWEST_POSTGRES}.tar
   mapfile -t variables < <(sed -n 's/^ENV //p' deploy/image/Dockerfile)
   dir=$(mktemp -d "$node_dir/build-XXXXXX") && mkdir -m 755 "$dir"/{layer,work,root} &&
-    deploy/image/collect "$dir/layer/opt/matriarch" && { [ -z "${two_versions:-}" ] || add_newest_postgres "$dir/layer"; } &&
+    deploy/image/collect "$dir/layer/opt/matriarch" &&
+    inputs=$(cd "$dir/layer" && say "$image_base ${variables[*]}" && find . -type f -exec cksum {} + | sort) || return 1
+  [ "$inputs" = "$(cat "$layer.inputs" 2>/dev/null)" ] || {
+    mkdir -p "$image_layers" && rm -f "$layer.inputs" && { [ -z "${two_versions:-}" ] || add_newest_postgres "$dir/layer"; } &&
     PATH=$node_path unshare --mount --net --pid --kill-child sh -ec '
       cd "$1"
       mount -t overlay overlay -o "lowerdir=$2,upperdir=layer,workdir=work" root
@@ -49,8 +53,9 @@ build_image() {
       ip link set lo up
       shift 2
       chroot root env -i "$@" /opt/matriarch/install' sh "$dir" "$image_base/root" "${variables[@]}" &&
-    pack_layer "$dir/layer" "$dir/layer.tar" &&
+    pack_layer "$dir/layer" "$layer" && say "$inputs" >"$layer.inputs"
+  } &&
     import_image "$1" "{\"Env\": [$(printf '"%s"\n' "${variables[@]}" | paste -s -d ,)],
       $(sed -n 's/^USER \(.*\)/"User": "\1",/p; s/^ENTRYPOINT /"Entrypoint": /p' deploy/image/Dockerfile)}" \
-      "$image_base/layer.tar" "$dir/layer.tar"
+      "$image_base/layer.tar" "$layer"
 }
