@@ -145,6 +145,7 @@ final class InPlaceRestore {
       throws IOException, ResourceException, TaskCancelled, InterruptedException {
     RestoredCopy copy = copy();
     copy.end();
+    progress = "";
     for (int i = MOVED.size() - 1; i >= 0; i--) {
       Path entry = copy.data().resolve(MOVED.get(i));
       if (exists(entry)) {

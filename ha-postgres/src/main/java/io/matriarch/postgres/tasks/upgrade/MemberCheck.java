@@ -245,7 +245,7 @@ final class MemberCheck {
     }
     return Optional.of(
         OldArchive.commands(instance.settings()).isEmpty()
-            ? "old backups do not fit the new version: after the upgrade take a new one, with pgBackRest after stanza-upgrade"
+            ? "old backups do not fit the new version: after the upgrade take a new one, with pgBackRest after stanza-upgrade; a backup schedule does both by itself"
             : "the archive ends with the old version: after the upgrade WAL piles up in pg_wal until you change"
                 + " archive_command and restore_command to a new archive; then take a new backup");
   }
