@@ -88,7 +88,7 @@ final class BackedUpCluster {
     Files.writeString(
         root.resolve("pgbackrest.conf"),
         RootShell.localize(page("Set it up").next(), root, cluster.nodes().get(0).spec())
-            + "compress-type=lz4\nrepo1-bundle=y\nlog-level-file=off\n");
+            + "compress-type=lz4\nrepo1-bundle=y\nlog-level-file=off\njob-retry=0\n");
   }
 
   static Procedure page(String heading) throws IOException {
