@@ -249,6 +249,13 @@ class RestoreFaultsEndToEnd {
     }
     herd.note("killed " + victims + " at " + step + ", last seen " + run.phase());
     nodes.forEach(herd::start);
+    // Otherwise the next kill could hit an agent that has not seen the restore yet.
+    for (DemoNode node : nodes) {
+      Wait.until(
+          "the return of " + node.name(),
+          SOON,
+          () -> node.rest().document("/ha/restore").orElseThrow().containsKey("run"));
+    }
   }
 
   private void await(Predicate<UpgradeRun> wanted) throws InterruptedException {
