@@ -60,12 +60,13 @@ public final class Training {
         // What does not depend on the store is learnt on the first one.
         boolean first = runs == 0;
         StoreKind kind = StoreKind.named(store).orElseThrow();
-        Path folder = work.path().resolve(store);
+
         // The built-in store is a ZooKeeper, and its cluster also loads what TLS needs.
         on(
             kind == StoreKind.ZOOKEEPER
-                ? DemoCluster.init(folder, programs, Timing.DEFAULT)
-                : DemoCluster.prepare(folder, programs, Timing.DEFAULT, first ? 3 : 1, kind));
+                ? DemoCluster.init(work.path(), programs, Timing.DEFAULT)
+                : DemoCluster.prepare(
+                    work.path().resolve(store), programs, Timing.DEFAULT, first ? 3 : 1, kind));
       }
       return 0;
     } finally {
