@@ -137,6 +137,14 @@ class CheckTest {
             c -> c.c.tags.put("stuck", Map.of("reason", "no room", "remedy", "Make room."))),
         row("WARNING open-api [c]", c -> c.c.facts.put("api_open", true)),
         row("WARNING archiving-fails [a]", c -> c.a.server.put("archiving_fails", true)),
+        row("", c -> c.a.facts.put("backups", Map.of("late", false))),
+        row("WARNING backup-late [a]", c -> c.a.facts.put("backups", Map.of("late", true))),
+        row(
+            "WARNING backup-failed [a]",
+            c -> c.a.facts.put("backups", Map.of("failure", "no room"))),
+        row(
+            "WARNING drill-failed [a]",
+            c -> c.a.facts.put("backups", Map.of("drill_failure", "no room"))),
         row(
             "WARNING archive-gap [a]",
             c -> c.a.status.put("archive_gap", Map.of("from", "0/7000000", "to", "0/9000000"))),
