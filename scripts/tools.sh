@@ -106,7 +106,7 @@ ready_for_timings() {
 
 only_figures() {
   ready_for_timings
-  need etcdctl pgbackrest
+  need etcdctl pgbackrest postgresql-newest postgresql-upgraded
   work_in_memory
   train_class_archives
   figures "${1:-}"
