@@ -137,7 +137,9 @@ final class Needs {
           "would lose the store with the primary's machine",
           seen.store().filter(store -> !store.silent().isEmpty()).isPresent()
               ? "Bring the store's silent servers back."
-              : "Run the store's majority on other machines, and name all its servers in that member's file.");
+              : storeSize() == 1
+                  ? "Give the store three servers."
+                  : "Run the store's majority on other machines, and name all its servers in that member's file.");
     } else if (sharesPrimarysMachine(member)) {
       skip("the loss of the primary's whole machine, which also runs %s", member);
     } else if (member.madeTrials()

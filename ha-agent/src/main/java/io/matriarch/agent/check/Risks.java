@@ -427,9 +427,9 @@ final class Risks {
         "store-not-redundant",
         WARNING,
         servers.count() > 0 && servers.count() < FEWEST_STORE_SERVERS,
-        "The store has %s: the loss of one stops every failover."
+        "The store has %s, so there is no automatic failover after the loss of one."
             .formatted(servers.count() == 1 ? "one server" : "two servers"),
-        "Run three servers of the store, on three machines.");
+        "Run three servers of the store, on three machines. With the built-in store, join a third node or a witness.");
     cluster(
         "store-server-silent",
         WARNING,

@@ -27,7 +27,8 @@ public final class StoreServer {
   /** Moving a single vote interrupts the store, which a new primary needs at first. */
   private static final int ROUNDS_OF_A_NEW_PRIMARY = 3;
 
-  private static final int ROUNDS_TO_PASS_A_VOTE_ON = 15;
+  /** An agent that has just started waits a ttl before it leads. systemd allows a stop 90 s. */
+  private static final int ROUNDS_TO_PASS_A_VOTE_ON = 60;
 
   private final LocalNode node;
   private final OwnStore store;
@@ -104,9 +105,10 @@ public final class StoreServer {
   /** The server stays until it follows the new voter, which shows that this one has taken over. */
   private boolean hasVoteOfAnother(Peer peer) {
     StoreStatus status = peer.status(keys);
+    boolean successor = status.agents().stream().anyMatch(name -> !name.equals(node.name()));
     return status.voters().size() == 1
         && !peer.text(keys.leader()).equals(node.name())
-        && (!status.serves() || (status.leads() && peer.connected().size() > 1));
+        && (!status.serves() || (status.leads() && successor && peer.connected().size() > 1));
   }
 
   private long number() throws IOException, GeneralSecurityException {
