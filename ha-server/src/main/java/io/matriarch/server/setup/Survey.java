@@ -114,7 +114,7 @@ record Survey(StoreStatus view, Map<Long, StoreStatus> answers) {
     }
     String voters =
         view.voters().size() == 1
-            ? "The store has one voter, so there is no automatic failover. That needs three nodes, of which one may be a --witness."
+            ? "The store has one voter, so there is no automatic failover. That needs three running nodes, of which one may be a --witness."
             : "The store has %d voters, and %s may fail."
                 .formatted(
                     view.voters().size(), spare() > 0 ? Long.toString(spare()) : "no further one");
