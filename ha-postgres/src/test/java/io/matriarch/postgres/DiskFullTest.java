@@ -202,6 +202,10 @@ class DiskFullTest {
   @Test
   void aReplicaVotesAndFollowsWithoutAFreeBlock() throws Exception {
     TestNode c = harness.node("c").cloneFrom(a);
+    // The copy ended a WAL segment, and the next one needs its room beforehand.
+    a.sql("CREATE TABLE in_next_segment ()");
+    b.awaitWalOf(a);
+    c.awaitWalOf(a);
     b.join(5);
     run("sh", "-c", "cat /dev/zero >$0", b.dataDir.resolveSibling("ballast").toString());
 

@@ -113,7 +113,8 @@ final class Members implements AutoCloseable {
         .forEach(PostgresNode::close);
     try (Stream<Path> all = Files.walk(folder)) {
       for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(path);
+        // A leash that is ending removes its own socket.
+        Files.deleteIfExists(path);
       }
     }
   }
