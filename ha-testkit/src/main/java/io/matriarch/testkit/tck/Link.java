@@ -7,7 +7,9 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 
@@ -150,16 +152,36 @@ public final class Link implements AutoCloseable {
     InputStream in = from.getInputStream();
     OutputStream out = to.getOutputStream();
     byte[] buffer = new byte[8192];
+    CompletableFuture<Void> delayed = CompletableFuture.completedFuture(null);
     int read;
     while ((read = in.read(buffer)) >= 0) {
       awaitUnfrozen();
-      if (answers) {
-        LockSupport.parkNanos(late.toNanos());
-      }
-      boolean lost = answers && current() == Mode.DEAF;
-      if (!lost && !silent.contains(from)) {
+
+      if (answers && !late.isZero()) {
+        // The delays must not add up: TLS sends one answer in several pieces.
+        long dueNanos = System.nanoTime() + late.toNanos();
+        byte[] piece = Arrays.copyOf(buffer, read);
+        delayed = delayed.thenRunAsync(() -> answerAt(dueNanos, piece, from, to), Link::daemon);
+      } else if (passes(from, answers)) {
+        delayed.join();
         out.write(buffer, 0, read);
       }
+    }
+    delayed.join();
+  }
+
+  private boolean passes(Socket from, boolean answers) {
+    return !(answers && current() == Mode.DEAF) && !silent.contains(from);
+  }
+
+  private void answerAt(long dueNanos, byte[] piece, Socket from, Socket to) {
+    LockSupport.parkNanos(dueNanos - System.nanoTime());
+    try {
+      if (passes(from, true)) {
+        to.getOutputStream().write(piece);
+      }
+    } catch (IOException broken) {
+      close(to);
     }
   }
 

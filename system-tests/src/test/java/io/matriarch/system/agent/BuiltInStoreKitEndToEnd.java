@@ -9,22 +9,32 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.store.ClusterStore;
 import io.matriarch.core.store.StoreSettings;
+import io.matriarch.system.cluster.Wait;
 import io.matriarch.testkit.tck.Capability;
 import io.matriarch.testkit.tck.ConnectedStoreConformanceKit;
 import io.matriarch.testkit.tck.Link;
 import io.matriarch.testkit.tck.LinkedFixture;
 import io.matriarch.testkit.tck.PeerLeaseConformance;
 import io.matriarch.testkit.tck.StoreFixture;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZKUtil;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.client.StaticHostProvider;
 import org.apache.zookeeper.client.ZKClientConfig;
+import org.apache.zookeeper.data.Stat;
 
 /** The conformance kit, over TLS to a follower of three servers that init and join have set up. */
 class BuiltInStoreKitEndToEnd extends ConnectedStoreConformanceKit implements PeerLeaseConformance {
@@ -34,6 +44,9 @@ class BuiltInStoreKitEndToEnd extends ConnectedStoreConformanceKit implements Pe
   }
 
   private static final class Fixture extends LinkedFixture {
+    /** ZooKeeper derives each session's password from this and the session's id. */
+    private static final long SEED_OF_SESSION_PASSWORDS = 0xB3415C00L;
+
     private final Ticker ticker = new SystemTicker();
     private final ThreeServers three = new ThreeServers();
     private final ZooKeeper outside;
@@ -51,10 +64,42 @@ class BuiltInStoreKitEndToEnd extends ConnectedStoreConformanceKit implements Pe
       outside.exists("/", false);
     }
 
-    /** Only a server can end another client's session. */
     @Override
     public Set<Capability> capabilities() {
-      return EnumSet.complementOf(EnumSet.of(Capability.EXPIRE));
+      return EnumSet.allOf(Capability.class);
+    }
+
+    /** The servers are other processes, so a second client takes the session over and closes it. */
+    @Override
+    public void expire(String key) throws Exception {
+      long session = outside.exists(key, false).getEphemeralOwner();
+      byte[] password = new byte[16];
+      new Random(session ^ SEED_OF_SESSION_PASSWORDS).nextBytes(password);
+      Wait.until(
+          "the end of the session", Duration.ofSeconds(30), () -> closes(session, password, key));
+    }
+
+    private boolean closes(long session, byte[] password, String key) {
+      CountDownLatch answered = new CountDownLatch(1);
+      try {
+        ZooKeeper twin =
+            new ZooKeeper(
+                "127.0.0.1:" + port(),
+                10_000,
+                event -> answered.countDown(),
+                session,
+                password,
+                false,
+                new StaticHostProvider(
+                    List.of(new InetSocketAddress(InetAddress.getLoopbackAddress(), port()))),
+                outside.getClientConfig());
+        answered.await(10, TimeUnit.SECONDS);
+        twin.close();
+        Stat left = outside.exists(key, false);
+        return left == null || left.getEphemeralOwner() != session;
+      } catch (IOException | KeeperException | InterruptedException e) {
+        throw new IllegalStateException(e);
+      }
     }
 
     @Override
