@@ -6,6 +6,7 @@ import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.election.Identity;
 import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.election.UpgradeStanding;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderBeacon;
@@ -236,10 +237,11 @@ public final class UpgradeWriter implements WritePlanner {
                 before
                     .withPosition(run.end().offset())
                     .withRequired(Optional.of(run.end()), List.of()))
-        .or(() -> beacon(s).map(fresh -> fresh.withFailsafe(before.failsafe())));
+        .or(() -> beacon(s).map(fresh -> fresh.withFailsafe(before.failsafe())))
+        .map(next -> UnledPrimary.withNote(s, next, UnledPrimary.namesMe(s, before)));
   }
 
-  /** The store does not show that beacon yet. */
+  /** The store does not show that beacon yet. The note of a pause may stand beside it. */
   public static boolean awaitsBeacon(Situation s) {
     return beacon(s)
         .flatMap(
@@ -247,7 +249,7 @@ public final class UpgradeWriter implements WritePlanner {
                 s.view()
                     .filter(
                         view ->
-                            !view.status()
+                            !UnledPrimary.withNote(s, view.status(), false)
                                 .withFailsafe(Optional.empty())
                                 .withFailsafeMode(false)
                                 .equals(wanted)))
