@@ -7,6 +7,7 @@ import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.LeaderEvents;
 import io.matriarch.system.cluster.PeerLeaseStatus;
 import io.matriarch.system.cluster.StoreKind;
+import io.matriarch.system.cluster.TrialException;
 import io.matriarch.system.cluster.Wait;
 import io.matriarch.system.load.Acknowledged;
 import io.matriarch.system.load.FlushWatch;
@@ -75,8 +76,17 @@ final class Demonstration {
     screen.waiting(
         "one primary and two streaming replicas",
         START,
-        () -> store.allVote() && cluster.isHealthy());
+        () -> store.allVote() && cluster.isHealthy() && readsStore());
     screen.lines(cluster.table());
+  }
+
+  /** On a busy machine, this process's first TLS handshake can take longer than one read waits. */
+  private boolean readsStore() throws InterruptedException {
+    try {
+      return !cluster.table().isEmpty();
+    } catch (TrialException notYet) {
+      return false;
+    }
   }
 
   private void formCluster() throws InterruptedException {
