@@ -18,12 +18,12 @@ count_tests() {
     END { printf "%d %d %d\n", tests - failed - skipped, failed, skipped }'
 }
 
-# Those that failed once and passed when they were run again, as they may on a busy machine.
-failed_once() { tests_with 'flaky(Error|Failure)'; }
-
 # tests_with ELEMENT: "class.method: message" of every test that failed, or was skipped.
-tests_with() {
-  surefire_reports | while read -r report; do cat "$report"; done | awk -v pattern="<($1)[ >]" '
+tests_with() { surefire_reports | reports_with "$1"; }
+
+# reports_with ELEMENT: the same of the reports that the input names.
+reports_with() {
+  while read -r report; do cat "$report"; done | awk -v pattern="<($1)[ >]" '
     function value(text, name) {
       return match(text, " " name "=\"[^\"]*\"") ? substr(text, RSTART + length(name) + 3, RLENGTH - length(name) - 4) : ""
     }

@@ -3,7 +3,7 @@
 
 # These run their sections of scripts/long-tests.txt.
 parts_with_classes=(modules faults agents patroni releases)
-long_parts=("${parts_with_classes[@]}" chart chart-operations year own-store)
+mapfile -t long_parts < <(awk '/^[a-z]/ { print $1 }' scripts/long-parts.txt)
 
 # Whether other programs keep all processors busy, in each of five looks.
 machine_is_busy() {

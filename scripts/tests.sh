@@ -1,7 +1,6 @@
 # Runs test classes with Maven and notes their results. To be sourced after reports.sh, in the project's directory.
 # shellcheck disable=SC2046,SC2086 # names of modules have no spaces
 
-most_unsteady=5
 # The part of the long tests that is running, if any.
 long=
 of_simulator='^ha-testkit/.*/sim/'
@@ -43,6 +42,32 @@ check_long_list() {
       grep -qswE "(class|void) $name" "${source%/*}"/*.java || die "scripts/long-tests.txt: there is no test $name; remove its line"
     done
   done < <(long_list)
+  while read -r test larger; do
+    grep -q "/${test%%.*}.java$" <<<"$classes" || die "scripts/unsteady-tests.txt: there is no test ${test%%.*}; remove its line"
+    [ -n "$larger" ] || die "scripts/unsteady-tests.txt: $test has no reason; write it behind the name"
+  done < <(unsteady_list)
+}
+
+unsteady_list() { grep '^[A-Z]' scripts/unsteady-tests.txt || true; }
+
+# Reads lines "package.Class.method: message", and fails unless all these tests may be repeated.
+all_unsteady() {
+  sed -E 's/^([a-z0-9]+\.)*//; s/\$[A-Za-z0-9$]*//' | awk '
+    FILENAME ~ /unsteady/ { listed[$1]; next }
+    { split($0, word, /[^A-Za-z0-9_]/); if (!(word[1] in listed) && !((word[1] "." word[2]) in listed)) exit 1 }
+  ' scripts/unsteady-tests.txt -
+}
+
+# Reads sources of classes that have run, and prints those that have failed, but only in tests that may be repeated.
+to_repeat() {
+  local source class failures
+  grep -Ff <(unsteady_list | sed 's|[. ].*||; s|.*|/&.java|') | while read -r source; do
+    class=$(basename "$source" .java)
+    failures=$(surefire_reports | grep -E "\.$class(\\$.*)?\.xml$" | reports_with 'failure|error') || continue
+    [ -n "$failures" ] && all_unsteady <<<"$failures" || continue
+    each "note unsteady" < <(sed 's/$/ (run again, as scripts\/unsteady-tests.txt allows)/' <<<"$failures")
+    say "$source"
+  done || true
 }
 
 # Has Maven write each module's class path to target/class-path.
@@ -80,6 +105,13 @@ maven_progress() {
 # run_tests NAME MAVEN-ARGUMENT...: runs the test classes whose sources the input names. Failed tests are in the
 # reports. No class is written, so several can run at once: the empty phase "compile" only tells Maven where they are.
 run_tests() {
+  local classes
+  classes=$(cat)
+  run_tests_once "$@" <<<"$classes"
+  to_repeat <<<"$classes" | run_tests_once "$1-again" "${@:2}"
+}
+
+run_tests_once() {
   local name=$1 log=$logs/tests-$1.log left_out=$logs/tests-$1.left-out classes tested status=0
   shift
   classes=$(cat)
@@ -89,7 +121,7 @@ run_tests() {
   # So an inner class whose name ends in Test would run in every lane.
   test_classes | grep -vxF "$classes" | sed 's|.*/src/test/java/||' >"$left_out"
   [ -n "$long" ] || long_list | awk '$2 ~ /#/ { print "**/" $2 }' >>"$left_out"
-  mvn -B -Denforcer.skip -Dmaven.test.failure.ignore=true -Dsurefire.rerunFailingTestsCount=1 \
+  mvn -B -Denforcer.skip -Dmaven.test.failure.ignore=true \
     -pl "$(paste -s -d , - <<<"$tested")" -am -Dmaven.main.skip -Dmaven.resources.skip compile \
     -Dsurefire.excludesFile="$PWD/$left_out" -DtempDir="surefire-$name" ${long:+-Dlong=true} "$@" 2>&1 </dev/null |
     tee "$log" | maven_progress || status=$?
@@ -126,8 +158,6 @@ note_test_results() {
   note tests "${counts[0]}"
   each fail < <(tests_with 'failure|error' | sed "s|\$|; see $logs/reports|")
   each skipped_test < <(tests_with skipped)
-  each "note unsteady" < <(failed_once | sed 's/$/ (passed when it was run again)/')
-  [ "$(failed_once | wc -l)" -le "$most_unsteady" ] || fail "more than $most_unsteady tests had to be run again"
   each "note kit" < <(conformance_table)
   each "note slow" < <(slowest_tests 20)
   [ -n "$(noted "failed|unsteady")" ] || rm -rf "$logs/servers"
