@@ -81,10 +81,8 @@ record Impasse(Observations seen, Forecast forecast) {
       return "Nobody takes over while the cluster is paused%s run matriarchctl resume %s."
           .formatted(first, seen.cluster());
     }
-    if (view.initialize().filter(id -> !id.value().isEmpty()).isEmpty() && !seen.standbyCluster()) {
-      return any(MemberFacts::serverRuns)
-          ? "Nobody takes over while the store has no system identifier: start the last primary, or write the identifier from pg_controldata into the key initialize."
-          : "Nobody leads yet: the cluster waits for its bootstrap.";
+    if (isEmpty(view) && !any(MemberFacts::serverRuns)) {
+      return "Nobody leads yet: the cluster waits for its bootstrap.";
     }
     // These may still win or vote, so no loss is offered yet.
     List<MemberFacts> coming =
@@ -96,7 +94,15 @@ record Impasse(Observations seen, Forecast forecast) {
     return "Nobody takes over " + waiting(view) + "; " + goingOn() + ".";
   }
 
+  private boolean isEmpty(ClusterView view) {
+    return view.initialize().filter(id -> !id.value().isEmpty()).isEmpty()
+        && !seen.standbyCluster();
+  }
+
   private String waiting(ClusterView view) {
+    if (isEmpty(view)) {
+      return "until a member can tell who has led last, since the store has no system identifier";
+    }
     if (view.unguardedPrimary().isPresent()) {
       return "until the agent of %s is back, which led during a pause"
           .formatted(view.unguardedPrimary().get());

@@ -68,7 +68,9 @@ public enum Signal {
    */
   STUCK(Map.class),
   /** Text: why the last attempt at an ordered reinitialization failed. The member tries again. */
-  REINIT_FAILURE(String.class);
+  REINIT_FAILURE(String.class),
+  /** Text: why the member would not take the free leader lock, even if a failover named it. */
+  FAILOVER_OBSTACLE(String.class);
 
   private static final Map<String, Signal> BY_TAG =
       Arrays.stream(values()).collect(Collectors.toMap(Signal::tag, signal -> signal));

@@ -2,10 +2,12 @@ package io.matriarch.testkit.policy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.matriarch.core.internal.election.FailoverObstacle;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.testkit.scenario.Scenario;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -62,6 +64,19 @@ class RuleTableTest {
   @Test
   void nothingIsBegunInPauseUnlessSomebodyAskedForIt() {
     assertThat(checks.begunInPause()).isEmpty();
+  }
+
+  /** A new rule that holds a named member back needs an obstacle, or an end of its own. */
+  @Test
+  void aFailoverByHandGetsTheLockOrIsRefusedWithAReason() {
+    assertThat(checks.failoverInVain(FailoverObstacle.ALL)).isEmpty();
+  }
+
+  @Test
+  void aMissingObstacleIsFound() {
+    List<FailoverObstacle> fewer =
+        FailoverObstacle.ALL.stream().filter(it -> !it.required().has(Fact.DATA_FOREIGN)).toList();
+    assertThat(checks.failoverInVain(fewer)).anyMatch(it -> it.startsWith("900.90"));
   }
 
   @Test

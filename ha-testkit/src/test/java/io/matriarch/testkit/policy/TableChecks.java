@@ -1,5 +1,6 @@
 package io.matriarch.testkit.policy;
 
+import io.matriarch.core.internal.election.FailoverObstacle;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.FactSet;
 import io.matriarch.core.internal.plan.Intent;
@@ -36,6 +37,36 @@ final class TableChecks {
   private static final FactSet OURS_ALREADY =
       FactSet.of(
           Fact.CLAIM_OPEN, Fact.KEY_IS_OURS, Fact.KEY_ADOPTABLE, Fact.INITIALIZATION_IS_OURS);
+
+  /** Their finders leave out the member that a failover by hand names. */
+  private static final FactSet OVERRULED =
+      FactSet.of(
+          Fact.CLAIM_UNPROVEN,
+          Fact.PRIMARY_UNLED,
+          Fact.CLOSE_DUE,
+          Fact.SYNC_SUPERSEDED,
+          Fact.SYNC_EXCLUDED);
+
+  /** Each ends with a call, a task or a deadline. */
+  private static final FactSet PASSING =
+      FactSet.of(
+          Fact.TASK_RUNNING,
+          Fact.RESTART_ORDERED,
+          Fact.CLAIM_BACKOFF,
+          Fact.PROMISE_FORGOTTEN,
+          Fact.FAILSAFE_CHECK_DUE,
+          Fact.FAILSAFE_SOURCE_LOST,
+          Fact.DETACH_DUE,
+          Fact.PROMOTION_INHERITED,
+          Fact.SYNC_UNASKED,
+          Fact.SYNC_PENDING,
+          Fact.WATCHDOG_PENDING,
+          Fact.HANG_FENCED,
+          Fact.INITIALIZATION_IS_OURS);
+
+  /** The member's answer tells of these in another way; an election has no data to judge. */
+  private static final FactSet REFUSED_BY_THE_ANSWER =
+      FactSet.of(Fact.WATCHDOG_MISSING, Fact.STATELESS);
 
   private final TableStudy table;
 
@@ -169,6 +200,36 @@ final class TableChecks {
         plan -> plan.intent() instanceof Intent.Run run && run.spec().makesPrimary(),
         with(FactSet.of(Fact.STANDBY_CLUSTER), FactSet.EMPTY),
         "makes a primary");
+  }
+
+  /**
+   * A running member that a failover by hand names, and that tells no obstacle, gets on: it claims
+   * the free lock and is promoted. A primary may first be stopped, to return as a replica.
+   */
+  List<String> failoverInVain(List<FailoverObstacle> obstacles) {
+    FactSet absent = OVERRULED.union(PASSING).union(REFUSED_BY_THE_ANSWER);
+    List<Clause> named = with(FactSet.of(Fact.REQUEST_NAMES_ME, Fact.RUNNING), absent);
+    obstacles.forEach(it -> named.add(new Clause(it.forbidden(), it.required())));
+    Clause[] unhindered = named.toArray(Clause[]::new);
+    List<String> complaints =
+        dangerous(
+            plan -> plan.lease() != LeaseGoal.CLAIM && !stops(plan.intent()),
+            with(FactSet.EMPTY, FactSet.of(Fact.LEADER_KNOWN, Fact.LEASE_HELD), unhindered),
+            "leaves the lock free");
+    complaints.addAll(
+        dangerous(
+            plan -> !(plan.intent() instanceof Intent.Run run && run.spec().makesPrimary()),
+            with(
+                FactSet.of(Fact.LEASE_HELD, Fact.PERMIT_VALID),
+                FactSet.of(Fact.PRIMARY, Fact.PROMOTE_FAILED, Fact.PEER_LEASE_FORFEITED),
+                unhindered),
+            "does not promote"));
+    return complaints;
+  }
+
+  private static boolean stops(Intent intent) {
+    return intent instanceof Intent.Fence
+        || (intent instanceof Intent.Run run && run.spec() instanceof TaskSpec.Stop);
   }
 
   private static boolean leavesTheResourceAsItIs(Intent intent) {

@@ -55,6 +55,9 @@ final class PeerCommand implements Command {
       return new Tags(Map.of(Signal.EPOCHS.tag(), told, "nofailover", words.has("nofailover")));
     }
 
+    if (words.has("obstacle")) {
+      return new Tags(Map.of(Signal.FAILOVER_OBSTACLE.tag(), words.from(4)));
+    }
     if (words.has("disk_full")) {
       return new Tags(Map.of("disk_full", true));
     }

@@ -42,6 +42,7 @@ public final class Candidacy {
       }
     }
     SyncMembers.missingVotes(s).ifPresent(objections::add);
+    EmptyStore.objection(s).ifPresent(objections::add);
     if (objections.isEmpty() && SyncMembers.mayMissWitness(s, s.survey().doneAt())) {
       objections.add("I have just started, and wait a moment for members to appear in the DCS");
     }

@@ -162,7 +162,7 @@ public final class Situation {
           view()
               .filter(view -> state.config().synchronous().mode() != Mode.OFF)
               .flatMap(view -> state.store().documents().sync())
-              .map(this::asMeant)
+              .map(document -> RenamedLeader.in(this, asMeant(document)))
               .filter(
                   document ->
                       document.epoch().isPresent()
@@ -275,7 +275,7 @@ public final class Situation {
   /** The members that the failsafe topology lists, with their addresses. */
   public SortedMap<NodeName, String> failsafeTopology() {
     return view()
-        .map(view -> state.store().documents().failsafe())
+        .map(view -> RenamedLeader.in(this, state.store().documents().failsafe()))
         .orElseGet(Collections::emptySortedMap);
   }
 

@@ -39,7 +39,12 @@ public final class SwitchoverPreflight {
     List<String> objections = new ArrayList<>();
     for (NodeName name : answers.asked()) {
       PeerStatus answer = answers.answers().getOrDefault(name, PeerStatus.unreachable(name));
-      objection(s, answer, switchover).ifPresent(why -> objections.add(name + " " + why));
+      answer
+          .signals()
+          .text(Signal.FAILOVER_OBSTACLE)
+          .filter(any -> s.leader().isEmpty())
+          .or(() -> objection(s, answer, switchover))
+          .ifPresent(why -> objections.add(name + " " + why));
     }
     return objections;
   }

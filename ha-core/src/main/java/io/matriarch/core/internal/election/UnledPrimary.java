@@ -1,14 +1,17 @@
 package io.matriarch.core.internal.election;
 
+import io.matriarch.core.api.NodeSettings;
 import io.matriarch.core.internal.state.WatchdogState;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
+import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.zip.CRC32;
 
 /**
  * In pause no leash guards a primary, so it can outlive its agent, its lock and the pause. The
@@ -29,7 +32,7 @@ public final class UnledPrimary {
             .filter(it -> it.streaming() && Upstream.feedingReplica(s).isEmpty())
             .flatMap(ResourceReport::sourceAddress);
     return s.view()
-        .flatMap(ClusterView::unguardedPrimary)
+        .flatMap(view -> view.unguardedPrimary().filter(name -> !isRenamedReplica(view, name)))
         .or(
             () ->
                 s.state()
@@ -48,6 +51,21 @@ public final class UnledPrimary {
                     .map(leader -> leader.name().value()));
   }
 
+  /** The note's value tells the member's addresses, which usually outlast a change of its name. */
+  private static boolean isRenamedReplica(ClusterView view, String name) {
+    long noted = view.status().slots().get(LeaderBeacon.UNGUARDED + name);
+    return view.members().values().stream()
+        .filter(member -> member.role() == Role.REPLICA || member.role() == Role.DEMOTED)
+        .anyMatch(member -> checksum(member.connUrl(), member.apiUrl()) == noted);
+  }
+
+  /** Above 1, which older agents write. */
+  private static long checksum(String connUrl, String apiUrl) {
+    CRC32 sum = new CRC32();
+    sum.update((connUrl + " " + apiUrl).getBytes(StandardCharsets.UTF_8));
+    return sum.getValue() + 2;
+  }
+
   /**
    * This replica neither votes nor takes over. A failover by hand overrules that for its candidate.
    */
@@ -56,7 +74,10 @@ public final class UnledPrimary {
         && s.lease().isEmpty()
         && !s.running(Role.PRIMARY)
         && !s.state().inStandbyCluster()
-        && awaited(s).filter(name -> !name.equals(s.self().value())).isPresent()
+        && awaited(s)
+            .filter(name -> !RenamedLeader.formerName(s).equals(Optional.of(name)))
+            .filter(name -> !name.equals(s.self().value()))
+            .isPresent()
         && Closing.mayElect(s)
         && !FailoverRequests.decidedFor(s, s.self());
   }
@@ -99,7 +120,10 @@ public final class UnledPrimary {
   /** The beacon with this node's note, or without it. Another member's note stays. */
   public static LeaderBeacon withNote(Situation s, LeaderBeacon beacon, boolean wanted) {
     SortedMap<String, Long> slots = new TreeMap<>(beacon.slots());
-    slots.compute(LeaderBeacon.UNGUARDED + s.self(), (name, old) -> wanted ? 1L : null);
+    NodeSettings own = s.state().settings();
+    slots.compute(
+        LeaderBeacon.UNGUARDED + s.self(),
+        (name, old) -> wanted ? checksum(own.connUrl(), own.apiUrl()) : null);
     return new LeaderBeacon(
         beacon.position(),
         slots,

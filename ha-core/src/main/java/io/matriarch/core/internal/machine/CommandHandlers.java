@@ -19,7 +19,7 @@ final class CommandHandlers {
 
   private static void progress(Draft draft, long replyId, Pending request) {
     if (draft.reached(request.deadline())) {
-      draft.reply(replyId, late(request));
+      draft.reply(replyId, late(draft, request));
     } else if (request instanceof Pending.Moving moving) {
       SwitchoverCommandHandler.progress(draft, replyId, moving);
     } else if (request instanceof Pending.CancellingSwitchover cancelling) {
@@ -27,9 +27,9 @@ final class CommandHandlers {
     }
   }
 
-  private static CommandResult late(Pending request) {
+  private static CommandResult late(Draft draft, Pending request) {
     if (request instanceof Pending.Moving moving) {
-      return SwitchoverCommandHandler.late(moving);
+      return SwitchoverCommandHandler.late(draft.situation(), moving);
     }
     return new CommandResult(
         CommandResult.Outcome.UNKNOWN, "no answer in time; it may still come about");

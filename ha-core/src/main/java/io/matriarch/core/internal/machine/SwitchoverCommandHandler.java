@@ -42,6 +42,9 @@ import java.util.TreeSet;
  */
 final class SwitchoverCommandHandler {
   static final String WRITE_FAILED = "failed to write failover key into DCS";
+  private static final String FAILSAFE_WAIT =
+      "in failsafe mode the candidate may wait for a ttl after the last leader has fallen silent";
+
   private static final Duration SURVEY_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration GRACE = Duration.ofMillis(100);
   private static final Duration SHORTEST_TIMEOUT = Duration.ofSeconds(10);
@@ -299,11 +302,14 @@ final class SwitchoverCommandHandler {
         .orElseGet(() -> "Successfully %s over to \"%s\"".formatted(verb, leader));
   }
 
-  static CommandResult late(Moving moving) {
+  static CommandResult late(Situation s, Moving moving) {
     long seconds = moving.deadline().since(moving.askedAt()).toSeconds();
+    boolean failsafe =
+        !moving.switchover() && s.move().isPresent() && s.leader().isEmpty() && s.failsafeBinds();
     return new CommandResult(
-        Outcome.UNKNOWN,
-        "%s status unknown after %d seconds; operation may still be in progress"
-            .formatted(SwitchoverRefusals.title(moving), seconds));
+            Outcome.UNKNOWN,
+            "%s status unknown after %d seconds; operation may still be in progress"
+                .formatted(SwitchoverRefusals.title(moving), seconds))
+        .because(Cause.UNFINISHED, failsafe ? List.of(FAILSAFE_WAIT) : List.of());
   }
 }

@@ -11,8 +11,8 @@ import java.util.Optional;
 
 /**
  * The store is to hold the cluster's system identifier: a leader sees to that; and whoever has a
- * primary's data where no cluster is yet makes it the cluster's. A replica's data cannot tell whose
- * cluster this is.
+ * primary's data where no cluster is yet makes it the cluster's. A replica has to win the lock
+ * first.
  */
 public final class InitializeWriter implements WritePlanner {
 

@@ -4,6 +4,7 @@ import io.matriarch.core.config.ConfigProblem;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.election.Copy;
+import io.matriarch.core.internal.election.FailoverObstacle;
 import io.matriarch.core.internal.election.Rehearsal;
 import io.matriarch.core.internal.election.RequiredPosition;
 import io.matriarch.core.internal.election.Situation;
@@ -141,6 +142,9 @@ public final class MemberRecordFactory {
             .map(TaskSlot.Failures::message);
     return (copyDue ? published(state).with(Signal.DISCARDING) : published(state))
         .with(Signal.REINIT_FAILURE, copyFailure.orElse(null))
+        .with(
+            Signal.FAILOVER_OBSTACLE,
+            state.decision().flatMap(last -> FailoverObstacle.among(last.facts())).orElse(null))
         .with(Signal.VOTING, voting)
         .with(Signal.DETACHED, voting && TakeOverVotes.detached(s))
         .with(Signal.EPOCHS, copy.map(it -> Rehearsal.told(s, it)).orElse(null))

@@ -30,6 +30,8 @@ public enum Fact {
   SOURCE_CHECKPOINTED,
   /** The cluster has a system identifier. */
   INITIALIZED,
+  /** This process has seen a leader of the cluster to which its data belongs. */
+  CLUSTER_REMEMBERED,
   /** Somebody is creating the cluster. */
   INITIALIZE_CLAIMED,
   /** Nobody has been seen creating it, or having data, for twice the ttl and for a minute. */

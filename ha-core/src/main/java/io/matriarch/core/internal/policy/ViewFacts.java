@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.policy;
 
+import io.matriarch.core.internal.election.EmptyStore;
 import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Identity;
 import io.matriarch.core.internal.election.Situation;
@@ -41,6 +42,7 @@ public final class ViewFacts implements FactFinder {
                 .filter(member -> member.role() == s.leaderRole() && !member.checkpointPending())
                 .isPresent())
         .with(Fact.INITIALIZED, initialized)
+        .with(Fact.CLUSTER_REMEMBERED, EmptyStore.isRemembered(s))
         .with(Fact.INITIALIZE_CLAIMED, s.initializeClaimed())
         .with(
             Fact.INITIALIZE_STALE,

@@ -3,6 +3,7 @@ package io.matriarch.core.internal.sync;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.election.Copy;
 import io.matriarch.core.internal.election.EarlyStream;
+import io.matriarch.core.internal.election.RenamedLeader;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.Timeline;
 import io.matriarch.core.model.Epochs;
@@ -148,6 +149,7 @@ public final class EpochPlanner {
         s.running(Role.REPLICA)
             && s.copy().flatMap(own -> own.rank(sync)).orElse(0L) >= sync.number();
     return spent
+        || RenamedLeader.formerName(s).isPresent()
         || sync.epoch().isEmpty()
         || !sync.epoch()
             .equals(

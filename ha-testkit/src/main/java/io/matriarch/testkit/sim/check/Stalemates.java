@@ -40,6 +40,14 @@ public final class Stalemates {
     for (SimNode other : members) {
       most = most.isPrefixOf(wal(other)) && !facts.standbyCluster() ? wal(other) : most;
     }
+    if (!facts.standbyCluster()
+        && facts
+            .image()
+            .document(StoreKeys.INITIALIZE)
+            .filter(id -> !id.value().isEmpty())
+            .isEmpty()) {
+      return Optional.of(Exemption.NO_IDENTIFIER);
+    }
     if (facts.awaitedAfterPause(node)) {
       return Optional.of(Exemption.PAUSE);
     }

@@ -219,7 +219,6 @@ public final class SeedRun {
       world.runUntil(world.now().plus(LOOK));
       wholeSince = cluster.converged() ? wholeSince : world.now();
       if (world.now().compareTo(timeout) > 0) {
-        cluster.identifyTheClusterIfOnlyReplicasAreLeft(findings);
         cluster.nameALeaderIfNobodyMayLead(stalemates, findings);
         cluster.removeForeignCopies(findings);
       }

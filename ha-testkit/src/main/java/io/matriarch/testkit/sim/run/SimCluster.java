@@ -52,7 +52,7 @@ import java.util.function.BiConsumer;
 /** One world with a cluster in it. */
 public final class SimCluster implements FaultTargets {
   /** Not fit to lead, or not the one to. */
-  private static final Set<String> NOT_ELECTED = Set.of("600.16", "600.50", "600.90");
+  private static final Set<String> NOT_ELECTED = Set.of("600.16", "600.25", "600.50", "600.90");
 
   private static final ClusterId ID = new ClusterId("service", "sim");
 
@@ -347,26 +347,6 @@ public final class SimCluster implements FaultTargets {
       findings.excused(Invariant.L1, why.get());
       configure("check_timeline", Optional.of(false));
       requestFailover(best);
-    }
-  }
-
-  /**
-   * Whoever had created the cluster lost its data before it could write down whose cluster it is,
-   * and replicas alone cannot tell: operators write it down.
-   */
-  void identifyTheClusterIfOnlyReplicasAreLeft(Findings findings) {
-    List<SimPostgres> copies =
-        nodes.stream().map(SimNode::server).filter(SimPostgres::hasData).toList();
-    boolean replicasOnly = copies.stream().allMatch(SimPostgres::standby);
-    if (identifier().isEmpty()
-        && replicasOnly
-        && copies.stream().map(SimPostgres::systemId).distinct().count() == 1) {
-      findings.excused(Invariant.L1, Exemption.NO_IDENTIFIER);
-      store.operate(
-          keys -> {
-            keys.write(StoreKeys.INITIALIZE, copies.get(0).systemId());
-            return true;
-          });
     }
   }
 

@@ -27,6 +27,8 @@ final class LeaderlessRules {
   private static final String TAGGED =
       "nobody leads yet; I will be following a different leader because I am not allowed to promote (tag nofailover)";
 
+  private static final String NO_IDENTIFIER = "the cluster has no system identifier in the DCS";
+
   static final List<Rule> ROWS =
       List.of(
           row("600.09", "This node was named, and needs no votes: close the epoch during the claim")
@@ -111,14 +113,25 @@ final class LeaderlessRules {
                   s ->
                       Plan.hold(
                           NONE, "leaving the leader race to others: the promotion was refused")),
+          row("600.24", "Somebody is creating the cluster")
+              .when(Fact.INITIALIZE_CLAIMED)
+              .unless(Fact.INITIALIZE_STALE, Fact.PRIMARY, Fact.STATELESS, Fact.STANDBY_CLUSTER)
+              .then(
+                  s -> Plan.hold(NONE, NO_IDENTIFIER + ": waiting for the member that creates it")),
           row("600.25", "A replica alone cannot tell whose cluster this is")
-              .unless(Fact.INITIALIZED, Fact.PRIMARY, Fact.STATELESS, Fact.STANDBY_CLUSTER)
+              .unless(
+                  Fact.INITIALIZED,
+                  Fact.CLUSTER_REMEMBERED,
+                  Fact.REQUEST_NAMES_ME,
+                  Fact.PRIMARY,
+                  Fact.STATELESS,
+                  Fact.STANDBY_CLUSTER)
               .then(
                   s ->
                       Plan.hold(
                           NONE,
-                          "the cluster has no system identifier in the DCS and I am not its"
-                              + " primary: waiting for the primary")),
+                          NO_IDENTIFIER
+                              + ", and I cannot tell who has led last: waiting for the last primary or a failover by hand")),
           row("600.27", "A running primary that cannot be asked")
               .when(Fact.PRIMARY)
               .unless(Fact.RUNNING)

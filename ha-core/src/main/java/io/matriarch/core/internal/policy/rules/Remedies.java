@@ -20,7 +20,7 @@ public final class Remedies {
       230 | Run matriarchctl list, which shows what the upgrade or the restore waits for.
       300 310 | Correct data_dir on MEMBER, or mount its volume, and restart its agent.
       320 700.90 | Stop the other agent with this name, or rename one of the two.
-      400 500.72 500.73 500.74 500.75 600.25 | Start the last primary, or wait for the member that creates the cluster; matriarchctl list shows it.
+      400 500.72 500.73 500.74 500.75 600.24 | Start the last primary, or wait for the member that creates the cluster; matriarchctl list shows it.
       400.20 400.55 560 730 | Remove the cause, and the clone is tried again; matriarchctl why shows its progress.
       500 555 600.27 600.45 | Read the server's log on MEMBER, and remove the cause. If another member leads, run matriarchctl reinit CLUSTER MEMBER.
       500.20 500.25 500.27 500.30 500.35 700 | Read the server's log on MEMBER, and remove the cause, or run matriarchctl failover CLUSTER.

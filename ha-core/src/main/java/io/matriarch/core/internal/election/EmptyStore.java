@@ -1,0 +1,86 @@
+package io.matriarch.core.internal.election;
+
+import io.matriarch.core.internal.state.SyncState;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.model.Versioned;
+import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.wire.SyncCodec;
+import io.matriarch.core.wire.SyncCodec.Sync;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * An election in a store that has lost the cluster's keys. Only an agent that has seen the cluster
+ * before knows which members there are, and one that is silent now may have led in between.
+ */
+public final class EmptyStore {
+  private EmptyStore() {}
+
+  /** This process has seen a leader of the cluster to which its data belongs. */
+  public static boolean isRemembered(Situation s) {
+    Optional<String> own = s.report().flatMap(ResourceReport::systemId);
+    return own.isPresent()
+        && last(s).flatMap(ClusterView::initialize).map(Versioned::value).equals(own);
+  }
+
+  /** Why the answers so far do not let this replica claim the lock. */
+  static Optional<String> objection(Situation s) {
+    if (s.initialized()
+        || s.leader().isPresent()
+        || s.sync().isPresent()
+        || s.state().inStandbyCluster()
+        || !isRemembered(s)
+        || hasNoSuccessor(s)) {
+      return Optional.empty();
+    }
+    List<String> silent =
+        last(s).orElseThrow().members().values().stream()
+            .filter(member -> !member.tags().nofailover() || member.role() == Role.PRIMARY)
+            .map(MemberRecord::name)
+            .filter(name -> !name.equals(s.self()) && answer(s, name).isEmpty())
+            .map(NodeName::value)
+            .toList();
+    return Optional.of(
+            "the store has lost the cluster's keys: waiting for %s, which may have later commits"
+                .formatted(String.join(", ", silent)))
+        .filter(any -> !silent.isEmpty());
+  }
+
+  /**
+   * This node was the last primary, and too few have closed its last epoch for another to have been
+   * elected. Asynchronous elections wait for no silent member.
+   */
+  private static boolean hasNoSuccessor(Situation s) {
+    if (!SyncMembers.wasLastPrimary(s)) {
+      return false;
+    }
+    SyncState own = s.state().sync();
+    return !SyncMembers.inForce(s)
+        || own.written()
+            .flatMap(SyncCodec::decode)
+            .filter(sync -> own.openWrite() == 0 && s.epochs().closed() < sync.number())
+            .filter(sync -> mayHaveVoted(s, sync) <= sync.quorum())
+            .isPresent();
+  }
+
+  private static long mayHaveVoted(Situation s, Sync sync) {
+    return sync.standbys().size()
+        - s.survey().answers().keySet().stream()
+            .flatMap(name -> answer(s, name).stream())
+            .filter(copy -> copy.isListedIn(sync) && copy.epochs().isPresent())
+            .filter(copy -> !copy.hasClosed(sync))
+            .count();
+  }
+
+  private static Optional<Copy> answer(Situation s, NodeName member) {
+    return Optional.ofNullable(s.survey().answers().get(member))
+        .flatMap(peer -> Copy.of(peer, Candidacy.own(s)));
+  }
+
+  private static Optional<ClusterView> last(Situation s) {
+    return s.state().leadership().lastViewWithLeader();
+  }
+}

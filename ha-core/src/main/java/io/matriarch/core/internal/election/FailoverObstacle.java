@@ -1,0 +1,58 @@
+package io.matriarch.core.internal.election;
+
+import io.matriarch.core.internal.plan.Fact;
+import io.matriarch.core.internal.plan.FactSet;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A state in which a member would not take a free lock although an operator named it. The member
+ * tells that in its answers, so that the failover is refused at once.
+ *
+ * @param required must all hold
+ * @param forbidden must not hold, none of them
+ * @param reason words that follow the member's name
+ */
+public record FailoverObstacle(FactSet required, FactSet forbidden, String reason) {
+  public static final List<FailoverObstacle> ALL =
+      List.of(
+          of(Fact.SHUTDOWN_REQUESTED, "is shutting down"),
+          new FailoverObstacle(
+              FactSet.EMPTY,
+              FactSet.of(Fact.VIEW_KNOWN),
+              "cannot read the store; mend its connection to the store"),
+          of(Fact.NAME_TAKEN, "has the name of another node; stop that one, or rename one of them"),
+          of(Fact.UPGRADING, "takes part in an upgrade or a restore; finish or abort that first"),
+          of(Fact.DATA_INACCESSIBLE, "cannot use its data directory; see matriarchctl why"),
+          of(Fact.DATA_EMPTY, "has no data"),
+          of(Fact.DATA_FOREIGN, "has the data of another cluster"),
+          of(Fact.REALIGN_FAILED, "has data that a rewind or a clone has left unusable"),
+          of(Fact.MODE_NOT_BUILT, "lacks a mode that is switched on; remove it with edit-config"),
+          of(Fact.PROMOTION_REFUSED, "was refused its promotion a moment ago; see its log"),
+          of(
+              Fact.TIMELINE_OUTDATED,
+              "is behind the cluster's timeline; to accept that, switch check_timeline off with edit-config"),
+          new FailoverObstacle(
+              FactSet.of(Fact.INITIALIZE_CLAIMED),
+              FactSet.of(Fact.INITIALIZE_STALE, Fact.STANDBY_CLUSTER),
+              "waits for a member that has begun to create the cluster; stop that member, and try again after two ttl"),
+          new FailoverObstacle(
+              FactSet.of(Fact.FAILSAFE_STANDSTILL),
+              FactSet.of(Fact.PROMISE_FORGOTTEN),
+              "has let the leader go on in failsafe mode; stop that leader, and try again after a ttl"));
+
+  private static FailoverObstacle of(Fact fact, String reason) {
+    return new FailoverObstacle(FactSet.of(fact), FactSet.EMPTY, reason);
+  }
+
+  /** The first obstacle among these facts; none while a leader is known. */
+  public static Optional<String> among(FactSet facts) {
+    if (!facts.hasNone(FactSet.of(Fact.LEADER_KNOWN, Fact.LEASE_HELD, Fact.STATELESS))) {
+      return Optional.empty();
+    }
+    return ALL.stream()
+        .filter(it -> facts.hasAll(it.required) && facts.hasNone(it.forbidden))
+        .map(FailoverObstacle::reason)
+        .findFirst();
+  }
+}
