@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.matriarch.core.model.Epochs;
+import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.ResourceException;
@@ -52,6 +53,26 @@ class EpochsTest {
       assertThat(b.look().epochs()).isEqualTo(Epochs.NONE);
     }
     assertThat(b.join(7).copy()).isNotEqualTo(known.copy());
+  }
+
+  @Test
+  void aPrimaryThatIsRenamedWhileItRunsKeepsItsCopyAndItsStandby() throws Exception {
+    TestNode a = harness.node("a").primary();
+    Epochs known = a.join(7);
+    SyncStandbys standby = new SyncStandbys(false, 1, SyncStandbys.names(List.of("b")));
+    a.resource.waitFor(Optional.of(standby), TestNode.call());
+
+    a.name = "m";
+    a.with(same -> same);
+    assertThat(a.look().epochs()).isEqualTo(known);
+    a.resource.configure(a.cluster, true, TestNode.call());
+    assertThat(Files.readString(a.dataDir.resolve("postgresql.conf")))
+        .contains("synchronous_standby_names = 'b'");
+
+    a.resource.remember(known, TestNode.call());
+    a.stop(StopMode.FAST);
+    a.adopt();
+    assertThat(a.look().epochs()).isEqualTo(known);
   }
 
   @Test

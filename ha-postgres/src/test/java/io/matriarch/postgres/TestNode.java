@@ -47,7 +47,7 @@ final class TestNode {
         "parameters": {"max_connections": 30, "max_worker_processes": 4}}}
       """;
 
-  final String name;
+  String name;
   final int port;
   final Path dataDir;
   String cluster = CLUSTER;

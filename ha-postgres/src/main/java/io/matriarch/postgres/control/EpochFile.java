@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,13 +41,23 @@ public final class EpochFile {
   private final Path file;
   private final Path closedFile;
   private final String member;
+  private final BooleanSupplier adoptedPrimary;
   private boolean replacing;
+
+  /** The member's name in the file, while that is a former one. */
+  private volatile Object formerName;
+
   private volatile long lastClosed;
 
   /** What reports go on telling while newer content has yet to reach the disk. */
   private volatile Optional<Epochs> durable = Optional.empty();
 
-  public EpochFile(DataDirectory data, NodeName member) {
+  /**
+   * @param adoptedPrimary whether a primary runs that this agent has not started. Another name in
+   *     its file is then that of this member before it was renamed.
+   */
+  public EpochFile(DataDirectory data, NodeName member, BooleanSupplier adoptedPrimary) {
+    this.adoptedPrimary = adoptedPrimary;
     this.data = data;
     this.mark = new WorkMark(data.path());
     this.file = data.path().resolve(NAME);
@@ -75,13 +86,23 @@ public final class EpochFile {
   private Epochs stored() throws IOException {
     try {
       return Json.object(new String(Files.readAllBytes(file), StandardCharsets.UTF_8))
-          .filter(fields -> member.equals(fields.get(MEMBER)))
+          .filter(fields -> isOwn(fields.get(MEMBER)))
           .flatMap(EpochsCodec::decode)
           .filter(epochs -> !epochs.copy().isEmpty())
           .orElseGet(this::inherited);
     } catch (NoSuchFileException none) {
       return inherited();
     }
+  }
+
+  private boolean isOwn(Object name) {
+    if (member.equals(name)) {
+      return true;
+    }
+    if (formerName == null && adoptedPrimary.getAsBoolean()) {
+      formerName = name;
+    }
+    return name != null && name.equals(formerName);
   }
 
   /** A vote outlives the copy that gave it: the next copy begins with the same closed epoch. */
@@ -118,11 +139,12 @@ public final class EpochFile {
       }
       Epochs known = stored();
       Epochs wanted = named(known.and(told));
-      if (!wanted.equals(known)) {
+      if (!wanted.equals(known) || formerName != null) {
         Map<String, Object> fields = new LinkedHashMap<>(EpochsCodec.encode(wanted));
         fields.put(MEMBER, member);
         durable = Optional.of(known);
         data.writeSynced(file, Json.compact(fields) + "\n");
+        formerName = null;
       }
       // Also for unchanged content, whose writer may have died before this.
       Disk.sync(file);
@@ -165,6 +187,7 @@ public final class EpochFile {
   public void forget() throws ResourceException {
     try {
       Files.deleteIfExists(file);
+      formerName = null;
       Disk.sync(data.path());
     } catch (IOException e) {
       throw new ResourceException("cannot remove " + file + ": " + Disk.reason(e), e);

@@ -30,6 +30,7 @@ import io.matriarch.postgres.scripts.TaskScripts;
 import io.matriarch.postgres.sql.AdminConnection;
 import io.matriarch.postgres.sql.Connections;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -75,6 +76,8 @@ public record Instance(
     PassFile passFile = new PassFile(local, data);
     InstanceState state = new InstanceState(local);
     Supplier<Hooks> hooks = () -> state.settings().hooks();
+    BooleanSupplier adoptedPrimary =
+        () -> postmaster.alive() && !postmaster.isOwnChild() && !data.hasStandbySignal();
     return new Instance(
         local,
         ticker,
@@ -83,7 +86,7 @@ public record Instance(
         programs,
         data,
         new WorkMark(config.dataDir()),
-        new EpochFile(data, config.name()),
+        new EpochFile(data, config.name(), adoptedPrimary),
         new Workers(config.dataDir(), ticker),
         new ControlFileReader(config.dataDir(), programs, runner),
         postmaster,
@@ -95,7 +98,8 @@ public record Instance(
             passFile,
             new UsableSettings(local, data, programs, runner, ticker),
             new LastGoodSettings(local, data, programs, runner),
-            postmaster::knowsItsEnvironment),
+            postmaster::knowsItsEnvironment,
+            adoptedPrimary),
         passFile,
         state,
         new CommitWait(postmaster::pid, admin, ticker),

@@ -73,12 +73,14 @@ public final class ConfigurationFiles {
   private final UsableSettings check;
   private final LastGoodSettings lastGood;
   private final BooleanSupplier services;
+  private final BooleanSupplier adoptedPrimary;
   private final PreloadLibraries libraries;
   private final SourceFiles sourceFiles;
   private Optional<ReplicationSource> fetch = Optional.empty();
 
   /**
    * @param services whether the server that runs, or the next one, knows the service file
+   * @param adoptedPrimary whether a primary runs that this agent has not started
    */
   public ConfigurationFiles(
       Supplier<PostgresConfig> local,
@@ -86,7 +88,9 @@ public final class ConfigurationFiles {
       PassFile passFile,
       UsableSettings check,
       LastGoodSettings lastGood,
-      BooleanSupplier services) {
+      BooleanSupplier services,
+      BooleanSupplier adoptedPrimary) {
+    this.adoptedPrimary = adoptedPrimary;
     this.local = local;
     this.data = data;
     this.passFile = passFile;
@@ -270,12 +274,14 @@ public final class ConfigurationFiles {
   /**
    * For whom commits wait by order of this member, or of a Patroni that was here before, according
    * to the file that is there; empty: by the operator's. A backup brings the order of another one
-   * along.
+   * along. A running primary keeps its order also after the member was renamed.
    */
   public Optional<String> standbyNames(EffectiveSettings settings) throws ResourceException {
     List<String> conf = lines(Files.exists(main()) ? main() : copyOf(main()));
     boolean ours =
-        value(conf, STANDBY_NAMES_OF).equals(Optional.of(self()))
+        value(conf, STANDBY_NAMES_OF)
+                .filter(of -> of.equals(self()) || adoptedPrimary.getAsBoolean())
+                .isPresent()
             || conf.contains(BY_PATRONI) && settings.synchronous().mode() != Mode.OFF;
     return ours && !data.isUnusedBackup()
         ? value(conf, STANDBY_NAMES).or(() -> Optional.of(""))

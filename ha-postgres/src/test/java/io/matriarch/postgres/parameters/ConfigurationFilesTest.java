@@ -65,7 +65,8 @@ class ConfigurationFilesTest {
             null,
             null,
             null,
-            () -> true);
+            () -> true,
+            () -> false);
 
     assertThat(files.commandLine("postgres", settings.controlled()))
         .startsWith(

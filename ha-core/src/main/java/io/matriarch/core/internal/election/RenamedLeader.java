@@ -27,7 +27,7 @@ public final class RenamedLeader {
         .filter(name -> mayBeThisNode(s, name));
   }
 
-  /** The copy of a whole machine has the same id, but is a member beside the original. */
+  /** The copy of a whole machine may have the same id, but is a member beside the original. */
   private static boolean mayBeThisNode(Situation s, String name) {
     ClusterView view = s.view().orElse(null);
     return view != null
