@@ -4,6 +4,8 @@ import io.matriarch.core.api.NodeSettings;
 import io.matriarch.core.internal.state.WatchdogState;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderBeacon;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
@@ -37,17 +39,10 @@ public final class UnledPrimary {
             () ->
                 s.state()
                     .leadership()
-                    .lastViewWithLeader()
+                    .pausedLeader()
+                    .filter(any -> source.isPresent() && s.view().isPresent())
                     .filter(
-                        last ->
-                            source.isPresent()
-                                && s.view().isPresent()
-                                && last.unguardedPrimary().isEmpty())
-                    .flatMap(last -> last.leader().flatMap(lock -> last.member(lock.holder())))
-                    .filter(
-                        leader ->
-                            leader.paused()
-                                && leader.asSource().map(ReplicationSource::address).equals(source))
+                        leader -> leader.asSource().map(ReplicationSource::address).equals(source))
                     .map(leader -> leader.name().value()));
   }
 
@@ -64,6 +59,20 @@ public final class UnledPrimary {
     CRC32 sum = new CRC32();
     sum.update((connUrl + " " + apiUrl).getBytes(StandardCharsets.UTF_8));
     return sum.getValue() + 2;
+  }
+
+  /**
+   * The paused leader without a note, after a view that has a leader. Another holder of the lock
+   * says nothing about that leader's primary until it is a primary itself.
+   */
+  public static Optional<MemberRecord> pausedLeader(
+      Optional<MemberRecord> before, ClusterView view) {
+    NodeName holder = view.leader().orElseThrow().holder();
+    Optional<MemberRecord> leader = view.member(holder);
+    return before
+        .filter(former -> !former.name().equals(holder))
+        .filter(any -> leader.filter(it -> it.role() == Role.PRIMARY).isEmpty())
+        .or(() -> leader.filter(it -> it.paused() && view.unguardedPrimary().isEmpty()));
   }
 
   /**

@@ -2,6 +2,7 @@ package io.matriarch.core.internal.machine;
 
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.StandbyCluster;
+import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.election.Witness;
 import io.matriarch.core.internal.event.Failure;
 import io.matriarch.core.internal.event.StoreEvent;
@@ -150,7 +151,11 @@ final class StoreFold {
     draft.leadership = draft.leadership.withWitnesses(Witness.others(draft.situation(), view));
     // An expired record stays in some stores, and must not make an election forget members.
     if (draft.situation().leader().isPresent()) {
-      draft.leadership = draft.leadership.withLastViewWithLeader(Optional.of(view));
+      draft.leadership =
+          draft
+              .leadership
+              .withLastViewWithLeader(Optional.of(view))
+              .withPausedLeader(UnledPrimary.pausedLeader(draft.leadership.pausedLeader(), view));
       Optional<NodeName> primary =
           view.leader()
               .flatMap(leader -> view.member(leader.holder()))

@@ -15,6 +15,7 @@ import java.util.SortedMap;
  * The leaders that this process has seen, and its own past as one. It outlives every lease.
  *
  * @param lastViewWithLeader an election asks its members too, even if their records have expired
+ * @param pausedLeader the last leader, if it was paused and wrote no note of that
  * @param witnesses every member that was seen while the own copy may be an old one. One that has
  *     lost the store can still show that.
  * @param lastElection the last term that began; replaced only by another term
@@ -35,6 +36,7 @@ import java.util.SortedMap;
 @RecordBuilder
 public record LeadershipState(
     Optional<ClusterView> lastViewWithLeader,
+    Optional<MemberRecord> pausedLeader,
     SortedMap<NodeName, MemberRecord> witnesses,
     Optional<SeenElection> lastElection,
     Optional<MonoTime> leaderlessSince,
