@@ -59,7 +59,7 @@ final class EpochCommand implements Command {
                     opening(words, "joined")));
   }
 
-  /** What a line says of a history: {@code ended 1 [at 0/100] [stamp 4]}. */
+  /** What a line says of a history: {@code ended 1 [at 0/100] [stamp 4 [by a1]]}. */
   static List<HistoryEntry> history(Words words) {
     long fork =
         words
@@ -68,7 +68,11 @@ final class EpochCommand implements Command {
             .or(words::position)
             .map(Position::offset)
             .orElse(0L);
-    String stamp = words.after("stamp").map(epoch -> "s " + epoch + " x1").orElse("");
+    String stamp =
+        words
+            .after("stamp")
+            .map(epoch -> "s " + epoch + " " + words.after("by").orElse("x1"))
+            .orElse("");
     return words
         .after("ended")
         .map(

@@ -4,6 +4,7 @@ import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.wire.SyncCodec.Sync;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -27,7 +28,28 @@ public final class RequiredPosition {
   }
 
   static boolean lacksOwn(Situation s) {
-    return lacks(s, s.position());
+    return lacks(s, s.position()) || isOnTwinOfConfirmed(s);
+  }
+
+  /**
+   * Standbys have confirmed WAL of the last leader's timeline, and this copy has a twin of it that
+   * begins elsewhere. The store's history may be a twin's too, so the leader's own stamp prevails.
+   */
+  private static boolean isOnTwinOfConfirmed(Situation s) {
+    Position confirmed = required(s).filter(any -> SyncMembers.inForce(s)).orElse(null);
+    if (confirmed == null || s.epoch().isEmpty() || s.copy().isEmpty()) {
+      return false;
+    }
+    Sync sync = s.epoch().orElseThrow();
+    ClusterView view = s.view().orElseThrow();
+    return s.copy().flatMap(Copy::timeline).filter(own -> own.isStampedByAnother(sync)).isPresent()
+        && StoredHistory.promotedTo(view, confirmed.epoch())
+            .filter(sync.leader()::equalsIgnoreCase)
+            .isPresent()
+        && StoredHistory.fork(view, new Position(confirmed.epoch() - 1, 0))
+            .filter(fork -> fork < confirmed.offset())
+            .isPresent()
+        && StoredHistory.forksElsewhere(s, confirmed.epoch());
   }
 
   /** Confirmed commits are what counts, however much more the leader had written. */

@@ -68,6 +68,11 @@ public record Timeline(long number, long fork, String stamp) {
                     .or(() -> Optional.ofNullable(epoch.adopted().get(name()))));
   }
 
+  /** It has a stamp, and not one of the document's leader. */
+  boolean isStampedByAnother(Sync sync) {
+    return !stamp.isEmpty() && !stamp.endsWith(" " + sync.copyOf(sync.leader()));
+  }
+
   public boolean isForeign(Sync sync) {
     return series(sync).isPresent() && rank(sync).isEmpty();
   }

@@ -254,7 +254,8 @@ public final class LivenessChecker implements Checker {
   /** A restored disk may have every promised commit and still be shown to be an old one. */
   private boolean hasWhatIsPublished(Wal own) {
     LeaderBeacon status = facts.image().status();
-    return own.end() >= status.required().map(Position::offset).orElse(status.position());
+    return own.end() >= status.required().map(Position::offset).orElse(status.position())
+        && status.required().filter(end -> commits.hasTwinInstead(own, end)).isEmpty();
   }
 
   private boolean mayLead(SimNode node) {

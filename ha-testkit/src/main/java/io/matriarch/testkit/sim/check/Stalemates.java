@@ -93,7 +93,10 @@ public final class Stalemates {
                 .image()
                 .status()
                 .required()
-                .filter(confirmed -> most.position().compareTo(confirmed) < 0)
+                .filter(
+                    confirmed ->
+                        most.position().compareTo(confirmed) < 0
+                            || commits.hasTwinInstead(most, confirmed))
                 .isPresent();
     return Optional.of(Exemption.NO_PROOF)
         .filter(

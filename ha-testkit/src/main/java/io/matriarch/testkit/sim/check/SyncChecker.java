@@ -1,6 +1,7 @@
 package io.matriarch.testkit.sim.check;
 
 import io.matriarch.core.config.SynchronousReplication.Mode;
+import io.matriarch.core.model.Position;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import io.matriarch.testkit.sim.node.SimNode;
@@ -302,6 +303,15 @@ public final class SyncChecker implements Checker {
             other ->
                 restores.stream()
                     .anyMatch(restore -> restore.node().equals(voter) && restore.took(other)));
+  }
+
+  /** A restore has taken the confirmed WAL, and this log has other WAL in its place. */
+  boolean hasTwinInstead(Wal wal, Position confirmed) {
+    return restores.stream()
+        .map(Restore::had)
+        .filter(
+            had -> had.position().epoch() == confirmed.epoch() && had.end() >= confirmed.offset())
+        .anyMatch(had -> !had.upTo(confirmed.offset()).isPrefixOf(wal));
   }
 
   /**
