@@ -59,6 +59,14 @@ class CorpusTest {
     assertThat(kept.quietly(HaMachine.standard()).longestOverlap()).isZero();
   }
 
+  /** Without a leash, S1 excuses every second primary beside a paused one. */
+  @Test
+  void noReplicaTakesOverAfterAFailedFailoverBesideAPausedPrimary() throws IOException {
+    SimCase kept = (SimCase) read(CORPUS.resolve("failed-failover-beside-an-unled-primary.case"));
+
+    assertThat(kept.quietly(HaMachine.standard()).longestOverlap()).isZero();
+  }
+
   @ParameterizedTest
   @MethodSource("cases")
   void breaksNothingAnyMore(Path file) throws IOException {
