@@ -1,5 +1,12 @@
 package io.matriarch.postgres;
 
+import static io.matriarch.postgres.Twins.compare;
+import static io.matriarch.postgres.Twins.follows;
+import static io.matriarch.postgres.Twins.hasRows;
+import static io.matriarch.postgres.Twins.rejoin;
+import static io.matriarch.postgres.Twins.restart;
+import static io.matriarch.postgres.Twins.rewind;
+import static io.matriarch.postgres.Twins.stopInNextSegment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -7,7 +14,6 @@ import static org.awaitility.Awaitility.await;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.FollowRequest;
-import io.matriarch.core.resource.StartRequest;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.postgres.instance.Instance;
 import java.nio.file.Files;
@@ -16,30 +22,26 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Servers whose timelines have the same numbers and other contents. */
 class EqualTimelineNumbersTest {
-  private static final String ROWS =
-      "SELECT coalesce(string_agg(x::text, ',' ORDER BY x), '') FROM t";
   private static final String SECOND_HISTORY = "pg_wal/00000002.history";
 
   @RegisterExtension final PostgresHarness harness = new PostgresHarness();
   private TestNode a;
   private TestNode b;
 
-  /** Leaves two replicas of nobody at the same LSN of timeline 1. */
   @BeforeEach
   void twoEqualReplicas() throws Exception {
-    a = harness.node("a").primary();
-    a.sql("CREATE TABLE t (x int)");
-    b = harness.node("b").cloneFrom(a);
-    await().atMost(Duration.ofSeconds(20)).until(() -> b.look().streaming());
-    a.stop(StopMode.FAST);
-    restart(a, Optional.empty());
-    restart(b, Optional.empty());
+    a = harness.node("a");
+    b = harness.node("b");
+    Twins.equalReplicas(a, b);
   }
 
   @Test
@@ -65,9 +67,125 @@ class EqualTimelineNumbersTest {
     follows(a, b, "2,4");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "s 2 a, s 3 b, another timeline 2",
+    "'', s 3 b, another timeline 2",
+    "'', '', other WAL"
+  })
+  void aTwinThatBothHaveLeftAtOneLsnIsCloned(String ofA, String ofB, String why) throws Exception {
+    Twins.promote(a, ofA, 1);
+    Twins.promote(b, ofB, 2);
+    for (TestNode node : List.of(a, b)) {
+      stopInNextSegment(node);
+      restart(node, Optional.empty());
+      node.promote();
+      node.sql("CHECKPOINT");
+      stopInNextSegment(node);
+    }
+    a.startAsPrimary();
+    a.sql("CREATE TABLE later ()");
+    restart(b, Optional.empty());
+    b.promote();
+    b.sql("CHECKPOINT");
+
+    String refusal = rejoin(a, b);
+
+    follows(a, b, "2");
+    assertThat(refusal).contains(why);
+  }
+
+  @Test
+  void aTwinWithoutItsHistoryFileIsCloned() throws Exception {
+    Twins.promote(a, "s 2 a", 1);
+    Twins.promote(b, "s 3 b", 2);
+    restart(a, Optional.empty());
+    a.stop(StopMode.FAST);
+    Files.delete(a.dataDir.resolve(SECOND_HISTORY));
+    restart(b, Optional.empty());
+    promote(b, 3);
+
+    assertThat(rejoin(a, b)).contains("other WAL");
+    follows(a, b, "2,3");
+  }
+
+  /** Its files are those of a replica that has streamed from one twin on to the other. */
+  @ParameterizedTest
+  @CsvSource({"false, 2", "true, '2,3'"})
+  void aReplicaWhoseFileLacksTheStampIsClonedOnce(boolean goesOn, String rows) throws Exception {
+    Twins.promote(b, "s 2 b", 2);
+    follows(a, b, "2");
+    if (goesOn) {
+      restart(b, Optional.empty());
+      promote(b, 3);
+      follows(a, b, rows);
+    }
+    Path file = a.dataDir.resolve(SECOND_HISTORY);
+    Files.writeString(file, Files.readString(file).replace("# matriarch s 2 b\n", ""));
+
+    assertThat(rejoin(a, b)).contains("another timeline 2");
+    follows(a, b, rows);
+  }
+
+  @Test
+  void aRewindIsRepeatedOnlyAfterAnotherPromotion() throws Exception {
+    Twins.promote(b, "s 2 b", 2);
+    writeWithoutPromotion(a, 1);
+    assertThat(rejoin(a, b)).isEmpty();
+    follows(a, b, "2");
+
+    Twins.promote(a, "s 3 a", 3);
+    assertThat(rejoin(a, b)).as("after a promotion of the copy").isEmpty();
+    follows(a, b, "2");
+
+    b.stop(StopMode.FAST);
+    restart(a, Optional.empty());
+    restart(b, Optional.empty());
+    Twins.promote(b, "s 4 b", 4);
+    writeWithoutPromotion(a, 5);
+    assertThat(rejoin(a, b)).as("after a failover").isEmpty();
+    follows(a, b, "2,4");
+
+    assertThatThrownBy(() -> rewind(a, b.asSource())).hasMessageContaining("did not help");
+    assertThat(a.look().realignPossible()).isFalse();
+  }
+
+  @Test
+  void aRewindThatWasNotRequiredIsNotRepeated() throws Exception {
+    promote(b, 2);
+    b.retainFor("a");
+    rewind(a, b.asSource());
+
+    assertThatThrownBy(() -> rewind(a, b.asSource())).hasMessageContaining("did not help");
+    assertThat(a.look().realignPossible()).isFalse();
+  }
+
+  @Test
+  void aRewoundCopyDoesNotGetItsTwinBackFromTheArchive() throws Exception {
+    writeWithoutPromotion(a, 1);
+    promote(a, 3);
+    a.stop(StopMode.FAST);
+    Path archive = Files.createDirectories(harness.folder().resolve("archive"));
+    try (Stream<Path> files = Files.list(a.dataDir.resolve("pg_wal"))) {
+      for (Path file : files.filter(it -> it.toString().contains("/00000002")).toList()) {
+        Files.write(archive.resolve(file.getFileName()), Files.readAllBytes(file));
+      }
+    }
+    a.with(c -> c.recoveryConf(Map.of("restore_command", "cp " + archive + "/%f %p")));
+    restart(a, Optional.empty());
+    promote(b, 2);
+    stopInNextSegment(b);
+    restart(b, Optional.empty());
+    promote(b, 4);
+
+    assertThat(rejoin(a, b)).isEmpty();
+
+    follows(a, b, "2,4");
+  }
+
   @Test
   void anEarlierEntryOfTheHistoryThatDiffersIsRewoundOnceTheNumbersDiffer() throws Exception {
-    writeOnTheFirstTimeline(b, 2);
+    writeWithoutPromotion(b, 2);
     promote(a, 1);
     promote(b, 3);
     restart(a, Optional.empty());
@@ -107,7 +225,7 @@ class EqualTimelineNumbersTest {
 
   @Test
   void aPrimaryThatWritesOtherWalOnTheSameTimelineIsNoticed() throws Exception {
-    writeOnTheFirstTimeline(a, 1);
+    writeWithoutPromotion(a, 1);
     startOnTheSameTimeline(b);
     b.sql("INSERT INTO t VALUES (2)");
 
@@ -121,7 +239,7 @@ class EqualTimelineNumbersTest {
     a.sql("INSERT INTO t SELECT 1 FROM generate_series(1, 5000)");
     // The WAL receiver would overwrite the last segment with b's.
     a.sql("SELECT pg_switch_wal()");
-    writeOnTheFirstTimeline(b, 2);
+    writeWithoutPromotion(b, 2);
     promote(b, 3);
     b.retainFor("a");
     restart(a, Optional.of(b.asSource()));
@@ -180,14 +298,14 @@ class EqualTimelineNumbersTest {
 
   @Test
   void aReplicaIsNotJudgedByALeaderInRecoveryThatAdmitsOnlyReplication() throws Exception {
-    writeOnTheFirstTimeline(a, 1);
+    writeWithoutPromotion(a, 1);
     a.with(c -> c.rewind(Credentials.of("rewinder", "not-let-in")));
 
     assertThat(compare(a, b.asSource())).isEqualTo(Divergence.UNKNOWN);
   }
 
   /** Commits without a new timeline, and leaves a replica of nobody. */
-  private static void writeOnTheFirstTimeline(TestNode node, int row) throws Exception {
+  private static void writeWithoutPromotion(TestNode node, int row) throws Exception {
     startOnTheSameTimeline(node);
     node.sql("INSERT INTO t VALUES (" + row + ")");
     restart(node, Optional.empty());
@@ -210,36 +328,7 @@ class EqualTimelineNumbersTest {
   }
 
   private static void promote(TestNode node, int row) throws Exception {
-    node.promote();
-    node.sql("INSERT INTO t VALUES (" + row + ")");
-    node.sql("CHECKPOINT");
-  }
-
-  private static void restart(TestNode node, Optional<ReplicationSource> source) throws Exception {
-    node.stop(StopMode.FAST);
-    node.resource.start(new StartRequest(Optional.empty(), source, node.cluster), new TestTask());
-  }
-
-  private static void follows(TestNode replica, TestNode source, String rows) throws Exception {
-    source.retainFor(replica.name);
-    restart(replica, Optional.of(source.asSource()));
-    await().atMost(Duration.ofSeconds(20)).until(() -> replica.look().streaming());
-    hasRows(replica, rows);
-    assertThat(compare(replica, source.asSource())).isEqualTo(Divergence.IN_LINE);
-  }
-
-  private static void hasRows(TestNode node, String rows) {
-    await()
-        .atMost(Duration.ofSeconds(20))
-        .untilAsserted(() -> assertThat(node.ask(ROWS)).isEqualTo(rows));
-  }
-
-  private static Divergence compare(TestNode node, ReplicationSource source) {
-    return node.resource.compare(source, TestNode.call());
-  }
-
-  private static void rewind(TestNode node, ReplicationSource source) throws Exception {
-    node.resource.realign(new FollowRequest(source, node.cluster), new TestTask());
+    Twins.promote(node, "", row);
   }
 
   private static ReplicationSource remote(TestNode primary) {

@@ -2,6 +2,7 @@ package io.matriarch.postgres.instance;
 
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.rewind.RewindCheck;
 import io.matriarch.core.settings.LastGoodValues;
 import io.matriarch.core.settings.Problem;
 import io.matriarch.postgres.parameters.ConfigurationFiles;
@@ -35,6 +36,7 @@ public final class InstanceState {
   private volatile boolean promoting;
   private volatile Optional<Lsn> singleUserLsn = Optional.empty();
   private volatile Optional<RewindRefusal> rewindRefusal = Optional.empty();
+  private volatile Optional<RewindCheck> lastRewind = Optional.empty();
   private final Map<String, String> findings = new ConcurrentHashMap<>();
   private volatile OptionalLong ranOutWith = OptionalLong.empty();
 
@@ -117,6 +119,15 @@ public final class InstanceState {
   /** True if a rewind was found not to be possible a moment ago. */
   public boolean rewindRefused(MonoTime now) {
     return rewindRefusal.filter(refusal -> now.isBefore(refusal.until())).isPresent();
+  }
+
+  /** What was known before the last successful run of {@code pg_rewind} on these data. */
+  public Optional<RewindCheck> lastRewind() {
+    return lastRewind;
+  }
+
+  public void lastRewind(Optional<RewindCheck> check) {
+    lastRewind = check;
   }
 
   Optional<String> rewindRefusal() {

@@ -20,13 +20,17 @@ import io.matriarch.postgres.wal.Lineage;
 import io.matriarch.postgres.wal.LocalHistory;
 import io.matriarch.postgres.wal.Segments;
 import io.matriarch.postgres.wal.TimelineHistory;
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -85,6 +89,26 @@ public final class Comparison {
   public Lineage lineage(ReplicationSource source, MonoTime deadline) throws ResourceException {
     try (Connection connection = connect(source, deadline)) {
       return lineage(connection, ReplicationProtocol.identify(connection).timeline());
+    } catch (SQLException e) {
+      throw new ResourceException("cannot ask " + source.name() + ": " + e.getMessage(), e);
+    }
+  }
+
+  /**
+   * The timeline of a source's last checkpoint.
+   *
+   * @throws ResourceException it cannot be asked
+   */
+  public long checkpointTimeline(ReplicationSource source, MonoTime deadline)
+      throws ResourceException {
+    try (Connection connection = instance.connections().remote(source, left(deadline));
+        Statement statement = connection.createStatement()) {
+      connection.setNetworkTimeout(Runnable::run, (int) left(deadline).toMillis());
+      try (ResultSet row =
+          statement.executeQuery("SELECT timeline_id FROM pg_catalog.pg_control_checkpoint()")) {
+        row.next();
+        return row.getLong(1);
+      }
     } catch (SQLException e) {
       throw new ResourceException("cannot ask " + source.name() + ": " + e.getMessage(), e);
     }
@@ -258,13 +282,53 @@ public final class Comparison {
               .formatted(Segments.history(theirs));
       source = files.lineage(theirs).orElseThrow(() -> new SQLException(remedy, e));
     }
-    Lineage own = files.lineage(timeline).orElse(source.upTo(timeline));
+    Lineage own =
+        asEntered(files.lineage(timeline).orElse(source.upTo(timeline)), files, connection);
     Lineage followed = files.newest(timeline).orElse(own);
     // A replica that is past the fork gets the new history file, but never enters that timeline.
     Lineage compared = followed.contains(own) && followed.continues(copy.end()) ? followed : own;
     WalComparison wal =
         new WalComparison(instance.data().path(), copy, compared, connection, false);
     return new Finding(copy, own, followed, source, wal.with(source));
+  }
+
+  /**
+   * Recovery can go from a twin on to the source's next timeline, whose history file then hides the
+   * twin. The twin's own file stays. A file that the source has too came with a clone or a rewind.
+   */
+  private static Lineage asEntered(Lineage own, LocalHistory files, Connection source)
+      throws SQLException {
+    Set<Long> recent;
+    try {
+      recent = files.timelinesWithWal();
+    } catch (IOException e) {
+      throw new SQLException("cannot read pg_wal: " + e.getMessage(), e);
+    }
+    Map<Long, String> stamps = new HashMap<>();
+    for (Lineage.Span span : own.spans()) {
+      long number = span.timeline();
+      Optional<String> stamp =
+          recent.contains(number)
+              ? files.of(number).flatMap(TimelineHistory::stamp)
+              : Optional.empty();
+      if (stamp.isPresent()
+          && !stamp.get().equals(span.stamp())
+          && !stamp.equals(stampAt(source, number))) {
+        stamps.put(number, stamp.get());
+      }
+    }
+    return own.restamped(span -> stamps.getOrDefault(span.timeline(), span.stamp()));
+  }
+
+  private static Optional<String> stampAt(Connection source, long timeline) throws SQLException {
+    try {
+      return lineage(source, timeline).history().stamp();
+    } catch (SQLException e) {
+      if (ReplicationProtocol.isMissingFile(e)) {
+        return Optional.empty();
+      }
+      throw e;
+    }
   }
 
   static Lineage lineage(Connection connection, long timeline) throws SQLException {

@@ -2,8 +2,10 @@ package io.matriarch.postgres.timeline;
 
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.resource.Divergence;
-import io.matriarch.postgres.timeline.WalComparison.Result;
+import io.matriarch.core.rewind.RewindCheck;
+import io.matriarch.core.rewind.RewindCheck.WalMatch;
 import io.matriarch.postgres.wal.Lineage;
+import java.util.List;
 import java.util.Optional;
 
 /** How the local copy stands to one source. Pure. */
@@ -14,13 +16,13 @@ public final class Finding {
   private final Lineage own;
   private final Lineage followed;
   private final Lineage source;
-  private final Result wal;
+  private final WalMatch wal;
 
   /**
    * @param own the lineage of the local data
    * @param followed the newest one in {@code pg_wal}, which recovery follows
    */
-  Finding(LocalCopy copy, Lineage own, Lineage followed, Lineage source, Result wal) {
+  Finding(LocalCopy copy, Lineage own, Lineage followed, Lineage source, WalMatch wal) {
     this.copy = copy;
     this.own = own;
     this.followed = followed;
@@ -55,13 +57,13 @@ public final class Finding {
 
   /** True if records were compared, and nothing stands against following. */
   boolean isProvenInLine() {
-    return wal == Result.SAME && obstacle().isEmpty();
+    return wal == WalMatch.SAME && obstacle().isEmpty();
   }
 
   /** True if the copy cannot follow even a source that is a replica and has yet to catch up. */
   boolean conflicts() {
     boolean onTheWay = followed.contains(source) && followed.timeline() > source.timeline();
-    return wal == Result.DIFFERENT || !onTheWay && (hasForked() || isMisled());
+    return wal == WalMatch.DIFFERENT || !onTheWay && (hasForked() || isMisled());
   }
 
   /** True if the copy was a primary on a timeline with the number of the source's. */
@@ -69,22 +71,49 @@ public final class Finding {
     return copy.wasPrimary() && own.timeline() == source.timeline();
   }
 
+  /** The lineage that the source had. */
+  public Lineage source() {
+    return source;
+  }
+
   /**
-   * Why {@code pg_rewind} would leave changes of a stopped copy in place and yet succeed. It goes
-   * by the history files alone, and by those only if the timelines have different numbers.
+   * @param remote the source belongs to another cluster
+   */
+  public RewindCheck rewindCheck(boolean remote) {
+    return new RewindCheck(spans(own), spans(source), wal, remote);
+  }
+
+  private static List<RewindCheck.Span> spans(Lineage lineage) {
+    return lineage.spans().stream()
+        .map(span -> new RewindCheck.Span(span.timeline(), span.begin().bytes(), span.stamp()))
+        .toList();
+  }
+
+  /**
+   * Why {@code pg_rewind} would leave changes of a stopped copy in place and yet succeed.
    *
    * @param major its version; before 16 it takes the timeline from the last checkpoint
+   * @param remote the source belongs to another cluster
    */
-  public Optional<String> objectionToRewind(int major) {
+  public Optional<String> objectionToRewind(int major, boolean remote) {
     if (dataAreInLine()) {
       return Optional.empty();
     }
-    if (unseenByRewind().isPresent()) {
-      return unseenByRewind();
-    }
-    if (own.timeline() == source.timeline()) {
-      return Optional.of("it has another timeline " + own.timeline() + " than this node");
-    }
+    return unseenByRewind().or(rewindCheck(remote)::objection).or(() -> ownCheckpoint(major));
+  }
+
+  /** True if {@code pg_rewind} takes the source's timeline from its last checkpoint. */
+  public boolean dependsOnSourceCheckpoint(int major) {
+    return major < REWIND_SEES_REPLAY_FROM && !dataAreInLine();
+  }
+
+  /** True if the source's history up to this timeline already shows the fork. */
+  public boolean showsFork(long timeline) {
+    return timeline != own.timeline()
+        && own.sharedUpTo(source.upTo(timeline)) == own.sharedUpTo(source);
+  }
+
+  private Optional<String> ownCheckpoint(int major) {
     return major < REWIND_SEES_REPLAY_FROM && copy.control().checkpointTimeline() != own.timeline()
         ? Optional.of("this node has no checkpoint on timeline " + own.timeline() + " yet")
         : Optional.empty();
@@ -101,11 +130,7 @@ public final class Finding {
     if (twins()) {
       return Optional.of("it and this node were both primary on one timeline");
     }
-    return switch (wal) {
-      case DIFFERENT -> Optional.of("it has other WAL than this node on a timeline of both");
-      case AHEAD -> Optional.of("its WAL ends before that of this node on a timeline of both");
-      case SAME, UNKNOWN -> Optional.empty();
-    };
+    return wal.difference();
   }
 
   private boolean hasForked() {

@@ -17,9 +17,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +35,8 @@ public final class ForeignTimelines {
   private static final Logger LOG = LoggerFactory.getLogger(ForeignTimelines.class);
   private static final Duration ASKING = Duration.ofSeconds(10);
   private static final int TIMELINE_DIGITS = 8;
+  private static final Pattern START_OF_BACKUP =
+      Pattern.compile("START WAL LOCATION: .* \\(file ([0-9A-F]{24})\\)");
 
   private final Instance instance;
   private final Comparison comparison;
@@ -134,13 +139,24 @@ public final class ForeignTimelines {
     }
   }
 
-  /** Recovery asks for the history of its own timeline and of the next one. */
+  /**
+   * Recovery asks for the history of the source's timeline and of the next one. On its way there it
+   * would also take the WAL of an earlier timeline from a twin.
+   */
   private Optional<Lineage> foreignInArchive(
       ReplicationSource primary, boolean guarded, MonoTime limit)
       throws IOException, ResourceException, InterruptedException {
     Lineage theirs = comparison.lineage(primary, limit);
-    long last = theirs.timeline() + (guarded ? 0 : 1);
-    for (long number = Math.max(2, theirs.timeline()); number <= last; number++) {
+    long first = Math.min(theirs.timeline(), firstToReplay(limit));
+    List<Long> numbers = new ArrayList<>();
+    theirs.spans().stream()
+        .map(Lineage.Span::timeline)
+        .filter(number -> number >= Math.max(2, first))
+        .forEach(number -> numbers.add(0, number));
+    if (!guarded) {
+      numbers.add(Math.min(1, numbers.size()), theirs.timeline() + 1);
+    }
+    for (long number : numbers) {
       Optional<Lineage> archived = restore(number, limit);
       // The source is asked again, since it may have changed timeline meanwhile.
       if (archived.isPresent() && !theirs.contains(archived.get())) {
@@ -150,6 +166,20 @@ public final class ForeignTimelines {
       }
     }
     return Optional.empty();
+  }
+
+  /** The timeline on which a new or rewound copy begins, or on which a marked one goes on. */
+  private long firstToReplay(MonoTime limit)
+      throws IOException, ResourceException, InterruptedException {
+    for (String line : instance.data().lines("backup_label")) {
+      Matcher start = START_OF_BACKUP.matcher(line);
+      if (start.matches()) {
+        return Segments.timeline(start.group(1));
+      }
+    }
+    return Files.exists(mark())
+        ? instance.control().read(limit).checkpointTimeline()
+        : Long.MAX_VALUE;
   }
 
   private Optional<Lineage> restore(long timeline, MonoTime limit)

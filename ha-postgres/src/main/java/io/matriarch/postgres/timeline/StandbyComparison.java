@@ -2,6 +2,7 @@ package io.matriarch.postgres.timeline;
 
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.Position;
+import io.matriarch.core.rewind.RewindCheck.WalMatch;
 import io.matriarch.postgres.control.ControlFile;
 import io.matriarch.postgres.sql.ReplicationProtocol;
 import io.matriarch.postgres.wal.Lineage;
@@ -68,16 +69,16 @@ public final class StandbyComparison {
     if (!present.equals(theirs) && !(present.contains(theirs) && present.continues(upTo))) {
       throw new SQLException("it has gone on to timeline " + now.timeline());
     }
-    WalComparison.Result wal =
+    WalMatch wal =
         new WalComparison(dataDir, copy, own, source, common < shared(end))
             .with(present, upTo.epoch());
     // The source has WAL up to there, so a local record beyond its end is another record.
-    if (wal == WalComparison.Result.DIFFERENT || wal == WalComparison.Result.AHEAD) {
+    if (wal == WalMatch.DIFFERENT || wal == WalMatch.AHEAD) {
       return Outcome.DIVERGED;
     }
     if (common == upTo.offset()) {
       // A comparison up to the source's fork is there to tell twins apart, which numbers cannot.
-      if (wal == WalComparison.Result.UNKNOWN && !present.equals(theirs)) {
+      if (wal == WalMatch.UNKNOWN && !present.equals(theirs)) {
         throw new SQLException("the WAL before its fork at " + new Lsn(common) + " is recycled");
       }
       return Outcome.CONTAINS;
@@ -92,7 +93,7 @@ public final class StandbyComparison {
     if (!theirs.contains(followed)) {
       throw new SQLException("pg_wal has a timeline " + followed.timeline() + " that it never had");
     }
-    if (wal == WalComparison.Result.UNKNOWN && !has(source, theirs, new Lsn(common))) {
+    if (wal == WalMatch.UNKNOWN && !has(source, theirs, new Lsn(common))) {
       throw new SQLException("it no longer has the WAL at " + new Lsn(common));
     }
     return Outcome.BEHIND;

@@ -1,6 +1,7 @@
 package io.matriarch.postgres.timeline;
 
 import io.matriarch.core.model.Lsn;
+import io.matriarch.core.rewind.RewindCheck.WalMatch;
 import io.matriarch.postgres.sql.ReplicationProtocol;
 import io.matriarch.postgres.wal.Lineage;
 import io.matriarch.postgres.wal.Lineage.Span;
@@ -24,16 +25,6 @@ import java.util.Set;
 final class WalComparison {
   private static final int LONGEST_PAGE_HEADER = 40;
 
-  /** Of two samples the later constant counts. */
-  enum Result {
-    /** One side no longer has the WAL. */
-    UNKNOWN,
-    SAME,
-    /** The local copy has records beyond the end of the source's WAL. */
-    AHEAD,
-    DIFFERENT
-  }
-
   private final Path walDir;
   private final LocalCopy copy;
   private final Lineage own;
@@ -53,30 +44,30 @@ final class WalComparison {
     this.source = source;
   }
 
-  Result with(Lineage theirs) throws SQLException {
+  WalMatch with(Lineage theirs) throws SQLException {
     return with(theirs, theirs.timeline());
   }
 
   /** Leaves out the timelines after this one: they can be twins although the WAL before agrees. */
-  Result with(Lineage theirs, long timeline) throws SQLException {
+  WalMatch with(Lineage theirs, long timeline) throws SQLException {
     List<Span> shared =
         own.shared(theirs).stream().filter(span -> span.timeline() <= timeline).toList();
     if (shared.isEmpty()) {
-      return Result.UNKNOWN;
+      return WalMatch.UNKNOWN;
     }
     Span newest = shared.get(shared.size() - 1);
     long last = Math.min(copy.lastByte(), end(newest) - 1);
     Span holder = shared.stream().filter(span -> last < end(span)).findFirst().orElseThrow();
-    Result tail = sample(holder, last, last);
+    WalMatch tail = sample(holder, last, last);
     long begin = newest.begin().bytes();
     // A timeline that begins with a page has its first record behind the page's header.
     long first = Math.max(begin + LONGEST_PAGE_HEADER, last);
-    Result head = begin == 0 ? Result.UNKNOWN : sample(newest, begin, first);
+    WalMatch head = begin == 0 ? WalMatch.UNKNOWN : sample(newest, begin, first);
     return tail.compareTo(head) < 0 ? head : tail;
   }
 
   /** Compares the records around an LSN that begin no later than {@code last}. */
-  private Result sample(Span span, long around, long last) throws SQLException {
+  private WalMatch sample(Span span, long around, long last) throws SQLException {
     Optional<WalSample> pages = localPages(span, around);
     List<Entry> ours =
         pages.map(WalSample::records).orElse(List.of()).stream()
@@ -94,11 +85,11 @@ final class WalComparison {
               || ours.stream().anyMatch(record -> record.end() > flushed);
       limit = Math.min(limit, flushed);
     }
-    Result found = pages.isEmpty() ? Result.UNKNOWN : compare(ours, pages.get(), span, limit);
-    return ahead && found != Result.DIFFERENT ? Result.AHEAD : found;
+    WalMatch found = pages.isEmpty() ? WalMatch.UNKNOWN : compare(ours, pages.get(), span, limit);
+    return ahead && found != WalMatch.DIFFERENT ? WalMatch.AHEAD : found;
   }
 
-  private Result compare(List<Entry> ours, WalSample pages, Span span, long limit)
+  private WalMatch compare(List<Entry> ours, WalSample pages, Span span, long limit)
       throws SQLException {
     long to = Math.min(pages.to(), limit);
     Optional<byte[]> fetched =
@@ -106,14 +97,14 @@ final class WalComparison {
             ? ReplicationProtocol.wal(source, span.timeline(), new Lsn(pages.from()), new Lsn(to))
             : Optional.empty();
     if (fetched.isEmpty()) {
-      return Result.UNKNOWN;
+      return WalMatch.UNKNOWN;
     }
     Set<Entry> theirs = Set.copyOf(pages.recordsIn(fetched.get()));
     List<Entry> expected = ours.stream().filter(record -> record.end() <= to).toList();
     if (!theirs.containsAll(expected) || theirs.stream().anyMatch(this::contradicts)) {
-      return Result.DIFFERENT;
+      return WalMatch.DIFFERENT;
     }
-    return expected.isEmpty() ? Result.UNKNOWN : Result.SAME;
+    return expected.isEmpty() ? WalMatch.UNKNOWN : WalMatch.SAME;
   }
 
   /**

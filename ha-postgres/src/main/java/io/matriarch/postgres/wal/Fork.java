@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Where the history of a local copy leaves that of a source.
+ * Where the history of a local copy leaves that of a source, as {@code pg_rewind} finds it.
  *
  * @param at the last position that both share
  * @param local the copy's timelines from there on, oldest first; the last one has no end
@@ -27,8 +27,8 @@ public record Fork(Lsn at, List<Stretch> local) {
   /** Empty if they have nothing in common, or nothing apart. */
   public static Optional<Fork> of(
       long localTimeline, TimelineHistory local, long sourceTimeline, TimelineHistory source) {
-    Lineage ours = new Lineage(localTimeline, local);
-    List<Lineage.Span> shared = ours.shared(new Lineage(sourceTimeline, source));
+    Lineage ours = new Lineage(localTimeline, local).withoutStamps();
+    List<Lineage.Span> shared = ours.shared(new Lineage(sourceTimeline, source).withoutStamps());
     if (shared.isEmpty()) {
       return Optional.empty();
     }

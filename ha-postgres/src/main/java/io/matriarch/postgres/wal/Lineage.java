@@ -6,10 +6,12 @@ import io.matriarch.postgres.wal.TimelineHistory.Branch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * A timeline together with its history. A number alone names no timeline: two servers that are
- * promoted without seeing each other choose the same one. Pure.
+ * promoted without seeing each other choose the same one. Comparisons heed the stamps, which
+ * PostgreSQL and its programs do not: {@link #withoutStamps} is their view. Pure.
  */
 public record Lineage(long timeline, TimelineHistory history) {
 
@@ -58,6 +60,22 @@ public record Lineage(long timeline, TimelineHistory history) {
   public Lineage completedBy(Lineage other) {
     List<Branch> all = new ArrayList<>(other.upTo(spans().get(0).timeline()).history().branches());
     all.addAll(history.branches());
+    return new Lineage(timeline, new TimelineHistory(all));
+  }
+
+  /** The lineage as PostgreSQL reads it. */
+  public Lineage withoutStamps() {
+    return restamped(span -> "");
+  }
+
+  /** The same timelines with the stamps that the function gives them. */
+  public Lineage restamped(Function<Span, String> stamp) {
+    List<Span> spans = spans();
+    List<Branch> all = new ArrayList<>();
+    for (Branch old : upTo(timeline).history().branches()) {
+      Span begun = spans.get(all.size() + 1);
+      all.add(new Branch(old.timeline(), old.end(), old.reason(), stamp.apply(begun)));
+    }
     return new Lineage(timeline, new TimelineHistory(all));
   }
 

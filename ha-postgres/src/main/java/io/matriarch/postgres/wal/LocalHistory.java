@@ -9,6 +9,8 @@ import java.time.ZoneId;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The history files of the local copy. Used by one thread at a time. */
@@ -99,10 +101,17 @@ public final class LocalHistory {
 
   /** Whether {@code pg_wal} has a segment of this timeline. */
   public boolean hasWal(long number) throws IOException {
+    return timelinesWithWal().contains(number);
+  }
+
+  /** The timelines of which {@code pg_wal} has a segment. */
+  public Set<Long> timelinesWithWal() throws IOException {
     try (Stream<Path> files = Files.list(walDir)) {
       return files
           .map(file -> file.getFileName().toString())
-          .anyMatch(name -> Segments.isSegment(name) && Segments.timeline(name) == number);
+          .filter(Segments::isSegment)
+          .map(Segments::timeline)
+          .collect(Collectors.toSet());
     }
   }
 

@@ -50,6 +50,11 @@ public record TimelineHistory(List<Branch> branches) {
     return new TimelineHistory(branches);
   }
 
+  /** The stamp of the file's own timeline, which may be ""; empty if the file has no lines. */
+  public Optional<String> stamp() {
+    return branches.stream().map(Branch::stamp).reduce((first, last) -> last);
+  }
+
   /** Where the timeline ended, if it belongs to this history. */
   public Optional<Lsn> endOf(long timeline) {
     return branches.stream()

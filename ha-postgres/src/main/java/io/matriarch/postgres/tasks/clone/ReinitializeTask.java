@@ -119,6 +119,7 @@ public final class ReinitializeTask {
     instance.workMark().remove();
     instance.state().diverged(false);
     instance.state().rewindUndecided();
+    instance.state().lastRewind(Optional.empty());
     instance.state().ranOutWith(OptionalLong.empty());
   }
 

@@ -8,6 +8,7 @@ import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
 import io.matriarch.core.resource.TaskStage;
+import io.matriarch.core.rewind.RewindCheck;
 import io.matriarch.postgres.ReplicaMethod;
 import io.matriarch.postgres.archive.Receipts;
 import io.matriarch.postgres.archive.SpareWal;
@@ -90,9 +91,19 @@ public final class RewindTask {
     if (foreign.removeFromWal(finding)) {
       becomeReplica(request, settings, major);
     } else {
+      RewindCheck check = finding.rewindCheck(isRemote(request.source()));
+      if (instance.state().lastRewind().filter(check::repeats).isPresent()) {
+        throw refused("the last rewind from " + request.source().name() + " did not help");
+      }
       makeRoom(theirWal, task);
-      rewind(request, settings, major, unarchived, theirWal, task);
+      requireSourceAsFound(finding, request.source(), major, instance.limit(task));
+      boolean changed =
+          rewind(request, settings, major, finding.source(), unarchived, theirWal, task);
+      instance.state().lastRewind(Optional.of(check));
       receipts.add(archived);
+      if (!changed && !finding.dataAreInLine()) {
+        throw refused("pg_rewind did not see the difference to " + request.source().name());
+      }
     }
     foreign.keepOut(request.source(), task);
   }
@@ -140,10 +151,29 @@ public final class RewindTask {
       // Once it has run as a replica only its WAL tells it from a copy, and that may be gone.
       instance.workMark().set(Work.CHANGING);
     }
-    Optional<String> objection = finding.objectionToRewind(major);
+    Optional<String> objection = finding.objectionToRewind(major, isRemote(source));
     if (objection.isPresent()) {
       throw refused(
           "pg_rewind cannot undo the difference to " + source.name() + ": " + objection.get());
+    }
+  }
+
+  private static boolean isRemote(ReplicationSource source) {
+    return source.kind() == ReplicationSource.Kind.REMOTE;
+  }
+
+  /** {@code pg_rewind} must see the history that was judged. A later attempt may find it so. */
+  private void requireSourceAsFound(
+      Finding finding, ReplicationSource source, int major, MonoTime limit)
+      throws ResourceException {
+    if (!comparison.lineage(source, limit).equals(finding.source())) {
+      throw new ResourceException("not rewound yet: " + source.name() + " has changed timeline");
+    }
+    if (finding.dependsOnSourceCheckpoint(major)
+        && !finding.showsFork(comparison.checkpointTimeline(source, limit))) {
+      throw new ResourceException(
+          "not rewound yet: %s has no checkpoint on timeline %s; wait, or run CHECKPOINT there"
+              .formatted(source.name(), finding.source().timeline()));
     }
   }
 
@@ -155,16 +185,17 @@ public final class RewindTask {
     return new ResourceException("not rewound: " + why);
   }
 
-  private void rewind(
+  /** False if {@code pg_rewind} found nothing to do. */
+  private boolean rewind(
       FollowRequest request,
       EffectiveSettings settings,
       int major,
+      Lineage timeline,
       List<Path> unarchived,
       Set<String> theirWal,
       TaskContext task)
       throws ResourceException, TaskCancelled, InterruptedException {
     MonoTime limit = instance.limit(task);
-    Lineage timeline = comparison.lineage(request.source(), limit);
     Optional<OwnWal> own =
         OwnWal.save(
             instance,
@@ -204,6 +235,7 @@ public final class RewindTask {
     }
     instance.workMark().remove();
     instance.state().rewindUndecided();
+    return !rewind.hasChangedNothing();
   }
 
   /**
