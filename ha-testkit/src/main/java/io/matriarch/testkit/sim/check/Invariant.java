@@ -25,6 +25,7 @@ public enum Invariant {
   S21("of rolling restarts"),
   S22("of rolling restarts"),
   S23("after the loss of a site"),
+  S24,
   L1,
   L2("without a leader"),
   L3("in which commits stall"),

@@ -133,6 +133,37 @@ public record Swarm(
     return withoutFastFailover(seed).losingSites(seed);
   }
 
+  /**
+   * Two sites each promote at one LSN, the first promotes again, and is then demoted. Hardly any
+   * client writes, since drawn faults seldom meet one LSN twice.
+   */
+  public static Swarm ofTwins() {
+    return new Swarm(
+        2,
+        StoreFlavour.EXACT,
+        true,
+        seconds(20),
+        seconds(5),
+        seconds(5),
+        1_048_576,
+        false,
+        false,
+        Replication.SYNC,
+        true,
+        seconds(300),
+        0,
+        0,
+        seconds(1000),
+        512,
+        0,
+        seconds(300),
+        List.of(
+            new PlannedFault(seconds(20), seconds(40), Fault.NODE_CRASH, PlannedFault.LEADER),
+            new PlannedFault(seconds(100), seconds(150), Fault.CLUSTER_LOST, PlannedFault.LEADER),
+            new PlannedFault(
+                seconds(200), seconds(1), Fault.SWITCHOVER, PlannedFault.afterLeader(1))));
+  }
+
   private Swarm losingSites(long seed) {
     Sites drawn = Sites.draw(Dice.of(seed, "swarm", "layout"));
     return OperationsPlanner.runWithSites(

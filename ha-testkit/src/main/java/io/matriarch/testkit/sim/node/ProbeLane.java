@@ -4,7 +4,6 @@ import io.matriarch.core.internal.effect.ResourceEffect;
 import io.matriarch.core.internal.event.ResourceEvent;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.ResourceReport;
-import io.matriarch.testkit.sim.postgres.Probe;
 import io.matriarch.testkit.sim.postgres.Reporter;
 import io.matriarch.testkit.sim.postgres.ServerPhase;
 import io.matriarch.testkit.sim.postgres.SimPostgres;
@@ -22,7 +21,6 @@ final class ProbeLane {
   private final SimLane chores;
   private final TaskEnvironment bench;
   private final Dice dice;
-  private final Probe probe;
   private final BooleanSupplier standbyCluster;
 
   /** The process that was seen last. */
@@ -33,9 +31,7 @@ final class ProbeLane {
       SimLane chores,
       TaskEnvironment bench,
       Dice dice,
-      Probe probe,
       BooleanSupplier standbyCluster) {
-    this.probe = probe;
     this.standbyCluster = standbyCluster;
     this.probes = probes;
     this.chores = chores;
@@ -90,9 +86,12 @@ final class ProbeLane {
   }
 
   private Divergence verdict(ResourceEffect.Compare effect) {
+    if (!standbyCluster.getAsBoolean()) {
+      bench.server().rewindMemory().undecided();
+    }
     return bench
         .serving(effect.source())
-        .map(source -> probe.compare(bench.server(), source, standbyCluster.getAsBoolean()))
+        .map(source -> bench.probe().compare(bench.server(), source, standbyCluster.getAsBoolean()))
         .orElse(Divergence.UNKNOWN);
   }
 

@@ -246,12 +246,15 @@ public final class SimNode {
 
   private Lanes lanes(Agent owner, AgentProcess process, StoreClient connection) {
     SimThread tasks = process.thread();
+    Probe probe = around.machine() instanceof Probe planted ? planted : Probe.HONEST;
+    server.rewindMemory().clear();
     TaskEnvironment bench =
         new TaskEnvironment(
             server,
             clock,
             around.network(),
             around.neighbours(),
+            probe,
             tasks::runAfter,
             owner::renewed,
             () -> around.observer().becomingPrimary(this),
@@ -262,6 +265,7 @@ public final class SimNode {
             clock,
             around.network(),
             around.neighbours(),
+            probe,
             process.thread()::runAfter,
             permit -> permit,
             () -> {},
@@ -274,7 +278,6 @@ public final class SimNode {
             lane(owner, process),
             probing,
             dice,
-            around.machine() instanceof Probe planted ? planted : Probe.HONEST,
             () -> owner.state().inStandbyCluster()),
         new TaskLane(bench),
         new PeerLane(

@@ -28,6 +28,8 @@ public record PlantedBug(
     OPERATIONS,
     /** The same with sites that are lost. */
     SITES,
+    /** Two sites that begin a timeline at one LSN. */
+    TWINS,
     /** Elections without data. */
     ELECTION
   }
@@ -52,6 +54,10 @@ public record PlantedBug(
 
   static PlantedBug amongSites(String title, Supplier<HaMachine> machine, String... invariants) {
     return new PlantedBug(title, Arena.SITES, Set.of(invariants), machine);
+  }
+
+  static PlantedBug amongTwins(String title, Supplier<HaMachine> machine, String... invariants) {
+    return new PlantedBug(title, Arena.TWINS, Set.of(invariants), machine);
   }
 
   static PlantedBug inElection(String title, Supplier<HaMachine> machine, String... invariants) {

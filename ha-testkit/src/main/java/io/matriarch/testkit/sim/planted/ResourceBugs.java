@@ -4,9 +4,11 @@ import io.matriarch.core.internal.machine.HaMachine;
 import io.matriarch.core.internal.machine.LeaseManager;
 import io.matriarch.core.internal.policy.rules.HaPolicy;
 import io.matriarch.core.resource.Divergence;
+import io.matriarch.core.rewind.RewindCheck;
 import io.matriarch.testkit.sim.postgres.Probe;
 import io.matriarch.testkit.sim.postgres.SimPostgres;
 import java.util.List;
+import java.util.Optional;
 
 /** Servers that are examined wrongly. The machine is the standard one. */
 final class ResourceBugs {
@@ -14,8 +16,8 @@ final class ResourceBugs {
 
   static List<PlantedBug> all() {
     return List.of(
-        PlantedBug.inCluster(
-            "timelines are compared by their numbers", ComparesNumbers::new, "L1"));
+        PlantedBug.inCluster("timelines are compared by their numbers", ComparesNumbers::new, "L1"),
+        PlantedBug.amongTwins("a twin with another stamp is rewound", RewindsTwins::new, "S24"));
   }
 
   private static final class ComparesNumbers extends HaMachine implements Probe {
@@ -32,6 +34,23 @@ final class ResourceBugs {
 
     private static int timeline(SimPostgres server) {
       return server.wal().orElseThrow().branch().timeline();
+    }
+  }
+
+  /** The stamps end the comparison of WAL before the twins, and the decision passes over them. */
+  private static final class RewindsTwins extends HaMachine implements Probe {
+    private RewindsTwins() {
+      super(HaPolicy.standard(), new LeaseManager());
+    }
+
+    @Override
+    public Optional<String> objection(RewindCheck check) {
+      return new RewindCheck(bare(check.own()), bare(check.source()), check.wal(), check.remote())
+          .objection();
+    }
+
+    private static List<RewindCheck.Span> bare(List<RewindCheck.Span> spans) {
+      return spans.stream().map(it -> new RewindCheck.Span(it.timeline(), it.begin(), "")).toList();
     }
   }
 }

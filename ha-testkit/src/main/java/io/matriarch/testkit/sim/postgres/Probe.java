@@ -1,6 +1,8 @@
 package io.matriarch.testkit.sim.postgres;
 
 import io.matriarch.core.resource.Divergence;
+import io.matriarch.core.rewind.RewindCheck;
+import java.util.Optional;
 
 /**
  * How an agent examines its server. A planted machine that implements this interface is asked
@@ -14,5 +16,10 @@ public interface Probe {
     return standbyCluster
         ? Reporter.compareInStandbyCluster(server, source)
         : Reporter.compare(server, source);
+  }
+
+  /** Why a copy that has diverged must not be rewound. */
+  default Optional<String> objection(RewindCheck check) {
+    return check.objection();
   }
 }

@@ -32,6 +32,7 @@ public final class SimPostgres {
   private final PostgresObserver observer;
   private final WalReceiver receiver;
   private final WalReplay replay;
+  private final RewindMemory rewindMemory;
   private final UpgradeFolder upgrade = new UpgradeFolder(this);
   private final List<WalReceiver> attached = new ArrayList<>();
   private final List<Runnable> waitingForPromotion = new ArrayList<>();
@@ -82,6 +83,7 @@ public final class SimPostgres {
     this.copiesAside = world.dice(name, "copies").chance(0.7);
     this.receiver = new WalReceiver(world, this, network, neighbours);
     this.replay = new WalReplay(world, this);
+    this.rewindMemory = new RewindMemory(world);
   }
 
   /** Written, and not acknowledged before replicas have it. */
@@ -176,6 +178,12 @@ public final class SimPostgres {
     return receiver.streaming();
   }
 
+  /** It streams, and its tables hold changes that its source never had. */
+  public boolean servesWrongData() {
+    return data.leftover().filter(left -> !receiver.streamWouldBring(left)).isPresent()
+        && streaming();
+  }
+
   public Optional<Wal> wal() {
     return data.wal();
   }
@@ -227,7 +235,11 @@ public final class SimPostgres {
   }
 
   boolean rewinds() {
-    return rewinds;
+    return rewinds && !rewindMemory.refused();
+  }
+
+  public RewindMemory rewindMemory() {
+    return rewindMemory;
   }
 
   /** It answers no questions about itself, or does so again. */

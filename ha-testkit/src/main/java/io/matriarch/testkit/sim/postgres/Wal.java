@@ -2,6 +2,10 @@ package io.matriarch.testkit.sim.postgres;
 
 import io.matriarch.core.internal.election.Timeline;
 import io.matriarch.core.model.Position;
+import io.matriarch.core.resource.ResourceReport.HistoryEntry;
+import io.matriarch.core.rewind.RewindCheck.Span;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -78,6 +82,20 @@ public record Wal(Branch branch, long end) {
   /** Its newest timeline, as its history file tells. */
   public Timeline timeline() {
     return Timeline.of(position(), Reporter.history(this));
+  }
+
+  /** Its timelines as its history file tells them, oldest first. */
+  List<Span> spans() {
+    List<Span> spans = new ArrayList<>();
+    long begin = 0;
+    String stamp = "";
+    for (HistoryEntry ended : Reporter.history(this)) {
+      spans.add(new Span(ended.epoch(), begin, stamp));
+      begin = ended.offset();
+      stamp = ended.stamp();
+    }
+    spans.add(new Span(branch.timeline(), begin, stamp));
+    return spans;
   }
 
   public Position position() {

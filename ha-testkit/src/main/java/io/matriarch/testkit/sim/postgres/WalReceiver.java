@@ -64,6 +64,10 @@ final class WalReceiver {
         .isPresent();
   }
 
+  boolean streamWouldBring(Wal wal) {
+    return stream.flatMap(SimPostgres::wal).filter(wal::isPrefixOf).isPresent();
+  }
+
   boolean connected() {
     return stream.isPresent();
   }

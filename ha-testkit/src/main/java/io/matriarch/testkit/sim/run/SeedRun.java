@@ -22,6 +22,7 @@ import io.matriarch.testkit.sim.check.PermitChecker;
 import io.matriarch.testkit.sim.check.PlannedStopChecker;
 import io.matriarch.testkit.sim.check.ProofChecker;
 import io.matriarch.testkit.sim.check.RecentFaults;
+import io.matriarch.testkit.sim.check.ReplicaDataChecker;
 import io.matriarch.testkit.sim.check.RollingChecker;
 import io.matriarch.testkit.sim.check.RowCoverage;
 import io.matriarch.testkit.sim.check.SingleWriterChecker;
@@ -111,6 +112,7 @@ public final class SeedRun {
             new LossChecker(findings, cluster.store(), swarm.maximumLag()),
             commits,
             new ProofChecker(findings, facts, commits),
+            new ReplicaDataChecker(findings, cluster.nodes()),
             new StrictChecker(findings, facts),
             succession,
             sites,

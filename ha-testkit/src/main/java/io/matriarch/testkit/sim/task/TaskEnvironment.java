@@ -5,6 +5,7 @@ import io.matriarch.core.model.Permit;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.testkit.sim.net.SimNetwork;
 import io.matriarch.testkit.sim.postgres.CopyTools;
+import io.matriarch.testkit.sim.postgres.Probe;
 import io.matriarch.testkit.sim.postgres.SimPostgres;
 import io.matriarch.testkit.sim.world.SimClock;
 import java.time.Duration;
@@ -19,6 +20,7 @@ import java.util.function.UnaryOperator;
  * @param clock the host's clock
  * @param network links to sources
  * @param neighbours where sources are found
+ * @param probe examines the server
  * @param thread runs what a task does later, if its process still lives
  * @param renewed what a permit is worth now, if the lease was renewed meanwhile
  * @param becomingPrimary called at the point of no return, before the agent hears of it
@@ -29,6 +31,7 @@ public record TaskEnvironment(
     SimClock clock,
     SimNetwork network,
     SimPostgres.Neighbours neighbours,
+    Probe probe,
     Later thread,
     UnaryOperator<Permit> renewed,
     Runnable becomingPrimary,

@@ -154,7 +154,7 @@ class SimPostgresTest implements PostgresObserver {
     Divergence verdict = Reporter.compare(a, b);
     a.die();
     CopyTools.beginRealigning(a);
-    CopyTools.endRealigning(a, b);
+    CopyTools.endRealigning(a, b.wal().orElseThrow());
     a.launch(false, Optional.of(B), () -> {});
     pass(60);
 
