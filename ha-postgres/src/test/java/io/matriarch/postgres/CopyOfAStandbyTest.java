@@ -49,6 +49,7 @@ class CopyOfAStandbyTest {
     Files.delete(b.sourceFile());
     b.startByHand();
     assertThat(b.ask(SOURCE)).isEmpty();
+    harness.endsBroken("the copies must follow nobody");
   }
 
   @Test

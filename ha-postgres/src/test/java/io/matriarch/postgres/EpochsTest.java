@@ -92,6 +92,8 @@ class EpochsTest {
     a.awaitWalOf(b);
     TestNode c = harness.node("c").cloneFrom(b);
     assertThat(stamps(c)).as("a clone").containsExactly("s 4 b");
+    PostgresHarness.assertSameRows(a, b, c);
+    harness.endsBroken("all three are promoted");
 
     a.resource.promote(TestNode.permit(), "s 6 a", new TestTask());
     assertThat(stamps(a)).containsExactly("s 4 b", "s 6 a");

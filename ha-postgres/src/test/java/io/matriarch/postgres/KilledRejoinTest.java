@@ -188,6 +188,7 @@ class KilledRejoinTest {
 
     assertThat(a.look().spoiled()).isTrue();
     assertThatThrownBy(() -> a.startFollowing(b)).hasMessageContaining("reinitialized");
+    harness.endsBroken("the rewound copy must not start");
   }
 
   @Test

@@ -144,6 +144,7 @@ class MajorUpgradeTest {
     a.retainFor("b");
     b.startFollowing(a);
     a.sql("INSERT INTO t DEFAULT VALUES; SELECT pg_switch_wal()");
+    PostgresHarness.assertSameRows(a, b);
     assertThat(a.ask("SELECT count(*) FROM unlogged")).isEqualTo("1");
     assertThat(a.dataDir.resolve("pg_wal")).isSymbolicLink();
 

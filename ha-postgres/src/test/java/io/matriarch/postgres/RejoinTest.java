@@ -214,6 +214,8 @@ class RejoinTest {
     b.startFollowing(a);
 
     await().atMost(Duration.ofSeconds(10)).until(() -> b.look().streaming());
+    PostgresHarness.assertSameRows(a, b);
+    harness.endsBroken("the copy becomes a second primary");
     b.stop(StopMode.FAST);
     b.rebuildFrom(a);
     Files.delete(b.dataDir.resolve("standby.signal"));

@@ -19,6 +19,8 @@ import io.matriarch.core.resource.StopMode;
 import io.matriarch.postgres.os.CommandResult;
 import io.matriarch.postgres.os.CommandRunner;
 import io.matriarch.postgres.os.OsUser;
+import io.matriarch.postgres.sql.Connections;
+import io.matriarch.testkit.server.SameRows;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,6 +57,9 @@ final class TestNode {
   PostgresResource resource;
 
   private final Path folder;
+
+  /** The backup label of its first data. Null until a method of this class has made some. */
+  private String firstLabel;
 
   TestNode(String name, Path folder, int port) {
     this.name = name;
@@ -124,6 +129,7 @@ final class TestNode {
     long begin = System.nanoTime();
     resource.bootstrap(permit(), cluster, new TestTask());
     Figures.note("bootstrap", Figures.millisSince(begin));
+    noteFirstData();
     return this;
   }
 
@@ -132,6 +138,7 @@ final class TestNode {
     Files.createDirectories(folder);
     open(folder);
     Template.copyTo(dataDir);
+    noteFirstData();
     startAsPrimary();
     return this;
   }
@@ -156,6 +163,35 @@ final class TestNode {
     Files.createDirectories(folder);
     open(folder);
     resource.rebuild(new FollowRequest(source.asSource(), cluster), new TestTask());
+    noteFirstData();
+  }
+
+  private void noteFirstData() throws IOException {
+    if (firstLabel == null) {
+      firstLabel = label();
+    }
+  }
+
+  /** Whether its data were rewound, restored or cloned again. Each of these leaves a new label. */
+  boolean hasNewData() throws IOException {
+    String label = label();
+    return !label.isEmpty() && !label.equals(firstLabel);
+  }
+
+  private String label() throws IOException {
+    for (String file : List.of("backup_label", "backup_label.old")) {
+      if (Files.isRegularFile(dataDir.resolve(file))) {
+        return Files.readString(dataDir.resolve(file));
+      }
+    }
+    return "";
+  }
+
+  /** Logs in as its configuration says, with certificates too. */
+  SameRows.Member asMember() {
+    Connections connections = new Connections(() -> config, Optional::empty);
+    return new SameRows.Member(
+        name, database -> connections.local(database, "same rows", Duration.ofSeconds(3)));
   }
 
   void startFollowing(TestNode source) throws Exception {
