@@ -1,5 +1,8 @@
 package io.matriarch.system.cluster;
 
+import io.matriarch.testkit.server.SameRows;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -65,6 +68,29 @@ public final class Database {
     properties.setProperty("socketTimeout", "0");
     properties.setProperty("options", "-c log_min_messages=fatal " + options);
     return DriverManager.getConnection("jdbc:postgresql://" + node.host() + "/" + NAME, properties);
+  }
+
+  /** These nodes as {@link SameRows} asks them. */
+  public List<SameRows.Member> members(List<NodeSpec> some) {
+    Properties properties = unhurried().properties("same rows");
+    return some.stream()
+        .map(
+            node ->
+                new SameRows.Member(
+                    node.name(),
+                    name ->
+                        DriverManager.getConnection(
+                            "jdbc:postgresql://"
+                                + node.host()
+                                + "/"
+                                + URLEncoder.encode(name, StandardCharsets.UTF_8),
+                            properties)))
+        .toList();
+  }
+
+  /** All nodes as {@link SameRows} asks them. */
+  public List<SameRows.Member> members() {
+    return members(nodes);
   }
 
   private Properties properties(String application) {

@@ -14,6 +14,7 @@ import io.matriarch.system.load.FlushWatch;
 import io.matriarch.system.load.Ledger;
 import io.matriarch.system.load.Losses;
 import io.matriarch.system.load.Writer;
+import io.matriarch.testkit.server.SameRows;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -140,7 +141,7 @@ final class Demonstration {
         cluster.builtInStore().isPresent() ? 0 : allowed(loss),
         List.of(shortWait, gap.length()),
         writer.ledger(),
-        replicasThatDiffer(successor));
+        SameRows.difference(cluster.database().members(), RECOVERY));
   }
 
   private boolean hasSynchronousStandby() throws InterruptedException {
@@ -217,25 +218,6 @@ final class Demonstration {
   private Losses audit(Ledger ledger, DemoNode primary, Optional<Lsn> flushed) throws SQLException {
     Set<Long> stored = Losses.stored(cluster.database(), primary.spec());
     return Losses.of(ledger.writes(), stored, flushed);
-  }
-
-  private List<String> replicasThatDiffer(DemoNode primary)
-      throws InterruptedException, SQLException {
-    Set<Long> stored = Losses.stored(cluster.database(), primary.spec());
-    return cluster.nodes().stream()
-        .filter(node -> !sameRows(node, stored))
-        .map(DemoNode::name)
-        .toList();
-  }
-
-  private boolean sameRows(DemoNode node, Set<Long> stored) {
-    try {
-      return Wait.within(
-          RECOVERY, () -> Losses.stored(cluster.database(), node.spec()).equals(stored));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
   }
 
   /** The largest loss that the configuration allows. */

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
@@ -15,10 +16,10 @@ import java.util.stream.Collectors;
  * @param allowed bytes that the configuration allows to lose
  * @param waits how long the writer stood still, crash by crash
  * @param ledger all that was written
- * @param differing names of nodes that do not hold the same rows as the primary
+ * @param difference how a node's rows differ from the primary's
  */
 record Verdict(
-    Losses losses, long allowed, List<Duration> waits, Ledger ledger, List<String> differing) {
+    Losses losses, long allowed, List<Duration> waits, Ledger ledger, Optional<String> difference) {
 
   /** Shows it, and returns what is not as it must be. */
   List<String> tell(Screen screen) {
@@ -28,10 +29,7 @@ record Verdict(
             + " writes acknowledged, "
             + ledger.errors()
             + " attempts failed while there was no primary");
-    screen.line(
-        differing.isEmpty()
-            ? "all three nodes hold the same rows"
-            : "not the same rows as the primary: " + String.join(", ", differing));
+    screen.line(difference.orElse("all three nodes hold the same rows"));
     screen.line(
         "the writer waited "
             + waits.stream().map(Verdict::seconds).collect(Collectors.joining(" and "))
@@ -52,9 +50,7 @@ record Verdict(
           "%d bytes of the log are lost, more than the %d allowed"
               .formatted(losses.bytes(), allowed));
     }
-    if (!differing.isEmpty()) {
-      faults.add("nodes with other rows than the primary: " + String.join(", ", differing));
-    }
+    difference.ifPresent(faults::add);
     return faults;
   }
 

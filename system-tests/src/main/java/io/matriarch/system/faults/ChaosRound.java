@@ -8,6 +8,7 @@ import io.matriarch.system.faults.FaultCluster.Member;
 import io.matriarch.system.faults.Wholeness.Answer;
 import io.matriarch.system.load.Losses;
 import io.matriarch.system.load.Writer;
+import io.matriarch.testkit.server.SameRows;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -176,7 +177,9 @@ final class ChaosRound {
       statement.execute(Writer.CREATE);
       statement.execute("DELETE FROM " + Writer.TABLE);
     }
-    return areAlike() && stored.orElseThrow().rows().isEmpty();
+    return SameRows.difference(cluster.database().members(), REJOIN).isEmpty()
+        && readPrimary()
+        && stored.orElseThrow().rows().isEmpty();
   }
 
   private boolean isWhole() throws InterruptedException {
@@ -229,8 +232,11 @@ final class ChaosRound {
     }
     endWriting();
     stored = Optional.empty();
-    if (!Wait.within(defect.isEmpty() ? PATIENCE : Duration.ZERO, this::areAlike)) {
-      defect = defect.or(() -> Optional.of("the nodes do not hold the same rows"));
+    if (defect.isEmpty()) {
+      defect = SameRows.difference(cluster.database().members(), PATIENCE);
+    }
+    if (!Wait.within(defect.isEmpty() ? PATIENCE : Duration.ZERO, this::readPrimary)) {
+      defect = defect.or(() -> Optional.of("the primary's rows cannot be read"));
     }
     nemesis.lookForPrimary();
     return defect;
@@ -267,19 +273,13 @@ final class ChaosRound {
     return rows;
   }
 
-  private boolean areAlike() throws SQLException, InterruptedException {
+  private boolean readPrimary() throws SQLException, InterruptedException {
     long asked = System.nanoTime();
     Optional<Member> leader = cluster.primary();
     if (leader.isEmpty()) {
       return false;
     }
-    Set<Long> rows = rows(leader.get());
-    stored = Optional.of(new Reading(leader.get().name(), asked, rows));
-    for (Member member : cluster.members()) {
-      if (!member.equals(leader.get()) && !rows(member).equals(rows)) {
-        return false;
-      }
-    }
+    stored = Optional.of(new Reading(leader.get().name(), asked, rows(leader.get())));
     return true;
   }
 

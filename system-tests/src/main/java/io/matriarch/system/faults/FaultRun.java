@@ -117,6 +117,7 @@ final class FaultRun {
             new ArrayList<>(
                 outcome.breaches(
                     fault.promise(), options.isLeashed(), options.replication().keepsAll()));
+        trial.difference().ifPresent(breaches::add);
         // A lease has at least half of its ttl left, so this limit tells the two apart.
         boolean slow = outcome.silence().compareTo(ttl.dividedBy(2)) > 0;
         if (slow && trial.hadPeerLease()) {

@@ -3,6 +3,7 @@ package io.matriarch.system.faults;
 import io.matriarch.system.cluster.Wait;
 import io.matriarch.system.load.Losses;
 import io.matriarch.system.load.Writer;
+import io.matriarch.testkit.server.SameRows;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -28,6 +29,7 @@ final class Trial {
   private final FaultCluster cluster;
   private final Duration ttl;
   private boolean hadPeerLease;
+  private Optional<String> difference = Optional.empty();
 
   Trial(FaultCluster cluster, Duration ttl) {
     this.cluster = cluster;
@@ -65,6 +67,11 @@ final class Trial {
     return hadPeerLease;
   }
 
+  /** How the rows of the members differed in the end. */
+  Optional<String> difference() {
+    return difference;
+  }
+
   private void awaitVoters() throws InterruptedException {
     if (cluster.hasFastFailover()) {
       cluster.requireVoters(RECOVERY);
@@ -96,16 +103,10 @@ final class Trial {
 
   private Outcome account(FaultContext context, Optional<Duration> healthy)
       throws SQLException, InterruptedException {
+    difference = SameRows.difference(cluster.database().members(), SOON);
     Optional<FaultCluster.Member> primary = cluster.primary();
-    Set<Long> stored = Set.of();
-    boolean alike = primary.isPresent();
-    if (primary.isPresent()) {
-      Set<Long> there = rows(primary.get());
-      stored = there;
-      for (FaultCluster.Member member : cluster.members()) {
-        alike &= Wait.within(SOON, () -> rows(member).equals(there));
-      }
-    }
+    Set<Long> stored = primary.isPresent() ? rows(primary.get()) : Set.of();
+    boolean alike = primary.isPresent() && difference.isEmpty();
     return Outcome.of(
         context.sessions(), context.struck(), stored, healthy, alike, context.wasStuck());
   }
