@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -83,8 +84,13 @@ public final class DemoCluster {
     return new DemoCluster(server, store, List.copyOf(nodes), database, file);
   }
 
-  /** Runs {@code init} for the first of three nodes. The others have no files until they join. */
-  public static DemoCluster init(Path directory, ServerPrograms programs, Timing timing)
+  /**
+   * Runs {@code init} for the first of three nodes. The others have no files until they join.
+   *
+   * @param settings further keys of the dynamic configuration, as {@code --set} takes them
+   */
+  public static DemoCluster init(
+      Path directory, ServerPrograms programs, Timing timing, String... settings)
       throws InterruptedException {
     List<Integer> ports = Ports.free(2 * USUAL_NODES);
     List<NodeSpec> specs =
@@ -101,9 +107,13 @@ public final class DemoCluster {
         new BuiltInStore(
             specs,
             programs,
-            "ttl=" + timing.ttl(),
-            "loop_wait=" + timing.loopWait(),
-            "retry_timeout=" + timing.retryTimeout());
+            Stream.concat(
+                    Stream.of(
+                        "ttl=" + timing.ttl(),
+                        "loop_wait=" + timing.loopWait(),
+                        "retry_timeout=" + timing.retryTimeout()),
+                    Stream.of(settings))
+                .toArray(String[]::new));
     SSLContext tls =
         ClientCertificates.read("ctl", Map.of("cacert", server.key("ca.crt"))).verifying();
     Passwords passwords = server.passwords();

@@ -82,6 +82,11 @@ public final class DemoNode {
     }
   }
 
+  /** True from the agent's first start on. */
+  public boolean wasStarted() {
+    return agent.isPresent();
+  }
+
   /** True while the agent's process exists. */
   public boolean isAgentAlive() {
     return agent.filter(Process::isAlive).isPresent();

@@ -11,6 +11,7 @@ import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.Launcher;
 import io.matriarch.system.cluster.NodeFile;
 import io.matriarch.system.cluster.PeerLeaseStatus;
+import io.matriarch.system.cluster.ServerPrograms;
 import io.matriarch.system.cluster.StoreKind;
 import io.matriarch.system.cluster.Timing;
 import io.matriarch.system.cluster.Wait;
@@ -67,17 +68,21 @@ final class BackedUpCluster {
   private final long begun = System.nanoTime();
 
   BackedUpCluster(int nodes) throws Exception {
-    this(nodes, System.getProperty("backup.pgbackrest", Neighbours.pgbackrest().toString()));
+    this(nodes, program());
   }
 
   BackedUpCluster(int nodes, String program) throws Exception {
-    running =
+    this(
+        program,
         RunningCluster.prepare(
             new Timing((int) TTL.toSeconds(), 1, 4),
             nodes,
             StoreKind.valueOf(System.getProperty("backup.store", "ZOOKEEPER")),
-            RunningCluster.named(
-                System.getProperty("backup.postgres", "MATRIARCH_UPGRADED_POSTGRES_BIN")));
+            postgres()));
+  }
+
+  private BackedUpCluster(String program, RunningCluster running) throws IOException {
+    this.running = running;
     cluster = running.cluster();
     root = running.work().path();
     Path wrapper =
@@ -89,6 +94,20 @@ final class BackedUpCluster {
         root.resolve("pgbackrest.conf"),
         RootShell.localize(page("Set it up").next(), root, cluster.nodes().get(0).spec())
             + "compress-type=lz4\nrepo1-bundle=y\nlog-level-file=off\njob-retry=0\n");
+  }
+
+  /** Three nodes that {@code init} and {@code join} make, with these keys for {@code --set}. */
+  static BackedUpCluster init(Timing timing, String... settings) throws Exception {
+    return new BackedUpCluster(program(), RunningCluster.init(timing, postgres(), settings));
+  }
+
+  private static String program() {
+    return System.getProperty("backup.pgbackrest", Neighbours.pgbackrest().toString());
+  }
+
+  private static Optional<ServerPrograms> postgres() {
+    return RunningCluster.named(
+        System.getProperty("backup.postgres", "MATRIARCH_UPGRADED_POSTGRES_BIN"));
   }
 
   static Procedure page(String heading) throws IOException {
@@ -355,7 +374,11 @@ final class BackedUpCluster {
         .size();
   }
 
-  void killAll() throws Exception {
+  void assertSameRows() throws InterruptedException {
+    running.assertSameRows();
+  }
+
+  private void killAll() throws Exception {
     for (DemoNode node : cluster.nodes()) {
       kill(node);
       if (Files.exists(node.spec().log())) {
@@ -366,6 +389,18 @@ final class BackedUpCluster {
   }
 
   void stop() throws Exception {
-    running.stop();
+    stop(List.of());
+  }
+
+  void stop(List<Path> volumes) throws Exception {
+    try {
+      running.assertSameRowsBefore("all nodes are killed");
+    } finally {
+      killAll();
+      for (Path volume : volumes) {
+        run("umount -l " + volume);
+      }
+      running.stop();
+    }
   }
 }

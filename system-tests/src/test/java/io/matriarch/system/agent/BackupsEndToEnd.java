@@ -34,7 +34,7 @@ class BackupsEndToEnd {
   @AfterEach
   void stop() throws Exception {
     if (herd != null) {
-      herd.killAll();
+
       herd.stop();
     }
   }

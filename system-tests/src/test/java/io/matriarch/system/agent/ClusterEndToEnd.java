@@ -67,10 +67,12 @@ class ClusterEndToEnd {
   }
 
   @AfterEach
-  void endWriting() throws Exception {
+  void compareRows() throws Exception {
     if (writer != null) {
       writer.finish();
     }
+    cluster.nodes().stream().filter(node -> !node.isAgentAlive()).forEach(DemoNode::start);
+    running.assertSameRows();
   }
 
   @Test
@@ -122,7 +124,6 @@ class ClusterEndToEnd {
     assertThat(losses().lost()).isNotEmpty();
     assertThat(lost.log().subList(before, lost.log().size()))
         .anyMatch(line -> line.text().contains("task begun: rewind"));
-    assertSameRowsEverywhere();
   }
 
   @Test
@@ -175,17 +176,6 @@ class ClusterEndToEnd {
         writer.ledger().writes(),
         Losses.stored(cluster.database(), primary.spec()),
         Optional.empty());
-  }
-
-  private void assertSameRowsEverywhere() throws Exception {
-    DemoNode primary = cluster.awaitPrimary(SOON);
-    var stored = Losses.stored(cluster.database(), primary.spec());
-    for (DemoNode node : cluster.nodes()) {
-      Wait.until(
-          "the same rows on " + node.name(),
-          SOON,
-          () -> Losses.stored(cluster.database(), node.spec()).equals(stored));
-    }
   }
 
   private static void tell(String format, Object... values) {

@@ -182,6 +182,7 @@ class MajorUpgradeEndToEnd {
     }
     awaitWhole(cluster.file().programs());
     assertStored(beforeUpgrade);
+    running.assertSameRows();
   }
 
   /** The command cancels a rehearsal, and a replica passes the order on during the preparation. */
@@ -259,6 +260,7 @@ class MajorUpgradeEndToEnd {
       revive();
       System.out.print(ctl("--finish"));
       awaitWhole(newer);
+      running.assertSameRowsBefore("a server is stopped for pg_checksums");
       replica.terminate();
       assertThat(replica.awaitExit(SOON)).contains(0);
       run(newer.path("pg_checksums"), "--check", replica.spec().dataDirectory().toString());

@@ -155,6 +155,7 @@ class PgBackRestEndToEnd {
     awaitValue(first, ORDERS, "1,2");
     cluster.awaitHealthy(SOON);
     awaitValue(second, ORDERS, "1,2");
+    running.assertSameRows();
     awaitBackup(first);
     value(first, "SELECT pg_current_xact_id()");
   }

@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -76,6 +77,11 @@ class ProceduresEndToEnd {
       node.start();
     }
     cluster.awaitHealthy(SOON);
+  }
+
+  @AfterEach
+  void compareRows() throws Exception {
+    running.assertSameRows();
   }
 
   @AfterAll
@@ -347,6 +353,7 @@ class ProceduresEndToEnd {
   private void connectWith(Passwords passwords) throws IOException {
     database =
         new Database(cluster.nodes().stream().map(DemoNode::spec).toList(), passwords).unhurried();
+    running.logInWith(database);
     NodeFile.write(
         root.resolve("pgpass"),
         "*:*:*:postgres:%s\n*:*:*:replicator:%s\n"

@@ -85,11 +85,7 @@ class RestoreFaultsEndToEnd {
   @AfterEach
   void stop() throws Exception {
     if (herd != null) {
-      herd.killAll();
-      for (Path volume : mounted) {
-        herd.run("umount -l " + volume);
-      }
-      herd.stop();
+      herd.stop(mounted);
     }
   }
 

@@ -38,9 +38,12 @@ class SupervisionEndToEnd {
       return;
     }
     Optional<ProcessHandle> supervised = node.isAgentAlive() ? agent() : Optional.empty();
-    running.stop();
-    supervised.ifPresent(ProcessHandle::destroyForcibly);
-    killLeash();
+    try {
+      running.stop();
+    } finally {
+      supervised.ifPresent(ProcessHandle::destroyForcibly);
+      killLeash();
+    }
   }
 
   @Test
@@ -73,6 +76,7 @@ class SupervisionEndToEnd {
     }
     assertThat(node.postmaster()).contains(postmaster);
     assertThat(cluster.store().leader()).contains(node.name());
+    running.assertSameRowsBefore("the supervisor is stopped");
     node.terminate();
 
     assertThat(node.awaitExit(SOON)).contains(0);

@@ -7,6 +7,7 @@ import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.StoreKind;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.TestInstance;
@@ -43,6 +44,11 @@ abstract class BesidePatroni {
     mixed.awaitPrimary(theirs, SOON);
     ours.start();
     mixed.awaitHealthy();
+  }
+
+  @AfterEach
+  void compareRows() throws Exception {
+    mixed.running().assertSameRows();
   }
 
   @AfterAll

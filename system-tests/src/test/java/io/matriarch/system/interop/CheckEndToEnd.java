@@ -115,6 +115,7 @@ class CheckEndToEnd {
     mendRisks();
     awaitFindings("no-leash");
 
+    mixed.running().assertSameRowsBefore("the leader and the store are stopped");
     Object foretold = report().get("candidates");
     leader.terminate();
     Wait.until(

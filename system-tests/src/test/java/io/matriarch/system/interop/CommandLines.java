@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -36,6 +37,11 @@ abstract class CommandLines {
     mixed = MixedCluster.prepare(Collections.nCopies(3, Neighbours.ours()));
     cluster = mixed.cluster();
     mixed.startAll();
+  }
+
+  @AfterEach
+  void compareRows() throws Exception {
+    mixed.running().assertSameRows();
   }
 
   @AfterAll

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
@@ -55,6 +56,12 @@ class EpochsEndToEnd {
     if (mixed != null) {
       mixed.stop();
     }
+  }
+
+  @AfterEach
+  void compareRows() throws Exception {
+    mixed.startAll();
+    mixed.running().assertSameRows();
   }
 
   @BeforeEach

@@ -7,6 +7,7 @@ import io.matriarch.system.cluster.Wait;
 import io.matriarch.system.load.Ledger;
 import io.matriarch.system.load.Losses;
 import io.matriarch.system.load.Writer;
+import io.matriarch.testkit.server.SameRows;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -63,13 +64,8 @@ final class Load implements AutoCloseable {
   Losses audit(Optional<Lsn> flushed) throws SQLException, InterruptedException {
     writer.finish();
     DemoNode primary = cluster.awaitPrimary(SOON);
+    SameRows.require(cluster.database().members(), SOON);
     Set<Long> stored = Losses.stored(cluster.database(), primary.spec());
-    for (DemoNode node : cluster.nodes()) {
-      Wait.until(
-          "the same rows on " + node.name(),
-          SOON,
-          () -> Losses.stored(cluster.database(), node.spec()).equals(stored));
-    }
     return Losses.of(ledger().writes(), stored, flushed);
   }
 

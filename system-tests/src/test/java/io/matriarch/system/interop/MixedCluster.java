@@ -87,6 +87,10 @@ final class MixedCluster {
     return cluster.nodes().get(index);
   }
 
+  RunningCluster running() {
+    return running;
+  }
+
   void stop() throws IOException, InterruptedException {
     try {
       keepLogs();

@@ -71,6 +71,7 @@ class PageEndToEnd {
       second = restarts();
     }
 
+    running.assertSameRowsBefore("two nodes and the store are stopped");
     DemoNode watcher = otherThan(second);
     browser.open("http://" + watcher.spec().rest() + "/ha/ui");
     browser.await("#headline", "both replicas follow");

@@ -219,6 +219,7 @@ class PgBouncerEndToEnd {
   @Test
   @Order(7)
   void leavesNoConnectionOnASilentMachine() throws Exception {
+    running.assertSameRowsBefore("one of the two nodes is killed");
     DemoNode silent = cluster.awaitPrimary(SOON);
     Process hanging = psql(alone, "SELECT pg_sleep(600)");
     Wait.until("the query", SOON, () -> alone.console("SHOW SERVERS").contains("|active|"));

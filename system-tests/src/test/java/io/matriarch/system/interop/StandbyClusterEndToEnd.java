@@ -121,11 +121,15 @@ class StandbyClusterEndToEnd {
     ctl(east, "demote-cluster", "--force", "--restore-command", restore);
     ctl(west, "promote-cluster", "--force");
     write(west);
+    // The last comparison waits for WAL that the east gets only from the archive.
+    sql(west, "ALTER SYSTEM SET archive_timeout = 1");
+    sql(west, "SELECT pg_reload_conf()");
   }
 
   @Test
   void theLastCopyIsClonedAgainAfterAnInterruptedRewind() throws Exception {
     interruptRewindOfLastCopy();
+    mixed.running().leaveOut(west.get(1), "it stays down, so that the other copy is the last");
     west.get(0).start();
     leader(west, "/standby-leader");
     assertThat(west.get(0).spec().log()).content().contains("to clone the remote cluster");

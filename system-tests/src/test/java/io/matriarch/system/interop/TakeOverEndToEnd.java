@@ -16,6 +16,7 @@ import io.matriarch.system.cluster.NodeSpec;
 import io.matriarch.system.cluster.Ports;
 import io.matriarch.system.cluster.StoreKind;
 import io.matriarch.system.cluster.Wait;
+import io.matriarch.testkit.server.SameRows;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -264,6 +265,9 @@ class TakeOverEndToEnd {
                     && report.candidates().size() == 1
                     && !report.losesCommits().orElse(true));
     assertThat(before.findings()).isEmpty();
+    // The fixture does not know these nodes, and each case ends with a dead one.
+    SameRows.require(
+        mixed.cluster().database().members(nodes.stream().map(DemoNode::spec).toList()), SOON);
 
     for (DemoNode replica : replicas()) {
       tried.breaks().on(replica);

@@ -47,6 +47,7 @@ class TwoWritersEndToEnd {
       switchOver(mixed, matriarchctl, ours);
       switchOver(mixed, patronictl, theirs);
       awaitSynchronous(ours);
+      mixed.running().assertSameRowsBefore("one of the two nodes is killed");
       theirs.kill();
       mixed.awaitPrimary(ours, MixedCluster.FAILOVER);
     } finally {
