@@ -1,0 +1,179 @@
+package io.matriarch.system.agent;
+
+import static io.matriarch.system.agent.BackedUpCluster.SOON;
+import static io.matriarch.system.agent.BackedUpCluster.awaitWrites;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.matriarch.system.cluster.BuiltInStore;
+import io.matriarch.system.cluster.DataOwner;
+import io.matriarch.system.cluster.DemoNode;
+import io.matriarch.system.cluster.Timing;
+import io.matriarch.system.cluster.Wait;
+import io.matriarch.system.load.Acknowledged;
+import io.matriarch.system.load.Writer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The cluster of {@code docs/install.md} under a writer, with pgBackRest. Judged by its rows. */
+@Timeout(900)
+class InitAndJoinEndToEnd {
+  private static final String FAILED = "the command has failed";
+  private static final String ORDERS = "SELECT string_agg(state, ' ' ORDER BY id) FROM orders";
+
+  private static final String COMMIT_ALONE =
+      """
+      SET synchronous_commit = local;
+      COPY (SELECT pid FROM pg_stat_activity WHERE backend_type IN ('walsender', 'archiver'))
+        TO PROGRAM 'xargs kill -STOP';
+      UPDATE orders SET state = 'lost' WHERE id = 1""";
+
+  private BackedUpCluster herd;
+  private BuiltInStore store;
+
+  @AfterEach
+  void stop() throws Exception {
+    if (herd != null) {
+      herd.stop();
+    }
+  }
+
+  @Test
+  void rowsSurviveBackupSwitchoverFailoverRewindAndRestore() throws Exception {
+    install();
+    try (Writer first = herd.writer()) {
+      herd.awaitBackup();
+      herd.note("backed up");
+      herd.sql("CREATE TABLE orders AS SELECT id, 'new' AS state FROM generate_series(1, 2) id");
+      switchOver();
+      awaitWrites(first);
+      DemoNode lost = failOver();
+      awaitWrites(first);
+      first.finish();
+      herd.sql("UPDATE orders SET state = 'paid' WHERE id = 2");
+      rewind(lost);
+      assertThat(herd.sql(lost, ORDERS)).isEqualTo("new paid");
+      assertThat(herd.lost(first.ledger().writes())).isZero();
+
+      try (Writer second = first.another()) {
+        second.slowDown();
+        restore(second);
+      }
+      assertThat(herd.sql(ORDERS)).isEqualTo("new paid");
+      assertThat(herd.lost(first.ledger().writes())).isZero();
+    }
+  }
+
+  private void install() throws Exception {
+    // At twice the times, a busy machine is not taken for a lost one.
+    herd =
+        BackedUpCluster.init(
+            new Timing(20, 2, 6), "backup={full: weekly}", "fast_failover_scale=2");
+    herd.folder("backup/pgbackrest");
+    store = herd.cluster.builtInStore().orElseThrow();
+    List<DemoNode> nodes = herd.cluster.nodes();
+    store.start(nodes.get(0).spec());
+    startWithSocket(nodes.get(0));
+    herd.primary();
+    for (DemoNode node : nodes.subList(1, 3)) {
+      store.join(node.spec());
+      startWithSocket(node);
+    }
+    awaitWhole();
+    herd.note("installed");
+  }
+
+  /** With {@code --dir} a node has no Unix socket, and pgBackRest needs one. */
+  private void startWithSocket(DemoNode node) throws IOException {
+    Path file = node.spec().configuration();
+    String text =
+        Files.readString(file).replace("directories: ''", "directories: " + node.spec().home());
+    // Only under root do the servers run as the user postgres.
+    boolean root = !DataOwner.ofThisProcess().prefix().isEmpty();
+    Files.writeString(file, root ? text : text.replace("all all peer", "all all scram-sha-256"));
+    herd.start(node);
+  }
+
+  private void switchOver() throws Exception {
+    awaitWhole();
+    DemoNode former = herd.primary();
+    ctl("switchover --force");
+    assertThat(herd.primary()).isNotEqualTo(former);
+  }
+
+  /** Kills the primary's machine just after a commit that nobody else has, and returns it. */
+  private DemoNode failOver() throws Exception {
+    awaitWhole();
+    DemoNode lost = herd.primary();
+    herd.sql(lost, COMMIT_ALONE);
+    herd.kill(lost);
+    store.kill(lost.spec());
+    herd.note("killed " + lost.name() + ", and " + herd.primary().name() + " has taken over");
+    return lost;
+  }
+
+  private void rewind(DemoNode lost) throws Exception {
+    store.start(lost.spec());
+    herd.start(lost);
+    awaitWhole();
+    herd.assertSameRows();
+    assertThat(lost.spec().dataDirectory().resolve("backup_label.old"))
+        .content()
+        .contains("BACKUP METHOD: pg_rewind");
+    herd.note("rewound");
+  }
+
+  private void restore(Writer writer) throws Exception {
+    awaitWrites(writer);
+    List<Acknowledged> kept = writer.ledger().writes();
+    String time = herd.awaitBackup();
+    // One write may have been under way at that time.
+    int later = writer.ledger().size() + 1;
+    herd.sql("DELETE FROM orders");
+    awaitWrites(writer);
+    List<Acknowledged> undone = writer.ledger().writes().stream().skip(later).toList();
+
+    ctl("restore --to '" + time + "'");
+    int stopped = writer.ledger().size();
+    ctl("restore --promote");
+    ctl("restore --finish");
+    awaitWrites(writer);
+    writer.finish();
+
+    assertThat(herd.lost(kept)).isZero();
+    assertThat(herd.lost(undone)).isEqualTo(undone.size());
+    assertThat(herd.lost(writer.ledger().writes().stream().skip(stopped).toList())).isZero();
+  }
+
+  /**
+   * On an overloaded machine the command's first TLS handshake can outlast its wait for the store.
+   * It has then done nothing, and gets two more attempts.
+   */
+  private void ctl(String arguments) throws IOException, InterruptedException {
+    String command = "matriarchctl " + arguments + " || echo " + FAILED;
+    String said = herd.run(command);
+    for (int left = 2; left > 0 && said.startsWith("Error: no connection to zookeeper"); left--) {
+      said = herd.run(command);
+    }
+    assertThat(said).doesNotContain(FAILED);
+  }
+
+  /** All servers of the store vote, and it shows both streams and a synchronous standby. */
+  private void awaitWhole() throws InterruptedException {
+    Wait.until(
+        "a whole cluster",
+        SOON,
+        () ->
+            store.allVote()
+                && herd.cluster.isHealthy()
+                && herd.primary()
+                    .rest()
+                    .send("GET", "/cluster", "")
+                    .body()
+                    .matches("(?s)(?=.*sync_standby)(.*\"streaming\"){2}.*"));
+  }
+}
