@@ -59,7 +59,7 @@ fast_failover() { telling_faults_on etcd --fast-failover --scale 2 --ttl 30 --re
 
 main_tests() {
   local released=("${released[@]: -1}")
-  set_up
+  set_up pgbackrest
   lane "the simulator" with_the_rest simulated_tests
   lane "lints" with_the_rest lints changed_sources "${released[0]}"
   lane "stores" store_tests

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 
@@ -28,6 +29,10 @@ public final class SameRows {
 
   /** The commit flushes the message. A member that has stopped following never reaches it. */
   private static final String MARK = "SELECT pg_logical_emit_message(true, 'same rows', '')";
+
+  private static final String OLDEST_TRANSACTION =
+      "SELECT txid_snapshot_xmin(txid_current_snapshot())";
+  private static final String NEXT_TRANSACTION = "txid_snapshot_xmax(txid_current_snapshot())";
 
   private static final String DATABASES =
       "SELECT datname FROM pg_database WHERE datallowconn ORDER BY 1";
@@ -73,7 +78,7 @@ public final class SameRows {
         check.compare();
         return Optional.empty();
       } catch (Difference found) {
-        if (!pauseBefore(check.deadline)) {
+        if (found.certain || !pauseBefore(check.deadline)) {
           return Optional.of(found.getMessage());
         }
       }
@@ -91,23 +96,20 @@ public final class SameRows {
   private void compare() throws Difference, InterruptedException {
     Member primary = primary();
     List<Member> replicas = members.stream().filter(member -> !member.equals(primary)).toList();
-    List<String> databases;
     try (Session source = new Session(primary, "postgres")) {
+      long oldest = Long.parseLong(source.value(OLDEST_TRANSACTION));
       String mark = source.value(MARK);
-      databases = source.column(DATABASES);
       for (Member replica : replicas) {
         try (Session copy = new Session(replica, "postgres")) {
           awaitReplay(source, copy, mark);
           requireSame("databases", source, copy, DATABASES);
         }
       }
-    }
-    for (String database : databases) {
-      try (Session source = new Session(primary, database)) {
-        for (Member replica : replicas) {
-          try (Session copy = new Session(replica, database)) {
-            compareTables(source, copy, database);
-          }
+      for (String database : source.column(DATABASES)) {
+        Optional<String> rows = compareTables(primary, replicas, database);
+        if (rows.isPresent()) {
+          boolean onlyTheMark = source.holds(NEXT_TRANSACTION + " = " + (oldest + 1));
+          throw new Difference(rows.get(), onlyTheMark);
         }
       }
     }
@@ -151,20 +153,57 @@ public final class SameRows {
     }
   }
 
-  private static void compareTables(Session source, Session copy, String database)
-      throws Difference {
-    requireSame("tables in database " + database, source, copy, TABLES);
-    for (String table : source.column(TABLES)) {
-      String digest = DIGEST.formatted(table);
-      if (!source.column(digest).equals(copy.column(digest))) {
+  /**
+   * The replicas are read first, and a difference counts at once if nothing was written. A read on
+   * the primary may send an image of the page, which mends a replica's wrong one.
+   */
+  private static Optional<String> compareTables(
+      Member primary, List<Member> replicas, String database) throws Difference {
+    List<Session> copies = new ArrayList<>();
+    try (Session source = new Session(primary, database)) {
+      for (Member replica : replicas) {
+        copies.add(new Session(replica, database));
         requireSame(
-            "rows of " + table + " in database " + database, source, copy, ROWS.formatted(table));
+            "tables in database " + database, source, copies.get(copies.size() - 1), TABLES);
+      }
+      for (String table : source.column(TABLES)) {
+        List<String> digests = new ArrayList<>();
+        for (Session copy : copies) {
+          digests.add(copy.value(DIGEST.formatted(table)));
+        }
+        String right = source.value(DIGEST.formatted(table));
+        for (int i = 0; i < copies.size(); i++) {
+          if (!Objects.equals(digests.get(i), right)) {
+            Session copy = copies.get(i);
+            return Optional.of(
+                "the rows of %s in database %s differ on %s: %s"
+                    .formatted(
+                        table,
+                        database,
+                        copy.name,
+                        surplus(source, copy, ROWS.formatted(table))
+                            .orElse("they did until the primary was read")));
+          }
+        }
+      }
+      return Optional.empty();
+    } finally {
+      for (Session copy : copies) {
+        copy.close();
       }
     }
   }
 
-  /** Both must give the same answers, in any order, and each equally often. */
   private static void requireSame(String what, Session source, Session copy, String query)
+      throws Difference {
+    Optional<String> found = surplus(source, copy, query);
+    if (found.isPresent()) {
+      throw new Difference("the %s differ on %s: %s".formatted(what, copy.name, found.get()));
+    }
+  }
+
+  /** Empty if both give the same answers, in any order, and each equally often. */
+  private static Optional<String> surplus(Session source, Session copy, String query)
       throws Difference {
     Map<String, Integer> surplus = new HashMap<>();
     copy.column(query).forEach(row -> surplus.merge(row, 1, Integer::sum));
@@ -172,10 +211,7 @@ public final class SameRows {
     List<String> findings = new ArrayList<>();
     example(surplus, 1).ifPresent(row -> findings.add("only " + copy.name + " has " + row));
     example(surplus, -1).ifPresent(row -> findings.add("only " + source.name + " has " + row));
-    if (!findings.isEmpty()) {
-      throw new Difference(
-          "the %s differ on %s: %s".formatted(what, copy.name, String.join(", and ", findings)));
-    }
+    return Optional.of(String.join(", and ", findings)).filter(any -> !findings.isEmpty());
   }
 
   private static Optional<String> example(Map<String, Integer> surplus, int sign) {
@@ -196,8 +232,15 @@ public final class SameRows {
   }
 
   private static final class Difference extends Exception {
+    final boolean certain;
+
     Difference(String message) {
+      this(message, false);
+    }
+
+    Difference(String message, boolean certain) {
       super(message);
+      this.certain = certain;
     }
   }
 
