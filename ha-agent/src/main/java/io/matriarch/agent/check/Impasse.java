@@ -101,7 +101,7 @@ record Impasse(Observations seen, Forecast forecast) {
 
   private String waiting(ClusterView view) {
     if (isEmpty(view)) {
-      return "until a member can tell who has led last, since the store has no system identifier";
+      return "until a member can tell who has led last, since the store is empty and has no system identifier";
     }
     if (view.unguardedPrimary().isPresent()) {
       return "until the agent of %s is back, which led during a pause"

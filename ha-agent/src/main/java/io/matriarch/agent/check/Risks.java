@@ -123,7 +123,7 @@ final class Risks {
         known && forecast.survives().equals(Optional.of(false)) && !paused && !seen.storeFull(),
         "No member can take over: " + forecast.obstacles() + ".",
         seen.leaderName().isEmpty()
-            ? "Start the members that are down before you think of a failover by hand."
+            ? "Start any members that are down. If nobody takes over then, fail over by hand."
             : seen.replicas().isEmpty() && seen.missing().isEmpty()
                 ? "Add a replica."
                 : "Mend the other findings first; matriarchctl why shows what each replica waits for.");

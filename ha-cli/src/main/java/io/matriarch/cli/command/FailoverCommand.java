@@ -23,6 +23,11 @@ final class FailoverCommand implements Runnable {
   public void run() {
     SwitchoverDialog dialog = new SwitchoverDialog(session, ACTION, options.force());
     Cluster cluster = dialog.begin(options);
+    options
+        .candidate()
+        .filter(any -> cluster.leaderName().isEmpty())
+        .flatMap(name -> unfit(cluster, name))
+        .ifPresent(line -> session.terminal().error(line));
     Optional<String> to = dialog.candidate(cluster, options.candidate());
     if (!options.force() && !cluster.isStandbyCluster()) {
       formerPrimary(cluster).ifPresent(line -> session.terminal().error("Warning: " + line));
@@ -31,6 +36,22 @@ final class FailoverCommand implements Runnable {
     dialog.confirm(cluster, Optional.empty());
     new Move(ACTION, Optional.empty(), to, Optional.empty(), Optional.empty())
         .carryOut(session, cluster);
+  }
+
+  /** The refusal that follows has Patroni's words, which give no remedy. */
+  private static Optional<String> unfit(Cluster cluster, String name) {
+    Optional<Member> member = cluster.member(name);
+    if (member.isEmpty()) {
+      return Optional.of(
+          "The store does not list %s. Start its agent, or mend its connection to the store."
+              .formatted(name));
+    }
+    return member
+        .filter(it -> it.tags().nofailover())
+        .map(
+            it ->
+                "%s has the tag nofailover. Remove that from its file, and run matriarchctl reload %s."
+                    .formatted(name, cluster.name()));
   }
 
   /** Only a leader's own agent or leash stops its server, and a pause disarms the leash. */

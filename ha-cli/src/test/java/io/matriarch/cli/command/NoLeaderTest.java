@@ -101,6 +101,13 @@ class NoLeaderTest {
   }
 
   @Test
+  void aFailoverToAMemberThatIsNotListedSaysWhatToDo() {
+    batman.store().removeLeader();
+    assertThat(batman.run(terminal, "failover", "--candidate", "pg9", "--force")).isEqualTo(1);
+    assertThat(terminal.errors()).contains("does not list pg9. Start its agent");
+  }
+
+  @Test
   void aMemberThatStillHasTheStoreMakesTheCheck() {
     loseStore(true);
     batman.api(2).answers("GET /ha/check", 200, report("pg2 knows more."));

@@ -28,14 +28,14 @@ class CiScriptsTest {
     "docs/install.md, own-store"
   })
   void thePartThatAChangeCanBreakComesFirst(String path, String part) throws Exception {
-    assertThat(bash("$PROJECT/.ci/run --plan " + path).get(0)).matches(part + " \\d+ changed");
+    assertThat(bash("$PROJECT/.ci/run --plan " + path).get(0)).matches(part + " .* can break it: runs");
   }
 
   @Test
   void aPageThatNoTrialRunsLeavesAllPartsToTheirTurns() throws Exception {
     assertThat(bash("$PROJECT/.ci/run --plan docs/concepts.md"))
         .hasSameSizeAs(bash("$PROJECT/verify --parts"))
-        .allMatch(line -> line.endsWith(" turn"));
+        .allMatch(line -> line.contains("untouched"));
   }
 
   @Test

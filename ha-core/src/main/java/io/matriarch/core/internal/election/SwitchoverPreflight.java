@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.election;
 
+import io.matriarch.core.model.RunState;
 import io.matriarch.core.api.Command.Move;
 import io.matriarch.core.config.FailoverPolicy;
 import io.matriarch.core.config.SynchronousReplication;
@@ -42,11 +43,20 @@ public final class SwitchoverPreflight {
       answer
           .signals()
           .text(Signal.FAILOVER_OBSTACLE)
+          .or(() -> stopped(s, answer))
           .filter(any -> s.leader().isEmpty())
           .or(() -> objection(s, answer, switchover))
           .ifPresent(why -> objections.add(name + " " + why));
     }
     return objections;
+  }
+
+  /** An answer without a server counts as none, though the member's agent may be well. */
+  private static Optional<String> stopped(Situation s, PeerStatus peer) {
+    return s.view()
+        .flatMap(view -> view.member(peer.name()))
+        .filter(member -> !peer.reachable() && member.state() != RunState.RUNNING)
+        .map(any -> "has no running server; start it, or see matriarchctl why");
   }
 
   /**

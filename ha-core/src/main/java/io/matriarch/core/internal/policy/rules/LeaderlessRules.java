@@ -131,7 +131,7 @@ final class LeaderlessRules {
                       Plan.hold(
                           NONE,
                           NO_IDENTIFIER
-                              + ", and I cannot tell who has led last: waiting for the last primary or a failover by hand")),
+                              + ": the store is empty, and this agent has not seen who led last; waiting for a member that knows, or a failover by hand")),
           row("600.27", "A running primary that cannot be asked")
               .when(Fact.PRIMARY)
               .unless(Fact.RUNNING)
