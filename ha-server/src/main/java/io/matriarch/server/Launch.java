@@ -67,7 +67,7 @@ final class Launch {
       reloader.begin(config, stores);
       // Looked up first, since the address may arrive between a failed start and a later look.
       Optional<String> missingAddress = LocalChecks.missingAddress(config);
-      NodeProxy proxy = new NodeProxy(config.agent(), ticker, reloader);
+      NodeProxy proxy = new NodeProxy(config.agent(), config.ownStore(), ticker, reloader);
       try (RestServer rest = serve(config, proxy);
           PgBouncerPart pgbouncer = new PgBouncerPart(config.agent().cluster(), ticker)) {
         LOG.info(

@@ -18,6 +18,8 @@ import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.resource.UpgradableResource;
 import io.matriarch.core.store.StoreServers;
+import io.matriarch.server.setup.Survey;
+import io.matriarch.server.store.OwnStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -34,13 +36,15 @@ final class NodeProxy implements NodeView {
   private static final long MILLIS_FOR_A_RELOAD = 400;
 
   private final AgentConfig config;
+  private final Optional<OwnStore> ownStore;
   private final Ticker ticker;
   private final Reloader reloader;
   private final CompletableFuture<Void> attached = new CompletableFuture<>();
   private volatile Optional<HaNode> node = Optional.empty();
   private volatile AgentConfig reloaded;
 
-  NodeProxy(AgentConfig config, Ticker ticker, Reloader reloader) {
+  NodeProxy(AgentConfig config, Optional<OwnStore> ownStore, Ticker ticker, Reloader reloader) {
+    this.ownStore = ownStore;
     this.config = config;
     this.reloaded = config;
     this.ticker = ticker;
@@ -119,6 +123,11 @@ final class NodeProxy implements NodeView {
   @Override
   public Optional<StoreServers> storeServers(Duration within) {
     return node.flatMap(running -> running.storeServers(within));
+  }
+
+  @Override
+  public Optional<Map<String, Object>> builtInStore() {
+    return ownStore.map(Survey::facts).orElse(Optional.of(Map.of()));
   }
 
   @Override

@@ -105,6 +105,12 @@ final class Forecast {
                     .filter(any -> seen.leaderName().isEmpty() && member.stuck()))
         .map(why -> cannot(member, why))
         .or(() -> needs.reason(member, Needs.Effect.MAY_PREVENT).map(why -> unknown(member, why)))
+        .or(
+            () ->
+                seen.closedPorts().stream()
+                    .filter(link -> link.mattersWithout(seen.leaderName()))
+                    .map(link -> unknown(member, "may be left without a store by a closed port"))
+                    .findFirst())
         .orElseGet(() -> fit(member, election));
   }
 

@@ -25,6 +25,7 @@ import java.util.stream.Collectors;
  * @param members all that the store lists, or listed last
  * @param missing members that the store has listed before, and no longer does
  * @param store the store's servers; empty if it did not answer about them
+ * @param storeNodes of the built-in store; empty if it did not answer about them
  * @param now wall-clock time, for certificates
  */
 public record Observations(
@@ -35,11 +36,12 @@ public record Observations(
     List<MemberFacts> members,
     List<NodeName> missing,
     Optional<StoreServers> store,
+    Optional<StoreNodes> storeNodes,
     Instant now) {
 
   Observations without(Predicate<MemberFacts> gone) {
     List<MemberFacts> rest = members.stream().filter(gone.negate()).toList();
-    return new Observations(cluster, node, view, config, rest, missing, store, now);
+    return new Observations(cluster, node, view, config, rest, missing, store, storeNodes, now);
   }
 
   boolean ownResource() {
@@ -129,6 +131,10 @@ public record Observations(
     return site.toLowerCase(Locale.ROOT)
         .replaceAll("[\\p{P}\\p{Z}]+", "-")
         .replaceAll("(?<!\\d)-|-(?!\\d)", "");
+  }
+
+  List<StoreNodes.Closed> closedPorts() {
+    return storeNodes.map(StoreNodes::closed).orElse(List.of());
   }
 
   boolean storeFull() {

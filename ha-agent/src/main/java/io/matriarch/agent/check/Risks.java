@@ -40,6 +40,7 @@ final class Risks {
   private static final String SERVER_VERSION = "server_version";
   private static final String CROSS_SITE = "synchronous_cross_site";
   private static final String MAKE_ROOM = "Enlarge it or make room, but delete nothing in pg_wal.";
+  private static final String OPEN_PORTS = "Open the store's four ports between all nodes.";
   private static final String RENEW = "Replace the file, and reload the agent.";
 
   private final Observations seen;
@@ -440,6 +441,21 @@ final class Risks {
             : seen.view().isPresent()
                 ? "Bring that server back before another one fails."
                 : "Start the servers that are down, or mend the network to them.");
+    for (StoreNodes.Closed link : seen.closedPorts()) {
+      boolean vital = link.mattersWithout(seen.leaderName());
+      cluster(
+          "store-port-closed",
+          CRITICAL,
+          vital,
+          link.text() + ", so the store may stop with the primary's machine.",
+          OPEN_PORTS);
+      cluster(
+          "store-port-closed",
+          WARNING,
+          !vital,
+          link.text() + ", which the store needs after other failures or changes.",
+          OPEN_PORTS);
+    }
     cluster(
         "store-version",
         WARNING,
@@ -661,9 +677,17 @@ final class Risks {
     cluster(
         "store-unchecked",
         UNKNOWN,
-        seen.view().isPresent() && seen.store().isEmpty(),
+        seen.view().isPresent() && (seen.store().isEmpty() || seen.storeNodes().isEmpty()),
         "The store did not tell of its servers in time.",
         "Ask again if the machines are busy. Otherwise check the store with its own tools.");
+    List<String> untried = seen.storeNodes().map(StoreNodes::untried).orElse(List.of());
+    cluster(
+        "store-ports-untried",
+        UNKNOWN,
+        !untried.isEmpty(),
+        "It is not known which ports of the store %s can reach."
+            .formatted(Words.list(untried, "and")),
+        "Ask again. After an upgrade, run matriarch store restart there.");
     cluster(
         "leader-unlisted",
         UNKNOWN,

@@ -4,6 +4,7 @@ import io.matriarch.agent.check.Machine;
 import io.matriarch.agent.check.MemberFacts;
 import io.matriarch.agent.check.Observations;
 import io.matriarch.agent.check.Report;
+import io.matriarch.agent.check.StoreNodes;
 import io.matriarch.agent.client.Assessment;
 import io.matriarch.agent.client.Assessment.Finding;
 import io.matriarch.agent.config.RestSection;
@@ -16,6 +17,7 @@ import io.matriarch.agent.status.StatusJson;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.Endpoint;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
@@ -68,6 +70,9 @@ final class CheckRoutes implements AutoCloseable {
 
   /** For a member. */
   private static final Duration ANSWER = Duration.ofSeconds(6);
+
+  /** For the built-in store, whose servers are given six seconds. */
+  private static final Duration SURVEY = Duration.ofSeconds(8);
 
   /** Clients and Prometheus wait for 10 s. */
   private static final Duration WHOLE = Duration.ofMillis(9500);
@@ -227,7 +232,11 @@ final class CheckRoutes implements AutoCloseable {
         Need.API,
         other.name().value(),
         certain ? Outcome.FAILED : Outcome.UNKNOWN,
-        reply.code().isPresent() ? "the answer is not its status" : reply.failure());
+        (reply.code().isPresent() ? "the answer is not its status" : reply.failure())
+            + Endpoint.of(other.apiUrl())
+                .filter(at -> at.port() > 0)
+                .map(at -> ", on port " + at.port())
+                .orElse(""));
   }
 
   private static Map<String, Object> merged(Map<String, Object> some, Map<String, Object> more) {
@@ -283,6 +292,7 @@ final class CheckRoutes implements AutoCloseable {
   /** The store is read first, as in an election: no member then seems behind what it publishes. */
   private CompletableFuture<Assessment> check() {
     CompletableFuture<Optional<StoreServers>> servers = storeServers.get();
+    CompletableFuture<Optional<StoreNodes>> nodes = blocking(() -> node.builtInStore().map(StoreNodes::of), Optional.empty(), SURVEY);
     // Asked each time, which keeps the list of members for a check without the store.
     Optional<ClusterView> before = lastView.get();
     return node.reread()
@@ -293,12 +303,13 @@ final class CheckRoutes implements AutoCloseable {
         .thenComposeAsync(
             view ->
                 members(view.or(() -> before))
-                    .thenCombine(servers, (members, store) -> judge(view, members, store)),
+                    .thenCombine(CompletableFuture.allOf(servers, nodes), (members, done) -> members)
+                    .thenApply(members -> judge(view, members, servers.join(), nodes.join())),
             threads);
   }
 
   private Assessment judge(
-      Optional<ClusterView> view, List<MemberFacts> members, Optional<StoreServers> store) {
+      Optional<ClusterView> view, List<MemberFacts> members, Optional<StoreServers> store, Optional<StoreNodes> nodes) {
     NodeStatus status = node.status();
     status.view().ifPresent(roster::note);
     List<NodeName> missing = roster.missing().stream().map(MemberRecord::name).toList();
@@ -311,6 +322,7 @@ final class CheckRoutes implements AutoCloseable {
             members,
             missing,
             store,
+            nodes,
             ticker.wallClock()));
   }
 
@@ -334,10 +346,14 @@ final class CheckRoutes implements AutoCloseable {
   }
 
   private <T> CompletableFuture<T> blocking(Supplier<T> work, T unknown) {
+    return blocking(work, unknown, THREAD);
+  }
+
+  private <T> CompletableFuture<T> blocking(Supplier<T> work, T unknown, Duration within) {
     try {
       return CompletableFuture.supplyAsync(work, threads)
           .exceptionally(failure -> unknown)
-          .completeOnTimeout(unknown, THREAD.toMillis(), TimeUnit.MILLISECONDS);
+          .completeOnTimeout(unknown, within.toMillis(), TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException allHang) {
       return CompletableFuture.completedFuture(unknown);
     }

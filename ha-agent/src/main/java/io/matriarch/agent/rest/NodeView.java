@@ -241,6 +241,16 @@ public interface NodeView {
     return Optional.of(StoreServers.UNTOLD);
   }
 
+  /**
+   * Asks the servers of the built-in store for its nodes, and for the ports that they reach. May
+   * block.
+   *
+   * @return facts whose fields may change; empty if no server answered; by default no facts
+   */
+  default Optional<Map<String, Object>> builtInStore() {
+    return Optional.of(Map.of());
+  }
+
   /** {@return the resource's part in a major upgrade; see {@link HaNode#upgradeSteps}} */
   default Optional<UpgradableResource.Steps> upgradeSteps() {
     return Optional.empty();

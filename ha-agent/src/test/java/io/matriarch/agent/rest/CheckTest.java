@@ -110,6 +110,14 @@ class CheckTest {
         says(
             "wipe their data",
             c -> c.store = Optional.of(new StoreServers(1, List.of("e1", "e2"), List.of(), false))),
+        row("CRITICAL store-port-closed []", c -> c.closed("b", "witness", true)),
+        verdict(null, "it is not known who takes over", c -> c.closed("b", "c", true)),
+        row("WARNING store-port-closed []", c -> c.closed("a", "b", true)),
+        row("WARNING store-port-closed []", c -> c.closed("b", "c", false)),
+        row(
+            "UNKNOWN store-ports-untried []",
+            c -> c.builtIn = Optional.of(Map.of("untried", List.of("c")))),
+        row("UNKNOWN store-unchecked []", c -> c.builtIn = Optional.empty()),
         row("WARNING store-cut-off [b]", c -> c.b.facts.put("reads_store", false)),
         row("WARNING no-leash [b]", c -> c.b.facts.put("guarded", false)),
         row(

@@ -3,6 +3,7 @@ package io.matriarch.agent.rest;
 import io.matriarch.agent.check.MemberFacts;
 import io.matriarch.agent.check.Observations;
 import io.matriarch.agent.check.Report;
+import io.matriarch.agent.check.StoreNodes;
 import io.matriarch.agent.client.Assessment;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.config.Json;
@@ -131,6 +132,7 @@ final class CheckedCluster {
   final Map<String, Node> nodes = new TreeMap<>(Map.of("a", a, "b", b, "c", c));
   final Statuses keys = Statuses.primary().with(s -> s.leader = "a").with(s -> s.optime = END);
   Optional<StoreServers> store = Optional.of(StoreServers.of(3));
+  Optional<Map<String, Object>> builtIn = Optional.of(Map.of());
   List<NodeName> missing = List.of();
   LeaderBeacon beacon = LeaderBeacon.EMPTY.withPosition(END);
 
@@ -165,6 +167,12 @@ final class CheckedCluster {
     synchronous("on", 0, "b").keys.config =
         "{\"synchronous_mode\": true, \"synchronous_mode_strict\": true}";
     return this;
+  }
+
+  void closed(String from, String to, boolean election) {
+    Map<String, Object> link =
+        Map.of("nodes", List.of(from, to), "text", "A port is closed", "election", election);
+    builtIn = Optional.of(Map.of("closed", List.of(link)));
   }
 
   CheckedCluster standby() {
@@ -214,6 +222,7 @@ final class CheckedCluster {
             members,
             missing,
             store,
+            builtIn.map(StoreNodes::of),
             NOW));
   }
 }

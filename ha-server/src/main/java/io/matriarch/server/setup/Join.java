@@ -6,6 +6,7 @@ import io.matriarch.core.settings.Section;
 import io.matriarch.server.store.AdminPort;
 import io.matriarch.server.store.Disk;
 import io.matriarch.server.store.Keys;
+import io.matriarch.server.store.Links;
 import io.matriarch.server.store.LocalNode;
 import io.matriarch.server.store.Membership;
 import io.matriarch.server.store.OwnStore;
@@ -21,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -86,6 +88,7 @@ final class Join implements Callable<Integer> {
       Store.forget(node, replaced, node.store().listen());
     }
     machine.warnOfReboot(node);
+    Links.requireOpen(node.store());
     Console.await(
         () -> Survey.of(node.store()).pendingVotes(),
         "open the store's ports between all nodes, and see matriarch store");
@@ -124,6 +127,11 @@ final class Join implements Callable<Integer> {
               options.binDir, OptionalInt.of((int) cluster.integer("major", "").orElseThrow()));
       options.addDatabase(document, store, options.database(name), programs, cluster);
     }
+    Links.requireOpen(
+        new Membership.Node(0, name, store.listen(), witness),
+        witness ? List.of() : List.of(options.pgPort, options.apiPort),
+        all,
+        token());
     options.machine.prepare(store);
     if (!witness) {
       options.prepareDatabase(options.database(name));

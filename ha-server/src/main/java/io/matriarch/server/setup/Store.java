@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "store",
     description =
-        "Shows who votes in the store, and how many may fail. Exits with 1 unless all servers take part.")
+        "Shows who votes in the store, and how many may fail. Exits with 1 unless all servers take part, and reach each other.")
 final class Store implements Callable<Integer> {
   @Mixin Machine machine = new Machine();
 

@@ -1,6 +1,7 @@
 package io.matriarch.server.setup;
 
 import io.matriarch.server.store.Keys;
+import io.matriarch.server.store.Links;
 import io.matriarch.server.store.Membership;
 import io.matriarch.server.store.OwnStore;
 import io.matriarch.server.store.Refusal;
@@ -18,9 +19,38 @@ import java.util.stream.IntStream;
  * The store as all its servers tell it.
  *
  * @param view of a server that serves, if there is one
- * @param answers by the servers' numbers
+ * @param links their answers, and which ports they reach
  */
-record Survey(StoreStatus view, Map<Long, StoreStatus> answers) {
+public record Survey(StoreStatus view, Links links) {
+  /** The facts for {@code check}; empty if no server answers. Blocks. */
+  public static Optional<Map<String, Object>> facts(OwnStore store) {
+    try {
+      return attempt(store).map(Survey::facts);
+    } catch (IOException unreadable) {
+      return Optional.empty();
+    }
+  }
+
+  private Map<String, Object> facts() {
+    return Map.of(
+        "members",
+        nodes().stream()
+            .filter(node -> view.serves() && !node.witness())
+            .map(Membership.Node::name)
+            .toList(),
+        "closed",
+        links.closed().stream()
+            .map(
+                link ->
+                    Map.of(
+                        "nodes", List.of(link.from().name(), link.to().name()),
+                        "text", link.text(),
+                        "election", link.hindersElection(view)))
+            .toList(),
+        "untried",
+        links.untried());
+  }
+
   static Survey of(OwnStore store) throws IOException {
     return attempt(store)
         .orElseThrow(
@@ -44,15 +74,20 @@ record Survey(StoreStatus view, Map<Long, StoreStatus> answers) {
   }
 
   private static Survey around(StoreStatus first, Keys keys) {
-    Map<Long, StoreStatus> answers = StoreStatus.ofAll(first.membership().nodes(), keys);
+    Links links = Links.among(first.membership().nodes(), keys);
     return new Survey(
-        answers.values().stream()
+        links.answers().values().stream()
             .max(
                 Comparator.comparing(StoreStatus::serves)
                     .thenComparing(StoreStatus::version)
                     .thenComparing(status -> status.membership().next()))
             .orElse(first),
-        answers);
+        links);
+  }
+
+  /** By the servers' numbers. */
+  Map<Long, StoreStatus> answers() {
+    return links.answers();
   }
 
   List<Membership.Node> nodes() {
@@ -60,16 +95,19 @@ record Survey(StoreStatus view, Map<Long, StoreStatus> answers) {
   }
 
   boolean serves(long number) {
-    return answers.containsKey(number) && answers.get(number).serves();
+    return answers().containsKey(number) && answers().get(number).serves();
   }
 
   boolean isWhole() {
-    return nodes().stream().allMatch(node -> serves(node.number()));
+    return nodes().stream().allMatch(node -> serves(node.number())) && links.closed().isEmpty();
   }
 
   /** How many more voters may fail. */
   long spare() {
-    return view.voters().stream().filter(this::serves).count() - (view.voters().size() / 2 + 1);
+    long spare = view.voters().stream().filter(this::serves).count() - view.voters().size() / 2 - 1;
+    return links.closed().stream().anyMatch(link -> link.hindersElection(view))
+        ? Math.min(0, spare)
+        : spare;
   }
 
   /** Empty unless the store is about to get more voters. */
@@ -84,7 +122,7 @@ record Survey(StoreStatus view, Map<Long, StoreStatus> answers) {
     List<List<String>> rows =
         new ArrayList<>(List.of(List.of("Node", "Address", "Runs", "Votes", "Store")));
     for (Membership.Node node : nodes()) {
-      StoreStatus own = answers.get(node.number());
+      StoreStatus own = answers().get(node.number());
       rows.add(
           List.of(
               node.name(),
@@ -109,6 +147,17 @@ record Survey(StoreStatus view, Map<Long, StoreStatus> answers) {
   }
 
   String verdict() {
+    return votes()
+        + links.closed().stream()
+            .map(link -> "\n" + link.text() + ". Open the firewall for that.")
+            .collect(Collectors.joining())
+        + (links.untried().isEmpty()
+            ? ""
+            : "\nIt is not known which ports %s can reach. After an upgrade, run matriarch store restart there."
+                .formatted(String.join(" and ", links.untried())));
+  }
+
+  private String votes() {
     if (!view.serves()) {
       return "The store has no majority. Bring its voters back. If they are lost for good, run matriarch recover-store on one node that is left.";
     }

@@ -5,6 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.matriarch.core.wire.KeyLayout;
 import java.io.IOException;
 import java.io.StringReader;
+import java.net.InetSocketAddress;
+import java.nio.channels.Channel;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.UnresolvedAddressException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
@@ -28,20 +32,26 @@ import org.apache.zookeeper.server.DataTree;
 import org.apache.zookeeper.server.ZKDatabase;
 import org.apache.zookeeper.server.ZooKeeperServer;
 import org.apache.zookeeper.server.admin.AdminServer;
+import org.apache.zookeeper.server.quorum.Follower;
 import org.apache.zookeeper.server.quorum.Leader;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
 import org.apache.zookeeper.server.quorum.QuorumPeerMain;
 import org.apache.zookeeper.server.quorum.flexible.QuorumMaj;
 import org.apache.zookeeper.server.quorum.flexible.QuorumVerifier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** ZooKeeper's server in this process, which can have only one. Thread safe. */
 final class Peer extends QuorumPeerMain {
+  private static final Logger LOG = LoggerFactory.getLogger(Peer.class);
   private static final Duration REQUEST = Duration.ofSeconds(10);
 
   private final Membership.Node self;
   private final CompletableFuture<ZKDatabase> database = new CompletableFuture<>();
   private final CompletableFuture<QuorumPeer> started = new CompletableFuture<>();
+  private ServerSocketChannel leadersPort;
+  private boolean follows;
 
   Peer(Membership.Node self) {
     this.self = self;
@@ -94,6 +104,12 @@ final class Peer extends QuorumPeerMain {
           }
 
           @Override
+          protected synchronized void setFollower(Follower next) {
+            follows(next != null);
+            super.setFollower(next);
+          }
+
+          @Override
           public synchronized void start() {
             looksForItself = true;
             super.start();
@@ -120,6 +136,38 @@ final class Peer extends QuorumPeerMain {
     peer.setMyid(self.number());
     peer.setQuorumVerifier(alone, false);
     return peer;
+  }
+
+  private synchronized void follows(boolean now) {
+    follows = now;
+    tendLeadersPort();
+  }
+
+  /**
+   * Only ZooKeeper's leader listens on the port for replication. A follower holds it too, and hangs
+   * up on callers, so that they can tell whether they would reach it as leader. No thread waits
+   * there, because its socket would outlast the close.
+   */
+  synchronized void tendLeadersPort() {
+    try {
+      if (leadersPort != null && !follows) {
+        leadersPort.close();
+        leadersPort = null;
+      } else if (follows) {
+        if (leadersPort == null) {
+          leadersPort = ServerSocketChannel.open();
+          leadersPort.configureBlocking(false);
+        }
+        if (leadersPort.getLocalAddress() == null) {
+          leadersPort.bind(new InetSocketAddress(self.listen().host(), self.listen().port() + 2));
+        }
+        for (Channel call = leadersPort.accept(); call != null; call = leadersPort.accept()) {
+          call.close();
+        }
+      }
+    } catch (IOException | UnresolvedAddressException e) {
+      LOG.debug("the leader's port is not held", e);
+    }
   }
 
   private QuorumVerifier alone() {
@@ -155,7 +203,8 @@ final class Peer extends QuorumPeerMain {
         Membership.decode(text(Membership.PATH)),
         Set.copyOf(voters.getVotingMembers().keySet()),
         voters.getVersion(),
-        agents);
+        agents,
+        Map.of());
   }
 
   /** A key's value in this server's copy; empty if it has none. */

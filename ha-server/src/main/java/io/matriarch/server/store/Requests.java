@@ -50,7 +50,7 @@ final class Requests implements AdminPort.Handler {
           Instant.ofEpochSecond(token.get().expiry()));
     }
     return switch (request.text("request").orElse("")) {
-      case "status" -> peer.status(keys).encode();
+      case "status" -> status(request.lines("attempt")).encode();
       case "describe" -> describe(request.flag("witness").orElseThrow());
       case "admit" ->
           admit(Membership.Node.decode(request.section("node")), request.text("replace").orElse(""))
@@ -62,6 +62,14 @@ final class Requests implements AdminPort.Handler {
               node
                   + " does not know this request; upgrade it, and run matriarch store restart there");
     };
+  }
+
+  private StoreStatus status(List<String> addresses) {
+    // The first look waits for the server's start.
+    boolean served = peer.status(keys).serves();
+    Map<String, String> attempts = Links.attempt(addresses);
+    StoreStatus status = peer.status(keys);
+    return status.with(served == status.serves() ? attempts : Map.of());
   }
 
   /** Tells a joiner all that it needs. The file is read anew, for passwords that have changed. */

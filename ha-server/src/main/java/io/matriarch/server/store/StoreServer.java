@@ -126,6 +126,7 @@ public final class StoreServer {
     for (long round = 0; peer.isAlive(); round++) {
       StoreStatus status = peer.status(keys);
       tell(status);
+      peer.tendLeadersPort();
       requireDisk(!status.serves());
       if (round % ROUNDS_PER_FILE_CHECK == 0) {
         number();

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
@@ -19,6 +18,7 @@ import java.util.stream.Collectors;
  * @param leads it is that leader
  * @param version of ZooKeeper's list of voters
  * @param agents the names of the members whose agents have a session
+ * @param attempts how its connections to the addresses in the request have ended; see {@link Links}
  */
 public record StoreStatus(
     long number,
@@ -27,33 +27,53 @@ public record StoreStatus(
     Membership membership,
     Set<Long> voters,
     long version,
-    List<String> agents) {
+    List<String> agents,
+    Map<String, String> attempts) {
   private static final Duration ANSWER = Duration.ofSeconds(5);
+  static final Duration WITH_ATTEMPTS = Duration.ofSeconds(6);
+
+  /** Of a machine that has no server. */
+  static final StoreStatus NONE =
+      new StoreStatus(0, false, false, Membership.decode(""), Set.of(), 0, List.of(), Map.of());
 
   /** Asks a server, and blocks for five seconds at most. Empty if it does not answer. */
   public static Optional<StoreStatus> of(HostPort server, Keys keys) {
+    return of(server, keys, List.of());
+  }
+
+  private static Optional<StoreStatus> of(HostPort server, Keys keys, List<String> addresses) {
+    Duration within = addresses.isEmpty() ? ANSWER : WITH_ATTEMPTS;
     try {
-      return Optional.of(decode(AdminPort.ask(server, keys, Map.of("request", "status"), ANSWER)));
+      return Optional.of(decode(AdminPort.ask(server, keys, request(addresses), within)));
     } catch (IOException | Refusal silent) {
       return Optional.empty();
     }
   }
 
+  /** The server also tries to connect to these addresses, unless it is an older one. */
+  static Map<String, Object> request(List<String> addresses) {
+    return Map.of("request", "status", "attempt", addresses);
+  }
+
   /** Asks these nodes at once. The result lacks those that do not answer under their number. */
   public static Map<Long, StoreStatus> ofAll(List<Membership.Node> nodes, Keys keys) {
-    List<CompletableFuture<Optional<StoreStatus>>> asked =
-        nodes.stream()
-            .map(
-                node ->
-                    CompletableFuture.supplyAsync(
-                        () ->
-                            of(node.listen(), keys)
-                                .filter(status -> status.number == node.number()),
-                        AdminPort::inBackground))
-            .toList();
-    return asked.stream()
-        .flatMap(answer -> answer.join().stream())
+    return ofAll(nodes, keys, List.of());
+  }
+
+  static Map<Long, StoreStatus> ofAll(
+      List<Membership.Node> nodes, Keys keys, List<String> addresses) {
+    return Links.atOnce(
+            nodes,
+            node ->
+                of(node.listen(), keys, addresses).filter(status -> status.number == node.number()),
+            WITH_ATTEMPTS.toMillis())
+        .values()
+        .stream()
         .collect(Collectors.toMap(StoreStatus::number, status -> status));
+  }
+
+  StoreStatus with(Map<String, String> made) {
+    return new StoreStatus(number, serves, leads, membership, voters, version, agents, made);
   }
 
   public static StoreStatus decode(Section json) {
@@ -64,7 +84,8 @@ public record StoreStatus(
         Membership.decode(json.text("membership").orElseThrow()),
         json.lines("voters").stream().map(Long::valueOf).collect(Collectors.toSet()),
         Long.parseLong(json.text("version").orElseThrow(), 16),
-        json.lines("agents"));
+        json.lines("agents"),
+        json.texts("attempts"));
   }
 
   Map<String, Object> encode() {
@@ -82,7 +103,9 @@ public record StoreStatus(
         "version",
         Long.toHexString(version),
         "agents",
-        agents);
+        agents,
+        "attempts",
+        attempts);
   }
 
   /** The server serves, and no removed node has a vote any more. */
