@@ -198,7 +198,7 @@ final class Risks {
                   + " down, or cut off from the store.",
               "Start its agent, or replace it. If it has left for good, run matriarchctl reload "
                   + seen.cluster()
-                  + ". With the built-in store, first see matriarch store."));
+                  + ", or with the built-in store matriarch store remove."));
     }
     Predicate<MemberFacts> follows =
         m ->

@@ -36,6 +36,12 @@ public final class Roster {
     return List.copyOf(missing.values());
   }
 
+  /** Those that this very view lacks, even if a later one was noted. */
+  public synchronized List<MemberRecord> missingFrom(ClusterView view) {
+    note(view);
+    return missing();
+  }
+
   public synchronized void forgetMissing() {
     missing.clear();
   }

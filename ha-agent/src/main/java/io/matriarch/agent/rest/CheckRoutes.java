@@ -46,6 +46,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Gathers the facts of a check and serves its result. However many clients ask, the members are
@@ -296,34 +297,49 @@ final class CheckRoutes implements AutoCloseable {
     // Asked each time, which keeps the list of members for a check without the store.
     Optional<ClusterView> before = lastView.get();
     return node.reread()
-        .thenApply(NodeStatus::view)
+        .thenApply(status -> Optional.of(status).filter(read -> read.view().isPresent()))
         .toCompletableFuture()
         .exceptionally(failure -> Optional.empty())
         .completeOnTimeout(Optional.empty(), READ.toMillis(), TimeUnit.MILLISECONDS)
-        .thenComposeAsync(
-            view ->
-                members(view.or(() -> before))
-                    .thenCombine(CompletableFuture.allOf(servers, nodes), (members, done) -> members)
-                    .thenApply(members -> judge(view, members, servers.join(), nodes.join())),
-            threads);
+        .thenComposeAsync(read -> judge(read, before, servers, nodes), threads);
   }
 
-  private Assessment judge(
-      Optional<ClusterView> view, List<MemberFacts> members, Optional<StoreServers> store, Optional<StoreNodes> nodes) {
-    NodeStatus status = node.status();
-    status.view().ifPresent(roster::note);
-    List<NodeName> missing = roster.missing().stream().map(MemberRecord::name).toList();
-    return Report.of(
-        new Observations(
-            status.cluster().scope(),
-            status.name(),
-            view,
-            status.config(),
-            members,
-            missing,
-            store,
-            nodes,
-            ticker.wallClock()));
+  /** All is judged by one view, so a member that returns meanwhile is either asked or missed. */
+  private CompletableFuture<Assessment> judge(
+      Optional<NodeStatus> read,
+      Optional<ClusterView> before,
+      CompletableFuture<Optional<StoreServers>> servers,
+      CompletableFuture<Optional<StoreNodes>> nodes) {
+    NodeStatus status = read.orElseGet(node::status);
+    Optional<ClusterView> view = read.flatMap(NodeStatus::view);
+    Optional<ClusterView> asked = view.or(() -> before);
+    List<MemberRecord> left = asked.map(roster::missingFrom).orElseGet(roster::missing);
+    CompletableFuture<List<MemberFacts>> members = members(asked);
+    return CompletableFuture.allOf(members, servers, nodes)
+        .thenApply(
+            done ->
+                Report.of(
+                    new Observations(
+                        status.cluster().scope(),
+                        status.name(),
+                        view,
+                        status.config(),
+                        members.join(),
+                        missing(left, view, nodes.join()),
+                        servers.join(),
+                        nodes.join(),
+                        ticker.wallClock())));
+  }
+
+  /** A restart or a reload empties the roster, but the built-in store lists its nodes for good. */
+  private static List<NodeName> missing(
+      List<MemberRecord> left, Optional<ClusterView> view, Optional<StoreNodes> nodes) {
+    Stream<NodeName> absent =
+        nodes.stream()
+            .flatMap(known -> known.members().stream())
+            .map(NodeName::of)
+            .filter(name -> view.filter(keys -> keys.member(name).isEmpty()).isPresent());
+    return Stream.concat(left.stream().map(MemberRecord::name), absent).distinct().toList();
   }
 
   private CompletableFuture<List<MemberFacts>> members(Optional<ClusterView> view) {

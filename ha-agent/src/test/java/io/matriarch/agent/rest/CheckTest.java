@@ -849,6 +849,40 @@ class CheckTest {
   }
 
   @Test
+  void aMemberThatReturnsDuringACheckIsStillMissed() throws Exception {
+    FixedNode node = new FixedNode(Statuses.primary().build());
+    node.reread = () -> CompletableFuture.completedFuture(node.status);
+    TestTicker ticker = new TestTicker();
+    try (RestServer server = RestServer.start(Loopback.section(), node, ticker)) {
+      Http http = Http.to(server);
+      check(http, node, ticker, "b", "c");
+      NodeStatus back = node.status;
+      node.reread =
+          () -> {
+            NodeStatus read = node.status;
+            node.status = back;
+            return CompletableFuture.completedFuture(read);
+          };
+
+      assertThat(check(http, node, ticker, "b")).contains("c is down, or cut off");
+    }
+  }
+
+  @Test
+  void aNodeOfTheBuiltInStoreIsMissedByAnAgentThatNeverSawIt() throws Exception {
+    FixedNode node = new FixedNode(Statuses.primary().build());
+    node.reread = () -> CompletableFuture.completedFuture(node.status);
+    node.builtInStore = Map.of("members", List.of("b", "c"));
+    TestTicker ticker = new TestTicker();
+    try (RestServer server = RestServer.start(Loopback.section(), node, ticker)) {
+      Http http = Http.to(server);
+
+      assertThat(check(http, node, ticker, "b")).contains("c is down, or cut off");
+      assertThat(check(http, node, ticker, "b", "c")).doesNotContain("member-missing");
+    }
+  }
+
+  @Test
   void aMemberTriesTheOthersAddresses() throws Exception {
     FixedNode node = new FixedNode(Statuses.primary().build());
     try (RestServer server = RestServer.start(Loopback.section(), node, new TestTicker())) {

@@ -39,8 +39,15 @@ final class FixedNode implements NodeView {
 
   volatile Function<String, CompletionStage<String>> peerLease = CompletableFuture::completedStage;
 
+  volatile Map<String, Object> builtInStore = Map.of();
+
   FixedNode(NodeStatus status) {
     this.status = status;
+  }
+
+  @Override
+  public Optional<Map<String, Object>> builtInStore() {
+    return Optional.of(builtInStore);
   }
 
   void answers(CommandResult.Outcome outcome, String text) {
