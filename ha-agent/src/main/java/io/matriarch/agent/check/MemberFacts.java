@@ -241,6 +241,11 @@ public record MemberFacts(
     return Boolean.TRUE.equals(facts.get("in_pod"));
   }
 
+  /** It is told to use {@code pg_rewind}, which would refuse its data. */
+  boolean cannotRewind() {
+    return flag(server(), "cannot_rewind");
+  }
+
   boolean archivingFails() {
     return Boolean.TRUE.equals(server().get("archiving_fails"));
   }

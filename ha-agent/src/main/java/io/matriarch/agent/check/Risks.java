@@ -226,6 +226,12 @@ final class Risks {
             + seen.cluster()
             + " with its name.");
     members(
+        "cannot-rewind",
+        WARNING,
+        MemberFacts::cannotRewind,
+        "Neither wal_log_hints nor data checksums are on for %s, so a former primary cannot be rewound, and needs a whole new copy.",
+        "Run matriarchctl edit-config -p wal_log_hints=on, and then matriarchctl restart --rolling --pending.");
+    members(
         "replay-behind",
         WARNING,
         m -> m.mayLead() && m.replayBehind(),

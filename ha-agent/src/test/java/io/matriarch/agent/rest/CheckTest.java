@@ -139,6 +139,7 @@ class CheckTest {
               c.b.status.remove("xlog");
               c.b.disk(0, MB);
             }),
+        row("WARNING cannot-rewind [a]", c -> c.a.server.put("cannot_rewind", true)),
         row("WARNING needs-clone [c]", c -> c.c.tags.put("needs_clone", true)),
         row(
             "WARNING member-stuck [c]",

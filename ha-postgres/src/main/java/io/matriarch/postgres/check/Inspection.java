@@ -90,6 +90,7 @@ public final class Inspection {
                   * (SELECT count(*) FROM pg_ls_archive_statusdir() WHERE name ~ '^[0-9A-F]{24}.ready$')
              ELSE 0 END
            , pg_size_bytes(current_setting('wal_segment_size'))
+           , 'on' IN (current_setting('wal_log_hints'), current_setting('data_checksums'))
         FROM pg_stat_archiver
       """;
 
@@ -237,6 +238,7 @@ public final class Inspection {
     facts.put("unarchived_bytes", row.getLong(5));
     facts.put("archive_keep_bytes", instance.settings().archive().keepBytes());
     facts.put("segment_bytes", row.getLong(6));
+    facts.put("cannot_rewind", instance.settings().useRewind() && !row.getBoolean(7));
     Optional.ofNullable(row.getString(3))
         .map(instance.config().dataDir()::resolve)
         .ifPresent(file -> facts.put("ssl_cert_file", file.toString()));
