@@ -126,6 +126,7 @@ final class Join implements Callable<Integer> {
           Programs.postgres(
               options.binDir, OptionalInt.of((int) cluster.integer("major", "").orElseThrow()));
       options.addDatabase(document, store, options.database(name), programs, cluster);
+      OwnStore.shareNames(cluster, NewNode.below(document, OwnStore.SECTION));
     }
     Links.requireOpen(
         new Membership.Node(0, name, store.listen(), witness),

@@ -8,6 +8,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -29,6 +30,7 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.TreeSet;
 import javax.security.auth.x500.X500Principal;
 
@@ -48,6 +50,7 @@ final class Certificates {
   private static final int BASIC_CONSTRAINTS = 19;
   private static final int AUTHORITY_KEY = 35;
   private static final int EXTENDED_USAGE = 37;
+  private static final int SERIAL_BITS = 121;
   private static final Duration AUTHORITY_LIFE = Duration.ofDays(50 * 365);
   private static final Duration LIFE = Duration.ofDays(365);
   private static final Duration CLOCK_SKEW = Duration.ofDays(1);
@@ -83,7 +86,7 @@ final class Certificates {
   }
 
   static X509Certificate issue(
-      Identity authority, String name, String host, PublicKey key, Instant now)
+      Identity authority, String name, Set<String> hosts, PublicKey key, Instant now)
       throws GeneralSecurityException, IOException {
     X509Certificate issuer = authority.chain().get(0);
     byte[] extensions =
@@ -94,7 +97,7 @@ final class Certificates {
             extension(EXTENDED_USAGE, false, der(SEQUENCE, hex(SERVER_AND_CLIENT))),
             extension(
                 AUTHORITY_KEY, false, der(SEQUENCE, der(0x80, fingerprint(issuer.getPublicKey())))),
-            extension(ALTERNATIVE_NAMES, false, names(name, host)));
+            extension(ALTERNATIVE_NAMES, false, names(name, hosts)));
 
     return sign(
         issuer.getSubjectX500Principal(),
@@ -108,14 +111,38 @@ final class Certificates {
   /**
    * A certificate is renewed after a third of its life, which leaves months to notice a failure.
    */
-  static boolean isDue(X509Certificate certificate, String name, String host, Instant now)
+  static boolean isDue(X509Certificate certificate, String name, Set<String> hosts, Instant now)
       throws IOException {
     return now.isBefore(certificate.getNotBefore().toInstant())
         || now.plus(LIFE.multipliedBy(2).dividedBy(3))
             .isAfter(certificate.getNotAfter().toInstant())
         || !Arrays.equals(
             certificate.getExtensionValue("2.5.29." + ALTERNATIVE_NAMES),
-            der(OCTETS, names(name, host)));
+            der(OCTETS, names(name, hosts)));
+  }
+
+  /**
+   * Whether {@link #issue} has made it. An operator may sign with the same authority, but other
+   * programs write other serial numbers, and identify the subject's key.
+   */
+  static boolean isIssued(X509Certificate certificate, Certificate authority) {
+    return certificate.getSerialNumber().bitLength() == SERIAL_BITS
+        && certificate.getExtensionValue("2.5.29." + SUBJECT_KEY) == null
+        && isSigned(certificate, authority);
+  }
+
+  /** Whether a certificate can carry this name or address. Looks nothing up. */
+  static boolean canName(String host) {
+    if (host.matches("[0-9a-fA-F.]*:[0-9a-fA-F.:]*")) {
+      try {
+        return InetAddress.getAllByName("[" + host + "]").length > 0;
+      } catch (UnknownHostException malformed) {
+        return false;
+      }
+    }
+    return host.matches("[0-9.]+")
+        ? (host + ".").matches("((25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)\\.){4}")
+        : host.length() < 254 && host.matches("(\\*\\.)?[\\w-]+(\\.[\\w-]+)*");
   }
 
   static boolean isSigned(Certificate certificate, Certificate authority) {
@@ -150,9 +177,11 @@ final class Certificates {
   }
 
   /** Each address is also listed as a name, since libpq before version 15 looks only at those. */
-  private static byte[] names(String name, String host) throws IOException {
+  private static byte[] names(String name, Set<String> hosts) throws IOException {
+    Set<String> all = new TreeSet<>(List.of("localhost", "127.0.0.1", "::1"));
+    all.addAll(hosts);
     List<byte[]> names = new ArrayList<>();
-    for (String one : new TreeSet<>(List.of(host, "localhost", "127.0.0.1", "::1"))) {
+    for (String one : all) {
       if (one.matches("[0-9.]+|.*:.*")) {
         names.add(der(0x87, InetAddress.getAllByName(one)[0].getAddress()));
       }
@@ -160,7 +189,7 @@ final class Certificates {
         names.add(der(0x82, one.getBytes(UTF_8)));
       }
     }
-    if (name.matches("[a-zA-Z][a-zA-Z0-9.-]*")) {
+    if (name.matches("[a-zA-Z][a-zA-Z0-9.-]*") && !all.contains(name)) {
       names.add(der(0x82, name.getBytes(UTF_8)));
     }
     return der(SEQUENCE, names.toArray(byte[][]::new));
@@ -175,7 +204,7 @@ final class Certificates {
       byte[] extensions)
       throws GeneralSecurityException {
     byte[] version3 = hex("a003020102");
-    byte[] serial = der(2, new BigInteger(120, RANDOM).setBit(120).toByteArray());
+    byte[] serial = der(2, new BigInteger(SERIAL_BITS - 1, RANDOM).setBit(SERIAL_BITS - 1).toByteArray());
     byte[] body =
         der(
             SEQUENCE,

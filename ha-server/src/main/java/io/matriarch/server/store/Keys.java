@@ -5,6 +5,7 @@ import io.matriarch.core.tls.PemFile;
 import io.matriarch.core.tls.TlsContexts;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
@@ -14,6 +15,9 @@ import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -22,8 +26,10 @@ import javax.net.ssl.SSLContext;
  * <p>A cluster has two authorities. One signs for PostgreSQL and the REST API. The other signs for
  * the store, and a recovery replaces it without troubling applications. A node holds their keys and
  * signs its own certificates, so it can return after any time. A witness lacks the first key.
+ *
+ * @param names by which clients reach the node, beside its address and its machine's names
  */
-public record Keys(Path directory) {
+public record Keys(Path directory, List<String> names) {
   public static final String CA = "ca.crt";
   public static final String CA_KEY = "ca.key";
   public static final String CERTIFICATE = "node.crt";
@@ -52,8 +58,8 @@ public record Keys(Path directory) {
   }
 
   /**
-   * Makes each certificate that is missing or due. One that another authority has signed for
-   * PostgreSQL is the operator's, and stays.
+   * Makes each certificate that is missing or due. The operator's own certificate and key for
+   * PostgreSQL stay, whoever has signed them.
    *
    * @return whether one was made
    */
@@ -69,13 +75,13 @@ public record Keys(Path directory) {
     Disk.update(path(STORE_CA), Certificates.pem(issuer), Disk.PUBLIC);
     if (Files.exists(path(STORE_IDENTITY))) {
       X509Certificate old = certificate(STORE_IDENTITY);
-      if (!Certificates.isDue(old, name, host, now) && Certificates.isSigned(old, issuer)) {
+      if (!Certificates.isDue(old, name, Set.of(host), now) && Certificates.isSigned(old, issuer)) {
         return false;
       }
     }
     KeyPair key = Certificates.newKey();
     X509Certificate made =
-        Certificates.issue(identity(STORE_CA_KEY), name, host, key.getPublic(), now);
+        Certificates.issue(identity(STORE_CA_KEY), name, Set.of(host), key.getPublic(), now);
     Disk.update(
         path(STORE_IDENTITY),
         Certificates.pem(key.getPrivate()) + Certificates.pem(made) + Certificates.pem(issuer),
@@ -90,23 +96,64 @@ public record Keys(Path directory) {
     if (Files.notExists(path(CA))) {
       Disk.update(path(CA), Certificates.pem(issuer), Disk.PUBLIC);
     }
+    Set<String> hosts = machineNames(Path.of("/"), host);
+    hosts.add(host);
+    hosts.addAll(names);
     PublicKey key;
-    if (Files.exists(path(CERTIFICATE))) {
+    if (Files.exists(path(CERTIFICATE), LinkOption.NOFOLLOW_LINKS)) {
       X509Certificate old = certificate(CERTIFICATE);
-      if (!Certificates.isDue(old, name, host, now) || !Certificates.isSigned(old, issuer)) {
+      if (!Certificates.isDue(old, name, hosts, now) || !Certificates.isIssued(old, issuer)) {
         return false;
       }
       key = old.getPublicKey();
     } else {
       KeyPair pair = Certificates.newKey();
-      Disk.update(path(KEY), Certificates.pem(pair.getPrivate()), Disk.SECRET);
+      String text = Certificates.pem(pair.getPrivate());
+      // The keys that Java makes all have one length, which those of other programs exceed.
+      if (Disk.read(path(KEY)).length() > text.length()) {
+        throw new IOException(
+            path(KEY) + ": is your own key; put its " + CERTIFICATE + " beside it, or remove it");
+      }
+      Disk.update(path(KEY), text, Disk.SECRET);
       key = pair.getPublic();
     }
     Disk.update(
         path(CERTIFICATE),
-        Certificates.pem(Certificates.issue(identity(CA_KEY), name, host, key, now)),
+        Certificates.pem(Certificates.issue(identity(CA_KEY), name, hosts, key, now)),
         Disk.PUBLIC);
     return true;
+  }
+
+  /**
+   * The host name, also with each search domain, and its aliases and those of the address. They
+   * come from files, because a DNS server that is away must neither block nor take a name away.
+   */
+  static Set<String> machineNames(Path root, String address) {
+    Set<String> names = new TreeSet<>();
+    String host = lines(root.resolve("proc/sys/kernel/hostname")).flatMap(List::stream).findFirst().orElse("");
+    String alone = host.replaceFirst("\\..*", "");
+    names.addAll(List.of(host, alone));
+    lines(root.resolve("etc/hosts"))
+        .filter(words -> Stream.of(host, alone, address).anyMatch(words::contains))
+        .forEach(words -> names.addAll(words.subList(1, words.size())));
+    lines(root.resolve("etc/resolv.conf"))
+        .filter(words -> words.get(0).matches("search|domain"))
+        .flatMap(words -> words.stream().skip(1))
+        .forEach(domain -> names.add(alone + "." + domain.replaceFirst("\\.$", "")));
+    names.removeIf(name -> !Certificates.canName(name));
+    return names;
+  }
+
+  private static Stream<List<String>> lines(Path file) {
+    try {
+      return Disk.read(file)
+          .lines()
+          .map(line -> line.replaceFirst("#.*", "").strip())
+          .filter(line -> !line.isEmpty())
+          .map(line -> List.of(line.split("\\s+")));
+    } catch (IOException unreadable) {
+      return Stream.empty();
+    }
   }
 
   /** Names the store: no other cluster has this text, and a recovery changes it. */

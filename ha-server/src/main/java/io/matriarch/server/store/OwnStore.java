@@ -1,11 +1,15 @@
 package io.matriarch.server.store;
 
 import io.matriarch.agent.config.HostPort;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.model.Endpoint;
 import io.matriarch.core.settings.Section;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -16,12 +20,18 @@ import java.util.stream.Stream;
  * @param listen the first of four ports: for commands, clients, replication and elections
  * @param dataDir holds the server's data
  * @param keysDir holds the certificates, and the files by which the server informs the agent
+ * @param names for the certificate that clients see: those of the setting, and those published
  */
-public record OwnStore(HostPort listen, Path dataDir, Path keysDir) {
+public record OwnStore(HostPort listen, Path dataDir, Path keysDir, List<String> names) {
   public static final String SECTION = "own_store";
+  private static final String NAMES = "certificate_names";
   public static final int DEFAULT_PORT = 8009;
   public static final int PORTS = 4;
   public static final int TICK_MILLIS = 500;
+
+  public OwnStore(HostPort listen, Path dataDir, Path keysDir) {
+    this(listen, dataDir, keysDir, List.of());
+  }
 
   /** Reads the section if there is one, without IO. Problems are noted in the root. */
   public static Optional<OwnStore> read(Section root) {
@@ -32,6 +42,7 @@ public record OwnStore(HostPort listen, Path dataDir, Path keysDir) {
     Optional<String> listen = section.required("listen", "write this machine's host:port");
     Optional<String> data = section.required("data_dir", "name the store's directory");
     Optional<String> keys = section.required("keys_dir", "name the directory of ca.crt");
+    List<String> names = names(root);
     if (listen.isEmpty() || data.isEmpty() || keys.isEmpty()) {
       return Optional.empty();
     }
@@ -40,11 +51,34 @@ public record OwnStore(HostPort listen, Path dataDir, Path keysDir) {
           new OwnStore(
               HostPort.parse(listen.get(), DEFAULT_PORT),
               Path.of(data.get()),
-              Path.of(keys.get())));
+              Path.of(keys.get()),
+              names));
     } catch (IllegalArgumentException e) {
       section.refuse("listen", e.getMessage(), "write this machine's host:port");
       return Optional.empty();
     }
+  }
+
+  private static List<String> names(Section root) {
+    Section section = root.section(SECTION);
+    List<String> names = new ArrayList<>(section.names(NAMES));
+    if (!names.stream().allMatch(Certificates::canName)) {
+      section.refuse(NAMES, "cannot be used", "write host names or IP addresses, without ports");
+    }
+    Stream.of("restapi", "postgresql")
+        .flatMap(key -> Json.asObject(root.value(key).orElse("")).stream())
+        .flatMap(keys -> Stream.of(keys.get("connect_address"), keys.get("proxy_address")))
+        .filter(String.class::isInstance)
+        .flatMap(address -> Endpoint.of("//" + address).stream())
+        .map(at -> at.host().replaceAll("[\\[\\]]", ""))
+        .filter(Certificates::canName)
+        .forEach(names::add);
+    return List.copyOf(names);
+  }
+
+  /** Copies the names that all nodes share from one node's section into another's. */
+  public static void shareNames(Section from, Map<String, Object> to) {
+    from.value(NAMES).ifPresent(names -> to.put(NAMES, names));
   }
 
   /** Where agents reach the server whose first port is given. */
@@ -53,7 +87,7 @@ public record OwnStore(HostPort listen, Path dataDir, Path keysDir) {
   }
 
   public Keys keys() {
-    return new Keys(keysDir);
+    return new Keys(keysDir, names);
   }
 
   /** Lists the voters, for {@code zookeeper.hosts_file}. */

@@ -86,6 +86,7 @@ final class Requests implements AdminPort.Handler {
                   () ->
                       new Refusal(
                           node + " has no database yet; wait for it, or join another node")));
+      OwnStore.shareNames(now.root().section(OwnStore.SECTION), answer);
       answer.put("restapi", now.root().section("restapi").all());
       answer.put("postgresql", now.root().section("postgresql").all());
     }

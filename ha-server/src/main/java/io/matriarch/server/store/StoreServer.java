@@ -34,6 +34,8 @@ public final class StoreServer {
   private final OwnStore store;
   private final StoreData data;
   private final KeyLayout keys;
+  private List<String> names;
+  private String complaint = "";
   private String said = "";
   private String primary = "";
   private long primarySince;
@@ -41,6 +43,7 @@ public final class StoreServer {
   public StoreServer(LocalNode node) {
     this.node = node;
     this.store = node.store();
+    this.names = store.names();
     this.data = new StoreData(store);
     this.keys = new KeyLayout(node.cluster());
   }
@@ -178,12 +181,26 @@ public final class StoreServer {
 
   private void renew() {
     try {
-      if (store.keys().renew(node.name(), store.listen().host(), Instant.now())) {
+      if (new Keys(store.keysDir(), names()).renew(node.name(), store.listen().host(), Instant.now())) {
         LOG.info("this node's certificates are renewed");
       }
     } catch (IOException | GeneralSecurityException e) {
       LOG.warn("the certificates in {} cannot be renewed: {}", store.keysDir(), e.toString());
     }
+  }
+
+  /** The node's file is read again for them. A file that is being edited changes nothing. */
+  private List<String> names() {
+    try {
+      names = LocalNode.read(node.file()).store().names();
+      complaint = "";
+    } catch (Refusal wrong) {
+      if (!complaint.equals(wrong.getMessage())) {
+        complaint = wrong.getMessage();
+        LOG.warn("{}; the certificate keeps its names", complaint);
+      }
+    }
+    return names;
   }
 
   private void chooseVoters(Peer peer, StoreStatus status, String preferred)

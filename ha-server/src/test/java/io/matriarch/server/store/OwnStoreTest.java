@@ -2,6 +2,7 @@ package io.matriarch.server.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.matriarch.agent.config.HostPort;
 import io.matriarch.core.model.ClusterId;
@@ -17,6 +18,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,6 +71,83 @@ class OwnStoreTest {
     keys.renew("node1", HOST, now.plus(Duration.ofDays(300)));
 
     assertThat(keys.path(Keys.CERTIFICATE)).hasContent(own);
+  }
+
+  @Test
+  void theOperatorsKeyStaysAndSoDoesWhatItSignedWithOurAuthority() throws Exception {
+    String script =
+        "openssl req -x509 -subj /CN=mine -days 2 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
+            + " -keyout node.key -out node.crt -CA ca.key";
+    Process openssl = new ProcessBuilder("sh", "-c", script).directory(store.keysDir().toFile()).start();
+    assumeThat(openssl.waitFor(1, TimeUnit.MINUTES) && openssl.exitValue() == 0).isTrue();
+    String certificate = Files.readString(keys.path(Keys.CERTIFICATE));
+    String key = Files.readString(keys.path(Keys.KEY));
+
+    assertThat(keys.renew("node1", HOST, now)).isFalse();
+    assertThat(keys.path(Keys.CERTIFICATE)).hasContent(certificate);
+
+    Files.delete(keys.path(Keys.CERTIFICATE));
+    assertThatThrownBy(() -> keys.renew("node1", HOST, now)).hasMessageContaining("your own key");
+    assertThat(keys.path(Keys.KEY)).hasContent(key);
+  }
+
+  @Test
+  void ourOwnKeyGetsANewCertificate() throws Exception {
+    Files.delete(keys.path(Keys.CERTIFICATE));
+
+    assertThat(keys.renew("node1", HOST, now)).isTrue();
+  }
+
+  private Section file(Object names) {
+    String home = store.keysDir().toString();
+    return Section.ofYaml(
+        Map.of(
+            "own_store",
+            Map.of("listen", HOST, "data_dir", home, "keys_dir", home, "certificate_names", names),
+            "restapi",
+            Map.of("connect_address", "[fd00::8]:8008"),
+            "postgresql",
+            Map.of("connect_address", "pg1.example.com:5432")));
+  }
+
+  @Test
+  void theCertificateFollowsTheNamesInTheFile() throws Exception {
+    Section file = file(List.of("*.db.example.com", "10.0.0.100", "fd00::9"));
+    Keys named = OwnStore.read(file).orElseThrow().keys();
+
+    assertThat(file.problems()).isEmpty();
+    assertThat(named.renew("node1", HOST, now)).isTrue();
+    assertThat(named.renew("node1", HOST, now)).isFalse();
+    assertThat(keys.certificate(Keys.CERTIFICATE).getSubjectAlternativeNames().toString())
+        .contains("2, *.db.example.com", "7, 10.0.0.100", "0:9]", "0:8]", "2, pg1.example.com");
+
+    keys.renew("node1", HOST, now);
+    assertThat(keys.certificate(Keys.CERTIFICATE).getSubjectAlternativeNames().toString())
+        .doesNotContain("example.com");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"db:5432", "10.0.0.256", "10.0.0.0/24", "a b", "fd00:::1", "db..com"})
+  void aNameThatNoCertificateCanCarryIsRefused(String name) {
+    Section file = file(List.of(name));
+
+    OwnStore.read(file);
+
+    assertThat(file.problems()).singleElement().asString().contains("certificate_names");
+  }
+
+  @Test
+  void theMachinesNamesComeFromItsFiles() throws Exception {
+    Path etc = Files.createDirectory(folder.resolve("etc"));
+    Files.writeString(
+        Files.createDirectories(folder.resolve("proc/sys/kernel")).resolve("hostname"), "pg1\n");
+    Files.writeString(etc.resolve("resolv.conf"), "nameserver 10.0.0.53\nsearch corp.test. .\n");
+    Files.writeString(
+        etc.resolve("hosts"),
+        "127.0.1.1 pg1.db.test pg1\n\n10.0.0.1\tfirst # pg0\n10.0.0.2 pg2 # not pg1\n");
+
+    assertThat(Keys.machineNames(folder, "10.0.0.1"))
+        .containsExactly("first", "pg1", "pg1.corp.test", "pg1.db.test");
   }
 
   @Test
