@@ -2,6 +2,7 @@ package io.matriarch.server.setup;
 
 import io.matriarch.agent.config.HostPort;
 import io.matriarch.server.store.AdminPort;
+import io.matriarch.server.store.KeyReplacement;
 import io.matriarch.server.store.Keys;
 import io.matriarch.server.store.LocalNode;
 import io.matriarch.server.store.Membership;
@@ -116,11 +117,48 @@ final class Store implements Callable<Integer> {
     }
     HostPort contact = left.get(0).listen();
     AdminPort.ask(contact, keys, Map.of("request", "remove", "name", name), AdminPort.PATIENCE);
-    Console.say(name + " is removed. Its disks still hold the cluster's keys, so wipe them.");
+    Console.say(name + " is removed. Its keys still work until you run matriarch store replace-keys.");
     if (!leaving.witness()) {
       forget(node, name, contact);
     }
     Survey.attempt(node.store()).ifPresent(after -> Console.say(after.verdict()));
+  }
+
+  @Command(
+      name = "replace-keys",
+      description = "Gives all nodes new keys for the store, which shuts removed nodes and old tokens out.")
+  void replaceKeys(@Mixin Machine given)
+      throws IOException, GeneralSecurityException, InterruptedException {
+    OwnStore store = either(given).node().store();
+    store.refuseIfRemoved();
+    Survey before = Survey.of(store);
+    for (Membership.Node node : before.nodes()) {
+      if (!before.serves(node.number())) {
+        throw new Refusal(
+            node.name()
+                + " does not take part in the store, and would be shut out; bring it back or remove it first");
+      }
+      if (before.answers().get(node.number()).replacesKeys().isEmpty()) {
+        throw new Refusal(
+            node.name() + " runs an older store; upgrade it, and run matriarch store restart there");
+      }
+    }
+    if (!before.isWhole()) {
+      throw new Refusal(before.links().closed().get(0).text() + "; open the firewall first");
+    }
+    KeyReplacement.run(before.nodes(), store.keys());
+    Console.await(
+        () ->
+            Survey.attempt(store).filter(Survey::isWhole).isPresent()
+                ? Optional.empty()
+                : Optional.of("the store's servers connect with the new keys"),
+        "see matriarch store");
+    Console.say(
+        """
+        The store has new keys on %s. The old keys and all tokens are void.
+        A removed node with PostgreSQL also knows the passwords in matriarch.yml, so change those.\
+        """
+            .formatted(String.join(", ", before.nodes().stream().map(Membership.Node::name).toList())));
   }
 
   /** Makes check forget a removed member, by a reload once its record is gone. */

@@ -151,6 +151,9 @@ public record Survey(StoreStatus view, Links links) {
         + links.closed().stream()
             .map(link -> "\n" + link.text() + ". Open the firewall for that.")
             .collect(Collectors.joining())
+        + (answers().values().stream().anyMatch(own -> own.replacesKeys().orElse(false))
+            ? "\nThe old keys still work, and no node can join. Repeat matriarch store replace-keys."
+            : "")
         + (links.untried().isEmpty()
             ? ""
             : "\nIt is not known which ports %s can reach. After an upgrade, run matriarch store restart there."

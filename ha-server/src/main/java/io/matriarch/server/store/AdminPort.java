@@ -17,7 +17,6 @@ import java.security.cert.Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -45,7 +44,8 @@ public final class AdminPort {
 
   /** Answers a request, or throws a {@link Refusal}. Called on several threads. */
   interface Handler {
-    Map<String, Object> answer(Section request) throws IOException, InterruptedException;
+    Map<String, Object> answer(Section request)
+        throws IOException, GeneralSecurityException, InterruptedException;
   }
 
   private AdminPort() {}
@@ -83,7 +83,7 @@ public final class AdminPort {
       socket.setWantClientAuth(true);
       Section request = receive(socket, LONGEST_REQUEST);
       try {
-        if (!isNode(socket) && !hasToken(request, keys)) {
+        if (!isNode(socket, keys) && !hasToken(request, keys)) {
           LOG.warn("{} came without a valid token", plain.getInetAddress().getHostAddress());
           throw new Refusal(Token.REFUSED);
         }
@@ -100,9 +100,11 @@ public final class AdminPort {
     }
   }
 
-  private static boolean isNode(SSLSocket socket) {
+  /** The keys may have been replaced since the handshake. */
+  private static boolean isNode(SSLSocket socket, Keys keys) throws IOException {
     try {
-      return socket.getSession().getPeerCertificates().length > 0;
+      Certificate shown = socket.getSession().getPeerCertificates()[0];
+      return keys.trusted().stream().anyMatch(one -> Certificates.isSigned(shown, one));
     } catch (SSLPeerUnverifiedException none) {
       return false;
     }
@@ -131,13 +133,11 @@ public final class AdminPort {
           connect(plain, server, TlsContexts.unverifying(Optional.empty()), PATIENCE);
       Certificate[] chain = socket.getSession().getPeerCertificates();
       Certificate authority = chain[chain.length - 1];
-      if (!HexFormat.of()
-              .formatHex(Certificates.fingerprint(authority.getPublicKey()))
-              .equals(token.fingerprint())
+      if (!Keys.fingerprint(authority).equals(token.fingerprint())
           || !Certificates.isSigned(chain[0], authority)) {
         throw new Refusal(
             server
-                + " is not of the cluster that made this token; check the address, or run matriarch token there");
+                + " is not of the cluster that made this token, or has new keys; check the address, or run matriarch token there");
       }
       Map<String, Object> signed = new HashMap<>(request);
       signed.put("token", token.text());

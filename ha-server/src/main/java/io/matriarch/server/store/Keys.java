@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.PublicKey;
+import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.HexFormat;
@@ -24,7 +25,7 @@ import javax.net.ssl.SSLContext;
  * A node's keys and certificates. All methods but those that give a path block on the disk.
  *
  * <p>A cluster has two authorities. One signs for PostgreSQL and the REST API. The other signs for
- * the store, and a recovery replaces it without troubling applications. A node holds their keys and
+ * the store, and can be replaced without troubling applications. A node holds their keys and
  * signs its own certificates, so it can return after any time. A witness lacks the first key.
  *
  * @param names by which clients reach the node, beside its address and its machine's names
@@ -38,6 +39,9 @@ public record Keys(Path directory, List<String> names) {
   public static final String STORE_CA_KEY = "store-ca.key";
   public static final String STORE_IDENTITY = "store.pem";
 
+  /** While the store's authority is replaced: the new one, and the certificates of the old. */
+  static final String NEXT_STORE_CA_KEY = "store-ca.next";
+
   public Path path(String file) {
     return directory.resolve(file);
   }
@@ -46,10 +50,32 @@ public record Keys(Path directory, List<String> names) {
   public void newAuthority(String file, String cluster)
       throws IOException, GeneralSecurityException {
     Identity made = Certificates.authority(cluster + " " + file.replace(".key", ""), Instant.now());
-    Disk.update(
-        path(file),
-        Certificates.pem(made.key()) + Certificates.pem(made.chain().get(0)),
-        Disk.SECRET);
+    Disk.update(path(file), text(made), Disk.SECRET);
+  }
+
+  static String text(Identity authority) throws GeneralSecurityException {
+    return Certificates.pem(authority.key()) + Certificates.pem(authority.chain().get(0));
+  }
+
+  boolean areBeingReplaced() {
+    return Files.exists(path(NEXT_STORE_CA_KEY));
+  }
+
+  /** The store's authority, and during a replacement those before and after it. */
+  List<X509Certificate> trusted() throws IOException {
+    return Stream.concat(
+            Stream.of(certificate(STORE_CA_KEY)),
+            areBeingReplaced() ? pem(NEXT_STORE_CA_KEY).certificates().stream() : Stream.empty())
+        .distinct()
+        .toList();
+  }
+
+  String trustedText() throws IOException, GeneralSecurityException {
+    StringBuilder all = new StringBuilder();
+    for (X509Certificate authority : trusted()) {
+      all.append(Certificates.pem(authority));
+    }
+    return all.toString();
   }
 
   /** The files that a joining node gets. */
@@ -69,10 +95,10 @@ public record Keys(Path directory, List<String> names) {
     return (Files.exists(path(CA_KEY)) && renewForNode(name, host, now)) || store;
   }
 
-  private boolean renewForStore(String name, String host, Instant now)
+  boolean renewForStore(String name, String host, Instant now)
       throws IOException, GeneralSecurityException {
     X509Certificate issuer = certificate(STORE_CA_KEY);
-    Disk.update(path(STORE_CA), Certificates.pem(issuer), Disk.PUBLIC);
+    Disk.update(path(STORE_CA), trustedText(), Disk.PUBLIC);
     if (Files.exists(path(STORE_IDENTITY))) {
       X509Certificate old = certificate(STORE_IDENTITY);
       if (!Certificates.isDue(old, name, Set.of(host), now) && Certificates.isSigned(old, issuer)) {
@@ -156,10 +182,13 @@ public record Keys(Path directory, List<String> names) {
     }
   }
 
-  /** Names the store: no other cluster has this text, and a recovery changes it. */
+  /** Names the store: no other cluster has this text, and new keys change it. */
   public String fingerprint() throws IOException, GeneralSecurityException {
-    return HexFormat.of()
-        .formatHex(Certificates.fingerprint(certificate(STORE_CA_KEY).getPublicKey()));
+    return fingerprint(certificate(STORE_CA_KEY));
+  }
+
+  static String fingerprint(Certificate authority) throws GeneralSecurityException {
+    return HexFormat.of().formatHex(Certificates.fingerprint(authority.getPublicKey()));
   }
 
   /** For either end of a connection between two nodes' stores. */

@@ -136,7 +136,7 @@ public record Links(Map<Membership.Node, List<Integer>> ports, Map<Long, StoreSt
             },
             StoreStatus.WITH_ATTEMPTS.toMillis())
         .forEach((node, status) -> answers.put(node.number(), status));
-    answers.put(joiner.number(), StoreStatus.NONE.with(attempt(addresses)));
+    answers.put(joiner.number(), StoreStatus.NONE.with(attempt(addresses), false));
     return new Links(ports, answers);
   }
 

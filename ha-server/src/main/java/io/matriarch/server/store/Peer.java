@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.matriarch.core.wire.KeyLayout;
 import java.io.IOException;
 import java.io.StringReader;
+import java.lang.reflect.Method;
 import java.net.InetSocketAddress;
 import java.nio.channels.Channel;
 import java.nio.channels.ServerSocketChannel;
@@ -27,13 +28,16 @@ import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.admin.ZooKeeperAdmin;
 import org.apache.zookeeper.client.ZKClientConfig;
+import org.apache.zookeeper.common.X509Util;
 import org.apache.zookeeper.data.Stat;
 import org.apache.zookeeper.server.DataTree;
 import org.apache.zookeeper.server.ZKDatabase;
 import org.apache.zookeeper.server.ZooKeeperServer;
 import org.apache.zookeeper.server.admin.AdminServer;
+import org.apache.zookeeper.server.auth.ProviderRegistry;
 import org.apache.zookeeper.server.quorum.Follower;
 import org.apache.zookeeper.server.quorum.Leader;
+import org.apache.zookeeper.server.quorum.LearnerHandler;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
 import org.apache.zookeeper.server.quorum.QuorumPeerMain;
@@ -180,6 +184,34 @@ final class Peer extends QuorumPeerMain {
     }
   }
 
+  /**
+   * Makes the next handshakes use the present files. ZooKeeper would keep the authorities of its
+   * clients for good, and reload the others at a moment that nobody can wait for.
+   */
+  void reloadKeys() throws IOException {
+    ProviderRegistry.addOrUpdateProvider(ProviderRegistry.AUTHPROVIDER_PROPERTY_PREFIX + "x509");
+    try {
+      Method getter = QuorumPeer.class.getDeclaredMethod("getX509Util");
+      getter.setAccessible(true);
+      X509Util tls = (X509Util) getter.invoke(started.join());
+      tls.close();
+      tls.enableCertFileReloading();
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("ZooKeeper has changed", e);
+    }
+  }
+
+  /** Makes clients and servers show their certificates again. A leader's store elects anew. */
+  void closeConnections() {
+    QuorumPeer peer = started.join();
+    peer.closeAllConnections();
+    peer.getQuorumCnxManager().softHalt();
+    Leader leader = peer.leader;
+    if (leader != null) {
+      leader.getLearners().forEach(LearnerHandler::shutdown);
+    }
+  }
+
   boolean isAlive() {
     return started.join().isAlive();
   }
@@ -204,7 +236,7 @@ final class Peer extends QuorumPeerMain {
         Set.copyOf(voters.getVotingMembers().keySet()),
         voters.getVersion(),
         agents,
-        Map.of());
+        Map.of(), Optional.empty());
   }
 
   /** A key's value in this server's copy; empty if it has none. */

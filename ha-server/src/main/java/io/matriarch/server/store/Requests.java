@@ -4,6 +4,7 @@ import io.matriarch.core.settings.Section;
 import io.matriarch.core.wire.KeyLayout;
 import io.matriarch.postgres.os.ProgramFolders;
 import java.io.IOException;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -29,14 +30,18 @@ final class Requests implements AdminPort.Handler {
   private final KeyLayout keys;
   private final Peer peer;
 
-  Requests(LocalNode node, Peer peer) {
+  /** Held by a thread that needs the keys and their data to agree. */
+  private final Object files;
+
+  Requests(LocalNode node, Peer peer, Object files) {
+    this.files = files;
     this.node = node;
     this.keys = new KeyLayout(node.cluster());
     this.peer = peer;
   }
 
   @Override
-  public Map<String, Object> answer(Section request) throws IOException, InterruptedException {
+  public Map<String, Object> answer(Section request) throws IOException, GeneralSecurityException, InterruptedException {
     Optional<Token> token = request.text("token").flatMap(Token::parse);
     if (token.isPresent()) {
       // A server without a majority may have missed the revocation.
@@ -57,6 +62,7 @@ final class Requests implements AdminPort.Handler {
               .encode();
       case "remove" -> remove(request.text("name").orElseThrow()).encode();
       case "revoke" -> revoke(request.integer("expiry", "").orElseThrow());
+      case KeyReplacement.REQUEST -> replaceKeys(request, token.isPresent());
       default ->
           throw new Refusal(
               node
@@ -69,7 +75,34 @@ final class Requests implements AdminPort.Handler {
     boolean served = peer.status(keys).serves();
     Map<String, String> attempts = Links.attempt(addresses);
     StoreStatus status = peer.status(keys);
-    return status.with(served == status.serves() ? attempts : Map.of());
+    return status.with(
+        served == status.serves() ? attempts : Map.of(), node.store().keys().areBeingReplaced());
+  }
+
+  private Map<String, Object> replaceKeys(Section request, boolean byToken)
+      throws IOException, GeneralSecurityException, InterruptedException {
+    if (byToken) {
+      throw new Refusal("only a node can replace the keys; run this on one");
+    }
+    Membership all = await(StoreStatus::serves).membership();
+    KeyReplacement.Step step;
+    synchronized (files) {
+      step = KeyReplacement.take(request, node, all);
+      peer.reloadKeys();
+    }
+    if (step == KeyReplacement.Step.FINISH) {
+      peer.closeConnections();
+      LOG.info("the store's keys are replaced");
+    }
+    return Map.of();
+  }
+
+  /** The caller may have the old keys, and must not get the new ones. */
+  private void refuseDuringReplacement() {
+    if (node.store().keys().areBeingReplaced()) {
+      throw new Refusal(
+          "the store's keys are being replaced; finish matriarch store replace-keys, and then run matriarch token");
+    }
   }
 
   /** Tells a joiner all that it needs. The file is read anew, for passwords that have changed. */
@@ -90,8 +123,11 @@ final class Requests implements AdminPort.Handler {
       answer.put("restapi", now.root().section("restapi").all());
       answer.put("postgresql", now.root().section("postgresql").all());
     }
-    for (String file : Keys.shared(witness)) {
-      answer.put(file, Disk.read(node.store().keys().path(file)));
+    synchronized (files) {
+      refuseDuringReplacement();
+      for (String file : Keys.shared(witness)) {
+        answer.put(file, Disk.read(node.store().keys().path(file)));
+      }
     }
     answer.put("status", await(StoreStatus::serves).encode());
     return answer;
@@ -99,6 +135,7 @@ final class Requests implements AdminPort.Handler {
 
   private StoreStatus admit(Membership.Node joiner, String replaced)
       throws IOException, InterruptedException {
+    refuseDuringReplacement();
     StoreStatus status =
         change(
             all -> {

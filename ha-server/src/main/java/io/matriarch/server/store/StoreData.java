@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -80,11 +81,20 @@ public record StoreData(OwnStore store) {
     String number = Disk.read(current().resolve("myid")).strip();
     boolean whole =
         number.matches("\\d+")
-            && Disk.read(current().resolve("authority")).equals(fingerprint)
+            && Disk.read(current().resolve("authority")).lines().anyMatch(fingerprint::equals)
             && !Disk.read(votersFile()).isBlank()
             && files.stream().anyMatch(name -> name.startsWith("snapshot."))
             && (hasLog() || Files.notExists(current().resolve("logged")));
     return whole ? Optional.of(Long.valueOf(number)) : Optional.empty();
+  }
+
+  /** Notes that the data belongs to each authority that the node trusts. */
+  void noteAuthorities() throws IOException, GeneralSecurityException {
+    List<String> all = new ArrayList<>();
+    for (X509Certificate authority : store.keys().trusted()) {
+      all.add(Keys.fingerprint(authority));
+    }
+    Disk.update(current().resolve("authority"), String.join("\n", all), Disk.SECRET);
   }
 
   /** Notes that there is a log. ZooKeeper would start without it, from an old snapshot. */
@@ -229,6 +239,7 @@ public record StoreData(OwnStore store) {
       Disk.own(path);
       Disk.sync(path);
     }
+    Files.deleteIfExists(store.keys().path(Keys.NEXT_STORE_CA_KEY));
     store.publish(voters);
     if (exists()) {
       Disk.delete(former());

@@ -71,7 +71,7 @@ public final class StoreServer {
         renew();
         Peer peer =
             new Peer(new Membership.Node(number(), node.name(), store.listen(), node.isWitness()));
-        try (ServerSocket port = AdminPort.open(store, new Requests(node, peer))) {
+        try (ServerSocket port = AdminPort.open(store, new Requests(node, peer, data))) {
           peer.start(data.configure());
           Runtime.getRuntime().addShutdownHook(new Thread(() -> passVoteOn(peer), "shutdown"));
           watch(peer);
@@ -132,9 +132,11 @@ public final class StoreServer {
       peer.tendLeadersPort();
       requireDisk(!status.serves());
       if (round % ROUNDS_PER_FILE_CHECK == 0) {
-        number();
-        data.noteLog();
-        renew();
+        synchronized (data) {
+          number();
+          data.noteLog();
+          renew();
+        }
       }
       if (status.isSettled() && status.version() != published) {
         // ZooKeeper renames its files of voters without a sync of their directory.

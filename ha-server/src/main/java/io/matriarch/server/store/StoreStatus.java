@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
  * @param version of ZooKeeper's list of voters
  * @param agents the names of the members whose agents have a session
  * @param attempts how its connections to the addresses in the request have ended; see {@link Links}
+ * @param replacesKeys a {@link KeyReplacement} has not ended there; empty from an older server
  */
 public record StoreStatus(
     long number,
@@ -28,13 +29,14 @@ public record StoreStatus(
     Set<Long> voters,
     long version,
     List<String> agents,
-    Map<String, String> attempts) {
+    Map<String, String> attempts,
+    Optional<Boolean> replacesKeys) {
   private static final Duration ANSWER = Duration.ofSeconds(5);
   static final Duration WITH_ATTEMPTS = Duration.ofSeconds(6);
 
   /** Of a machine that has no server. */
   static final StoreStatus NONE =
-      new StoreStatus(0, false, false, Membership.decode(""), Set.of(), 0, List.of(), Map.of());
+      new StoreStatus(0, false, false, Membership.decode(""), Set.of(), 0, List.of(), Map.of(), Optional.empty());
 
   /** Asks a server, and blocks for five seconds at most. Empty if it does not answer. */
   public static Optional<StoreStatus> of(HostPort server, Keys keys) {
@@ -72,8 +74,8 @@ public record StoreStatus(
         .collect(Collectors.toMap(StoreStatus::number, status -> status));
   }
 
-  StoreStatus with(Map<String, String> made) {
-    return new StoreStatus(number, serves, leads, membership, voters, version, agents, made);
+  StoreStatus with(Map<String, String> made, boolean replaces) {
+    return new StoreStatus(number, serves, leads, membership, voters, version, agents, made, Optional.of(replaces));
   }
 
   public static StoreStatus decode(Section json) {
@@ -85,7 +87,7 @@ public record StoreStatus(
         json.lines("voters").stream().map(Long::valueOf).collect(Collectors.toSet()),
         Long.parseLong(json.text("version").orElseThrow(), 16),
         json.lines("agents"),
-        json.texts("attempts"));
+        json.texts("attempts"), json.flag("replaces_keys"));
   }
 
   Map<String, Object> encode() {
@@ -105,7 +107,7 @@ public record StoreStatus(
         "agents",
         agents,
         "attempts",
-        attempts);
+        attempts, "replaces_keys", replacesKeys.orElse(false));
   }
 
   /** The server serves, and no removed node has a vote any more. */

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import io.matriarch.agent.config.HostPort;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.settings.Section;
+import io.matriarch.core.tls.Identity;
+import io.matriarch.core.tls.PemFile;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -206,6 +208,68 @@ class OwnStoreTest {
     Disk.delete(data.current().resolve(lost));
 
     assertThat(data.number(keys.fingerprint())).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3, 4, 5})
+  void aReplacementOfKeysCanBeInterruptedAndRepeated(int stepsTaken) throws Exception {
+    List<OwnStore> nodes = List.of(store, withOurAuthority("second"));
+    Keys removed = withOurAuthority("removed").keys();
+    Token token = Token.issue(keys, now.plusSeconds(3600));
+    X509Certificate shown = keys.certificate(Keys.CERTIFICATE);
+    for (OwnStore node : nodes) {
+      new StoreData(node).found("node1");
+    }
+
+    for (int steps : List.of(stepsTaken, 6)) {
+      Identity next = Certificates.authority("next " + steps, now);
+      for (int i = 0; i < steps; i++) {
+        take(KeyReplacement.Step.values()[i / 2], next, nodes.get(i % 2));
+        for (OwnStore node : nodes) {
+          assertThat(new StoreData(node).number(node.keys().fingerprint())).isPresent();
+          assertThat(nodes).allMatch(other -> trusts(node, other.keys()));
+        }
+      }
+    }
+
+    assertThat(nodes).noneMatch(node -> trusts(node, removed) || node.keys().areBeingReplaced());
+    assertThat(token.isValid(keys, now)).isFalse();
+    assertThat(keys.certificate(Keys.CERTIFICATE)).isEqualTo(shown);
+  }
+
+  @Test
+  void aReplacementThatWasOvertakenEnds() throws Exception {
+    Identity first = Certificates.authority("first", now);
+    take(KeyReplacement.Step.TRUST, first, store);
+    take(KeyReplacement.Step.TRUST, Certificates.authority("second", now), store);
+
+    assertThatThrownBy(() -> take(KeyReplacement.Step.USE, first, store))
+        .hasMessageContaining("repeat this command");
+  }
+
+  private OwnStore withOurAuthority(String name) throws Exception {
+    OwnStore other = cluster(name);
+    Disk.update(
+        other.keys().path(Keys.STORE_CA_KEY), Disk.read(keys.path(Keys.STORE_CA_KEY)), Disk.SECRET);
+    other.keys().renew("node1", HOST, now);
+    return other;
+  }
+
+  private void take(KeyReplacement.Step step, Identity authority, OwnStore on) throws Exception {
+    KeyReplacement.take(
+        Section.ofYaml(KeyReplacement.request(step, authority, List.of())),
+        new LocalNode(folder, "node1", new ClusterId("service", "demo"), on, Section.ofJson("{}")),
+        Membership.decode(""));
+  }
+
+  private static boolean trusts(OwnStore node, Keys other) {
+    try {
+      X509Certificate shown = other.certificate(Keys.STORE_IDENTITY);
+      return new PemFile("", node.keys().path(Keys.STORE_CA))
+          .certificates().stream().anyMatch(one -> Certificates.isSigned(shown, one));
+    } catch (IOException e) {
+      throw new AssertionError(e);
+    }
   }
 
   @Test
