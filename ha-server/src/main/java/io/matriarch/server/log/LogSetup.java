@@ -53,6 +53,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.INFO);
     root.addAppender(console);
+    context.addTurboFilter(new HangUps());
     usualLevels(context);
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }
