@@ -198,7 +198,7 @@ final class Risks {
                   + " down, or cut off from the store.",
               "Start its agent, or replace it. If it has left for good, run matriarchctl reload "
                   + seen.cluster()
-                  + ", or with the built-in store matriarch store remove."));
+                  + ". With the built-in store, run matriarch store remove instead."));
     }
     Predicate<MemberFacts> follows =
         m ->

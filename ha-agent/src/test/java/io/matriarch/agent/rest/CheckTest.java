@@ -7,6 +7,7 @@ import io.matriarch.agent.check.Machine;
 import io.matriarch.agent.client.Assessment;
 import io.matriarch.agent.client.Assessment.Finding;
 import io.matriarch.agent.config.RestSection;
+import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MemberRecord;

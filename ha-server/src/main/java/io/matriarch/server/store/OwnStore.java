@@ -70,7 +70,7 @@ public record OwnStore(HostPort listen, Path dataDir, Path keysDir, List<String>
         .flatMap(keys -> Stream.of(keys.get("connect_address"), keys.get("proxy_address")))
         .filter(String.class::isInstance)
         .flatMap(address -> Endpoint.of("//" + address).stream())
-        .map(at -> at.host().replaceAll("[\\[\\]]", ""))
+        .map(Endpoint::host)
         .filter(Certificates::canName)
         .forEach(names::add);
     return List.copyOf(names);

@@ -2,7 +2,7 @@ package io.matriarch.server.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assumptions.assumeThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.matriarch.agent.config.HostPort;
 import io.matriarch.core.model.ClusterId;
@@ -81,7 +81,7 @@ class OwnStoreTest {
         "openssl req -x509 -subj /CN=mine -days 2 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
             + " -keyout node.key -out node.crt -CA ca.key";
     Process openssl = new ProcessBuilder("sh", "-c", script).directory(store.keysDir().toFile()).start();
-    assumeThat(openssl.waitFor(1, TimeUnit.MINUTES) && openssl.exitValue() == 0).isTrue();
+    assumeTrue(openssl.waitFor(1, TimeUnit.MINUTES) && openssl.exitValue() == 0, "needs openssl");
     String certificate = Files.readString(keys.path(Keys.CERTIFICATE));
     String key = Files.readString(keys.path(Keys.KEY));
 

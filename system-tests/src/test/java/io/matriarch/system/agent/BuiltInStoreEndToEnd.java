@@ -1,11 +1,24 @@
 package io.matriarch.system.agent;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.matriarch.core.tls.Identity;
+import io.matriarch.core.tls.PemFile;
+import io.matriarch.core.tls.TlsContexts;
 import io.matriarch.system.cluster.BuiltInStore;
 import io.matriarch.system.cluster.NodeSpec;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class BuiltInStoreEndToEnd {
   @Test
@@ -28,6 +41,83 @@ class BuiltInStoreEndToEnd {
       store.start(voter);
       three.awaitLine(former, "follows; voters: node1");
       three.awaitLine(removed, "was removed from its cluster, and stops");
+    }
+  }
+
+  @Test
+  void serversTryEachOthersPortsAndRestartWithoutErrors() throws Exception {
+    try (ThreeServers three = new ThreeServers()) {
+      BuiltInStore store = three.store;
+      NodeSpec first = three.nodes.get(0);
+      assertThat(store.run(first, "store")).endsWith("The store has 3 voters, and 1 may fail.");
+
+      for (NodeSpec node : List.of(three.nodes.get(1), first)) {
+        store.kill(node);
+        store.start(node);
+        three.awaitLine(node, "follows; voters: node1, node2, node3");
+      }
+
+      assertThat(store.run(first, "store")).endsWith("The store has 3 voters, and 1 may fail.");
+      assertThat(three.nodes).map(store::log).noneMatch(log -> log.matches("(?s).*(ERROR|WARN).*"));
+    }
+  }
+
+  @Test
+  void newKeysShutTheOldOnesOut(@TempDir Path copy) throws Exception {
+    try (ThreeServers three = new ThreeServers()) {
+      BuiltInStore store = three.store;
+      Path fresh = Path.of(store.key("store.pem"));
+      Path old = Files.copy(fresh, copy.resolve("store.pem"));
+      NodeSpec last = three.nodes.get(2);
+      try (Socket open = connect(old, store.clientPort(last))) {
+        assertThat(three.nodes).allMatch(node -> admits(old, store.clientPort(node)));
+
+        assertThat(store.run(three.nodes.get(1), "store", "replace-keys"))
+            .contains("new keys on node1, node2, node3");
+
+        assertThat(open.getInputStream().read()).isEqualTo(-1);
+      }
+      for (NodeSpec node : three.nodes) {
+        assertThat(admits(fresh, store.clientPort(node))).isTrue();
+        assertThat(admits(old, store.clientPort(node))).isFalse();
+        assertThat(letsVote(fresh, store.clientPort(node) + 2)).isTrue();
+        assertThat(letsVote(old, store.clientPort(node) + 2)).isFalse();
+      }
+      store.kill(last);
+      assertThatThrownBy(() -> store.run(three.nodes.get(0), "store", "replace-keys"))
+          .hasMessageContaining("node3 does not take part");
+      store.start(last);
+      three.awaitLine(last, "follows; voters: node1, node2, node3");
+    }
+  }
+
+  private static Socket connect(Path identity, int port) throws IOException {
+    Identity self = Identity.read(new PemFile("", identity), Optional.empty(), Optional.empty());
+    SSLSocket socket =
+        (SSLSocket)
+            TlsContexts.unverifying(Optional.of(self))
+                .getSocketFactory()
+                .createSocket(InetAddress.getLoopbackAddress(), port);
+    socket.setSoTimeout(60_000);
+    socket.startHandshake();
+    return socket;
+  }
+
+  /** The port for elections hangs up on a silent caller, but sends an alert to a stranger. */
+  private static boolean letsVote(Path identity, int port) {
+    try (Socket socket = connect(identity, port)) {
+      return socket.getInputStream().read() < 0;
+    } catch (IOException refused) {
+      return false;
+    }
+  }
+
+  private static boolean admits(Path identity, int port) {
+    try (Socket socket = connect(identity, port)) {
+      socket.getOutputStream().write("srvr".getBytes(UTF_8));
+      return socket.getInputStream().read() >= 0;
+    } catch (IOException refused) {
+      return false;
     }
   }
 }
