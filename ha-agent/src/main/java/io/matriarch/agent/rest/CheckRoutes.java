@@ -293,7 +293,8 @@ final class CheckRoutes implements AutoCloseable {
   /** The store is read first, as in an election: no member then seems behind what it publishes. */
   private CompletableFuture<Assessment> check() {
     CompletableFuture<Optional<StoreServers>> servers = storeServers.get();
-    CompletableFuture<Optional<StoreNodes>> nodes = blocking(() -> node.builtInStore().map(StoreNodes::of), Optional.empty(), SURVEY);
+    CompletableFuture<Optional<StoreNodes>> nodes =
+        blocking(() -> node.builtInStore().map(StoreNodes::of), Optional.empty(), SURVEY);
     // Asked each time, which keeps the list of members for a check without the store.
     Optional<ClusterView> before = lastView.get();
     return node.reread()

@@ -117,7 +117,8 @@ final class Store implements Callable<Integer> {
     }
     HostPort contact = left.get(0).listen();
     AdminPort.ask(contact, keys, Map.of("request", "remove", "name", name), AdminPort.PATIENCE);
-    Console.say(name + " is removed. Its keys still work until you run matriarch store replace-keys.");
+    Console.say(
+        name + " is removed. Its keys still work until you run matriarch store replace-keys.");
     if (!leaving.witness()) {
       forget(node, name, contact);
     }
@@ -126,7 +127,8 @@ final class Store implements Callable<Integer> {
 
   @Command(
       name = "replace-keys",
-      description = "Gives all nodes new keys for the store, which shuts removed nodes and old tokens out.")
+      description =
+          "Gives all nodes new keys for the store, which shuts removed nodes and old tokens out.")
   void replaceKeys(@Mixin Machine given)
       throws IOException, GeneralSecurityException, InterruptedException {
     OwnStore store = either(given).node().store();
@@ -140,7 +142,8 @@ final class Store implements Callable<Integer> {
       }
       if (before.answers().get(node.number()).replacesKeys().isEmpty()) {
         throw new Refusal(
-            node.name() + " runs an older store; upgrade it, and run matriarch store restart there");
+            node.name()
+                + " runs an older store; upgrade it, and run matriarch store restart there");
       }
     }
     if (!before.isWhole()) {
@@ -158,7 +161,8 @@ final class Store implements Callable<Integer> {
         The store has new keys on %s. The old keys and all tokens are void.
         A removed node with PostgreSQL also knows the passwords in matriarch.yml, so change those.\
         """
-            .formatted(String.join(", ", before.nodes().stream().map(Membership.Node::name).toList())));
+            .formatted(
+                String.join(", ", before.nodes().stream().map(Membership.Node::name).toList())));
   }
 
   /** Makes check forget a removed member, by a reload once its record is gone. */

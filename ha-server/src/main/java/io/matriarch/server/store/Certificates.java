@@ -204,7 +204,8 @@ final class Certificates {
       byte[] extensions)
       throws GeneralSecurityException {
     byte[] version3 = hex("a003020102");
-    byte[] serial = der(2, new BigInteger(SERIAL_BITS - 1, RANDOM).setBit(SERIAL_BITS - 1).toByteArray());
+    byte[] serial =
+        der(2, new BigInteger(SERIAL_BITS - 1, RANDOM).setBit(SERIAL_BITS - 1).toByteArray());
     byte[] body =
         der(
             SEQUENCE,

@@ -25,8 +25,8 @@ import javax.net.ssl.SSLContext;
  * A node's keys and certificates. All methods but those that give a path block on the disk.
  *
  * <p>A cluster has two authorities. One signs for PostgreSQL and the REST API. The other signs for
- * the store, and can be replaced without troubling applications. A node holds their keys and
- * signs its own certificates, so it can return after any time. A witness lacks the first key.
+ * the store, and can be replaced without troubling applications. A node holds their keys and signs
+ * its own certificates, so it can return after any time. A witness lacks the first key.
  *
  * @param names by which clients reach the node, beside its address and its machine's names
  */
@@ -156,7 +156,11 @@ public record Keys(Path directory, List<String> names) {
    */
   static Set<String> machineNames(Path root, String address) {
     Set<String> names = new TreeSet<>();
-    String host = lines(root.resolve("proc/sys/kernel/hostname")).flatMap(List::stream).findFirst().orElse("");
+    String host =
+        lines(root.resolve("proc/sys/kernel/hostname"))
+            .flatMap(List::stream)
+            .findFirst()
+            .orElse("");
     String alone = host.replaceFirst("\\..*", "");
     names.addAll(List.of(host, alone));
     lines(root.resolve("etc/hosts"))

@@ -236,7 +236,8 @@ final class Peer extends QuorumPeerMain {
         Set.copyOf(voters.getVotingMembers().keySet()),
         voters.getVersion(),
         agents,
-        Map.of(), Optional.empty());
+        Map.of(),
+        Optional.empty());
   }
 
   /** A key's value in this server's copy; empty if it has none. */

@@ -41,7 +41,8 @@ final class Requests implements AdminPort.Handler {
   }
 
   @Override
-  public Map<String, Object> answer(Section request) throws IOException, GeneralSecurityException, InterruptedException {
+  public Map<String, Object> answer(Section request)
+      throws IOException, GeneralSecurityException, InterruptedException {
     Optional<Token> token = request.text("token").flatMap(Token::parse);
     if (token.isPresent()) {
       // A server without a majority may have missed the revocation.

@@ -183,7 +183,8 @@ public final class StoreServer {
 
   private void renew() {
     try {
-      if (new Keys(store.keysDir(), names()).renew(node.name(), store.listen().host(), Instant.now())) {
+      if (new Keys(store.keysDir(), names())
+          .renew(node.name(), store.listen().host(), Instant.now())) {
         LOG.info("this node's certificates are renewed");
       }
     } catch (IOException | GeneralSecurityException e) {

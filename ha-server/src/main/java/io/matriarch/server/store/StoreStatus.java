@@ -36,7 +36,16 @@ public record StoreStatus(
 
   /** Of a machine that has no server. */
   static final StoreStatus NONE =
-      new StoreStatus(0, false, false, Membership.decode(""), Set.of(), 0, List.of(), Map.of(), Optional.empty());
+      new StoreStatus(
+          0,
+          false,
+          false,
+          Membership.decode(""),
+          Set.of(),
+          0,
+          List.of(),
+          Map.of(),
+          Optional.empty());
 
   /** Asks a server, and blocks for five seconds at most. Empty if it does not answer. */
   public static Optional<StoreStatus> of(HostPort server, Keys keys) {
@@ -75,7 +84,8 @@ public record StoreStatus(
   }
 
   StoreStatus with(Map<String, String> made, boolean replaces) {
-    return new StoreStatus(number, serves, leads, membership, voters, version, agents, made, Optional.of(replaces));
+    return new StoreStatus(
+        number, serves, leads, membership, voters, version, agents, made, Optional.of(replaces));
   }
 
   public static StoreStatus decode(Section json) {
@@ -87,7 +97,8 @@ public record StoreStatus(
         json.lines("voters").stream().map(Long::valueOf).collect(Collectors.toSet()),
         Long.parseLong(json.text("version").orElseThrow(), 16),
         json.lines("agents"),
-        json.texts("attempts"), json.flag("replaces_keys"));
+        json.texts("attempts"),
+        json.flag("replaces_keys"));
   }
 
   Map<String, Object> encode() {
@@ -107,7 +118,9 @@ public record StoreStatus(
         "agents",
         agents,
         "attempts",
-        attempts, "replaces_keys", replacesKeys.orElse(false));
+        attempts,
+        "replaces_keys",
+        replacesKeys.orElse(false));
   }
 
   /** The server serves, and no removed node has a vote any more. */

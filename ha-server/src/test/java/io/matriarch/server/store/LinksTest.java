@@ -44,12 +44,18 @@ class LinksTest {
                 StoreStatus.decode(
                     Section.ofYaml(
                         Map.of(
-                            "number", 0,
-                            "serves", true,
-                            "leads", false,
-                            "membership", "{}",
-                            "version", "0",
-                            "attempts", made)))));
+                            "number",
+                            0,
+                            "serves",
+                            true,
+                            "leads",
+                            false,
+                            "membership",
+                            "{}",
+                            "version",
+                            "0",
+                            "attempts",
+                            made)))));
     return new Links(ports, answers);
   }
 

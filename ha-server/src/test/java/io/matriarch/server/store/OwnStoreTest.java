@@ -80,7 +80,8 @@ class OwnStoreTest {
     String script =
         "openssl req -x509 -subj /CN=mine -days 2 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
             + " -keyout node.key -out node.crt -CA ca.key";
-    Process openssl = new ProcessBuilder("sh", "-c", script).directory(store.keysDir().toFile()).start();
+    Process openssl =
+        new ProcessBuilder("sh", "-c", script).directory(store.keysDir().toFile()).start();
     assumeTrue(openssl.waitFor(1, TimeUnit.MINUTES) && openssl.exitValue() == 0, "needs openssl");
     String certificate = Files.readString(keys.path(Keys.CERTIFICATE));
     String key = Files.readString(keys.path(Keys.KEY));
