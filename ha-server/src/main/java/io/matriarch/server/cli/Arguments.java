@@ -31,7 +31,7 @@ import picocli.CommandLine.Spec;
       "  matriarch init            make this machine the first node",
       "  matriarch join            make it a further node",
       "  matriarch token           print the command for a further node",
-      "  matriarch store           who votes; also: store remove, restart, replace-keys",
+      "  matriarch store           who votes; also: remove, restart, replace-keys",
       "  matriarch recover-store   go on after the majority is lost for good",
       "",
       "Exit codes: 0 ended as asked, 1 wrong configuration or failed, 2 misuse, 70 internal error."

@@ -13,6 +13,7 @@ import io.matriarch.server.store.StoreServer;
 import io.matriarch.server.store.StoreStatus;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -149,7 +150,10 @@ final class Store implements Callable<Integer> {
     if (!before.isWhole()) {
       throw new Refusal(before.links().closed().get(0).text() + "; open the firewall first");
     }
-    KeyReplacement.run(before.nodes(), store.keys());
+    // With the leader last, there is only one election.
+    Comparator<Membership.Node> order =
+        Comparator.comparing(node -> before.answers().get(node.number()).leads());
+    KeyReplacement.run(before.nodes().stream().sorted(order).toList(), store.keys());
     Console.await(
         () ->
             Survey.attempt(store).filter(Survey::isWhole).isPresent()

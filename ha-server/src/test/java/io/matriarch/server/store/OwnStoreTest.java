@@ -225,7 +225,7 @@ class OwnStoreTest {
     for (int steps : List.of(stepsTaken, 6)) {
       Identity next = Certificates.authority("next " + steps, now);
       for (int i = 0; i < steps; i++) {
-        take(KeyReplacement.Step.values()[i / 2], next, nodes.get(i % 2));
+        take(List.of(KeyReplacement.Step.values()).get(i / 2), next, nodes.get(i % 2));
         for (OwnStore node : nodes) {
           assertThat(new StoreData(node).number(node.keys().fingerprint())).isPresent();
           assertThat(nodes).allMatch(other -> trusts(node, other.keys()));

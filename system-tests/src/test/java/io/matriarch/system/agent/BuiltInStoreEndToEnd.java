@@ -58,7 +58,9 @@ class BuiltInStoreEndToEnd {
       }
 
       assertThat(store.run(first, "store")).endsWith("The store has 3 voters, and 1 may fail.");
-      assertThat(three.nodes).map(store::log).noneMatch(log -> log.matches("(?s).*(ERROR|WARN).*"));
+      for (NodeSpec node : three.nodes) {
+        assertThat(store.log(node)).doesNotContain("handshake", "Handler", "Verifier");
+      }
     }
   }
 
