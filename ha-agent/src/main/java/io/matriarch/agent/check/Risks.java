@@ -230,7 +230,9 @@ final class Risks {
         WARNING,
         MemberFacts::cannotRewind,
         "Neither wal_log_hints nor data checksums are on for %s, so a former primary cannot be rewound, and needs a whole new copy.",
-        "Run matriarchctl edit-config -p wal_log_hints=on, and then matriarchctl restart --rolling --pending.");
+        "Run matriarchctl edit-config -p wal_log_hints=on, and then matriarchctl restart "
+            + seen.cluster()
+            + " --rolling --pending.");
     members(
         "replay-behind",
         WARNING,
@@ -644,7 +646,9 @@ final class Risks {
         "versions-differ",
         "PostgreSQL",
         m -> m.setting(SERVER_VERSION),
-        "Install one version everywhere, and run matriarchctl restart --rolling --pending.");
+        "Install one version everywhere, and run matriarchctl restart "
+            + seen.cluster()
+            + " --rolling --pending.");
     seen.members().stream()
         .flatMap(member -> member.settingNames().stream())
         .filter(name -> !name.equals(SERVER_VERSION))
