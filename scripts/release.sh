@@ -170,6 +170,7 @@ package_root() {
   mv "$root/opt/matriarch/share/bash-completion" "$root/usr/share" && rmdir "$root/opt/matriarch/share"
   ln -s ../../opt/matriarch/bin/matriarch{,ctl} "$root/usr/bin"
   install -D -m 644 -t "$root/$1" "$home"/etc/matriarch{,-store}.service
+  install -D -m 644 "$home/etc/needrestart.conf" "$root/etc/needrestart/conf.d/matriarch.conf"
 }
 
 # maintainer_script FILE LAST-LINE
@@ -201,6 +202,7 @@ make_deb() {
   control=${control/@MAINTAINER@/"${DEBFULLNAME:-$(id -un)} <${DEBEMAIL:-$(id -un)@localhost}>"}
   control=${control/@SIZE@/"$(du -sk "$root" | cut -f 1)"}
   mkdir "$root/DEBIAN"
+  say /etc/needrestart/conf.d/matriarch.conf >"$root/DEBIAN/conffiles"
   say "${control/@NEEDS@/"$needs"}" >"$root/DEBIAN/control"
   maintainer_script "$root/DEBIAN/postinst" '[ "$1" != configure ] || installed'
   maintainer_script "$root/DEBIAN/prerm" '[ "$1" != remove ] || to_be_removed'

@@ -27,6 +27,7 @@ cp -al "%{work}/root/." "%{buildroot}"
 
 %files
 %defattr(-,root,root,-)
+%config(noreplace) /etc/needrestart/conf.d/matriarch.conf
 /opt/matriarch
 /usr/bin/matriarch
 /usr/bin/matriarchctl
