@@ -93,6 +93,7 @@ public final class StoreServer {
    * Of two nodes, one that shuts down has just switched over. Its vote must follow before it ends.
    */
   private void passVoteOn(Peer peer) {
+    HandOver.await(peer, keys, node.name());
     if (!peer.status(keys).leads()) {
       return;
     }

@@ -1,0 +1,40 @@
+package io.matriarch.server.store;
+
+import io.matriarch.core.settings.Section;
+import io.matriarch.core.wire.KeyLayout;
+import java.util.function.UnaryOperator;
+
+/**
+ * Keeps a server that is told to stop until the cluster has a primary. The agent of a machine that
+ * shuts down ends once it has released the lock, and its successor still needs the store.
+ */
+final class HandOver {
+  private static final int ROUNDS = 20;
+  private static final long ROUND_MILLIS = 1000;
+
+  private HandOver() {}
+
+  /** Blocks for 20 s at most. */
+  static void await(Peer peer, KeyLayout keys, String self) {
+    try {
+      for (int round = 0;
+          round < ROUNDS && isUnderWay(peer.status(keys), peer::text, keys, self);
+          round++) {
+        Thread.sleep(ROUND_MILLIS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  static boolean isUnderWay(
+      StoreStatus status, UnaryOperator<String> store, KeyLayout keys, String self) {
+    String holder = store.apply(keys.leader());
+    Section record =
+        Section.ofJson(holder.isEmpty() ? "{}" : store.apply(keys.members() + "/" + holder));
+    boolean led =
+        record.text("role").orElse("").matches("primary|master|standby_leader")
+            && record.text("state").orElse("").equals("running");
+    return !led && status.serves() && status.agents().stream().anyMatch(name -> !name.equals(self));
+  }
+}
