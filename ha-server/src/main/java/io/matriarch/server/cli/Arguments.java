@@ -30,6 +30,7 @@ import picocli.CommandLine.Spec;
       "For a cluster on the built-in store, each with its own --help:",
       "  matriarch init            make this machine the first node",
       "  matriarch join            make it a further node",
+      "  matriarch reset           undo either on a failed or removed node",
       "  matriarch token           print the command for a further node",
       "  matriarch store           who votes; also: remove, restart, replace-keys",
       "  matriarch recover-store   go on after the majority is lost for good",

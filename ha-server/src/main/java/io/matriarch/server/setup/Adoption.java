@@ -23,12 +23,16 @@ import org.yaml.snakeyaml.Yaml;
 
 /** A running PostgreSQL that becomes the first node. It is asked as its own user of the system. */
 final class Adoption {
+  private static final List<String> FOR_REWIND = List.of("wal_log_hints", "full_page_writes");
+  private static final String BEFORE = ".before-matriarch";
+
   private final int port;
   private final Section found;
   private final Section local;
   private final Path programs;
   private final List<String> roles;
   private final List<String> slots;
+  private final boolean waitsForReplicas;
 
   /** Looks at the server, and changes nothing. */
   Adoption(int port, Optional<Path> binDir, List<String> roles)
@@ -66,9 +70,10 @@ final class Adoption {
         "SELECT rolname FROM pg_roles WHERE rolname IN ('" + String.join("', '", roles) + "')",
         ": such a role exists, and the agents need the name; rename it first");
     refuseAny(
-        "SELECT name FROM pg_file_settings WHERE sourcefile LIKE '%postgresql.auto.conf' AND name IN ('ssl', 'ssl_cert_file', 'ssl_key_file', 'synchronous_standby_names')",
+        "SELECT name FROM pg_file_settings WHERE sourcefile LIKE '%postgresql.auto.conf' AND (name IN ('ssl', 'ssl_cert_file', 'ssl_key_file', 'synchronous_standby_names') OR name = 'full_page_writes' AND current_setting('full_page_writes') = 'off')",
         ": was set by ALTER SYSTEM, which would overrule the agent; run ALTER SYSTEM RESET for it first");
     slots = sql(programs, port, "SELECT slot_name FROM pg_replication_slots WHERE NOT temporary");
+    waitsForReplicas = !sql(programs, port, "SHOW synchronous_commit").get(0).matches("off|local");
   }
 
   private void refuseAny(String query, String why) throws IOException, InterruptedException {
@@ -122,6 +127,7 @@ final class Adoption {
             (name, value) ->
                 (name.matches(NewNode.OF_THE_MACHINE) ? own : parameters).putIfAbsent(name, value));
     parameters.remove("synchronous_standby_names");
+    FOR_REWIND.forEach(name -> parameters.put(name, "on"));
     // Debian's directory for these is made by the service that no longer runs.
     own.replace("stats_temp_directory", "pg_stat_tmp");
     if (!slots.isEmpty()) {
@@ -135,7 +141,7 @@ final class Adoption {
         The server in %s keeps its data, roles and settings. This will change:
           - It is restarted once, which ends all sessions. From then on the agent starts it, and its own service is disabled.
           - It gets the roles %s. New first lines of pg_hba.conf admit them over TLS from any address.
-          - It also listens on %s, and gets the settings that replication needs, such as wal_log_hints.
+          - It also listens on %s, and gets the settings that replication and pg_rewind need, such as wal_log_hints and full_page_writes.
           - It shows a new certificate. Clients that verify the server need %s.
           - Its settings and pg_hba.conf move into the cluster's configuration. The old files stay as *.before-matriarch.
           - Commits wait for a replica once one has joined, and for no standby outside the cluster.\
@@ -145,6 +151,10 @@ final class Adoption {
                 String.join(" and ", roles),
                 store.listen().host(),
                 store.keys().path(Keys.CA)));
+    if (!waitsForReplicas) {
+      Console.say(
+          "Its synchronous_commit stays, so commits do not wait for a replica until you set that to on.");
+    }
     if (!slots.isEmpty()) {
       Console.say(
           "The replication slots "
@@ -179,18 +189,15 @@ final class Adoption {
   static void stop(LocalNode node) throws IOException, InterruptedException {
     Console.say("Stopping PostgreSQL");
     Section server = node.root().section("postgresql");
-    Path folder = server.text("config_dir").map(Path::of).orElse(node.database());
-    String main = server.text("config_base_name").orElse("postgresql");
-    for (String name :
-        List.of(main + ".conf", main + ".base.conf", "pg_hba.conf", "pg_ident.conf")) {
-      Path copy = folder.resolve(name + ".before-matriarch");
-      if (Files.notExists(copy)) {
-        Disk.update(copy, Disk.read(folder.resolve(name)), Disk.SECRET);
+    List<Path> files = settingsFiles(node);
+    Path folder = files.get(0).getParent();
+    for (Path file : files) {
+      if (Files.notExists(Path.of(file + BEFORE))) {
+        Disk.update(Path.of(file + BEFORE), Disk.read(file), Disk.SECRET);
       }
     }
     // Each clone gets this file, so it must not become the old one with this machine's paths.
-    Disk.update(
-        folder.resolve(main + ".base.conf"), "# See matriarchctl show-config.\n", Disk.PUBLIC);
+    Disk.update(files.get(0), "# See matriarchctl show-config.\n", Disk.PUBLIC);
     boolean debian = Files.exists(folder.resolve("start.conf"));
     if (debian) {
       // Debian's psql finds the data by this link once postgresql.conf no longer names it.
@@ -231,7 +238,49 @@ final class Adoption {
     }
   }
 
-  private static Optional<Path> postmaster(LocalNode node) throws IOException {
+  /** The files that the agent overwrites, of which the one that it includes is the first. */
+  private static List<Path> settingsFiles(LocalNode node) {
+    Section server = node.root().section("postgresql");
+    Path folder = server.text("config_dir").map(Path::of).orElse(node.database());
+    String main = server.text("config_base_name").orElse("postgresql");
+    return Stream.of(main + ".base.conf", main + ".conf", "pg_hba.conf", "pg_ident.conf")
+        .map(folder::resolve)
+        .toList();
+  }
+
+  static boolean isAdopted(LocalNode node) {
+    return node.root().has("bootstrap") && !node.root().section("bootstrap").has("initdb");
+  }
+
+  /** Its former service stays disabled, since this copy may be an old primary of a live cluster. */
+  static void undo(LocalNode node) throws IOException, InterruptedException {
+    for (Path file : settingsFiles(node)) {
+      Path copy = Path.of(file + BEFORE);
+      if (Files.exists(copy)) {
+        // Debian's psql reads the port from postgresql.conf, for any user.
+        Disk.update(
+            file,
+            Disk.read(copy),
+            file.getFileName().toString().startsWith("pg_") ? Disk.SECRET : Disk.PUBLIC);
+        Files.delete(copy);
+      }
+    }
+    Files.deleteIfExists(node.database().resolve("patroni.dynamic.json"));
+    Section server = node.root().section("postgresql");
+    String drop = "DROP ROLE IF EXISTS " + Init.ADOPTED_SUPERUSER + ", " + Init.ADOPTED_REPLICATOR;
+    if (postmaster(node).isPresent()) {
+      sql(
+          Path.of(server.text("bin_dir").orElseThrow()),
+          portOf(server),
+          "SET synchronous_commit = local; SET default_transaction_read_only = off;\n" + drop);
+    } else {
+      Console.say(
+          "The adopted server has its former settings, and nothing starts it. If you use it again, run: "
+              + drop);
+    }
+  }
+
+  static Optional<Path> postmaster(LocalNode node) throws IOException {
     Optional<Path> process =
         Disk.read(node.database().resolve("postmaster.pid"))
             .lines()

@@ -47,8 +47,10 @@ import picocli.CommandLine.Option;
     description = "Makes this machine the first node of a new cluster.")
 final class Init implements Callable<Integer> {
   private static final SecureRandom RANDOM = new SecureRandom();
-  private static final String CREATE_ROLES = "create the roles";
-  private static final String STOP_SERVER = "stop the server";
+  static final String ADOPTED_SUPERUSER = "matriarch";
+  static final String ADOPTED_REPLICATOR = "matriarch_replicator";
+  static final String CREATE_ROLES = "create the roles";
+  static final String STOP_SERVER = "stop the server";
   private static final String START = "start";
 
   @Option(names = "--cluster", paramLabel = "NAME", description = "the cluster's name (main)")
@@ -78,11 +80,13 @@ final class Init implements Callable<Integer> {
     if (!Files.exists(machine.file())) {
       create();
     } else if (Files.exists(nextStep())) {
-      options.requireSame(machine.node());
+      requireSame(machine.node(), false);
+      Console.say("Going on with " + machine.file() + " as it is");
     } else {
-      throw new Refusal(
-          machine.file()
-              + ": exists, so this machine belongs to a cluster; to add a node, run matriarch token");
+      requireSame(machine.node(), true);
+      machine.sayUnchanged(machine.node());
+      invite(machine.node());
+      return 0;
     }
     LocalNode node = machine.node();
     if (!options.noStart) {
@@ -105,16 +109,49 @@ final class Init implements Callable<Integer> {
       machine.warnOfReboot(node);
       Console.say(node + " is the primary of the cluster " + node.cluster().scope() + ".");
     }
-    Console.say(
-        "Run this on two more machines within an hour. It gives full access, so keep it secret:\n\n  "
-            + Invite.line(node, Duration.ofHours(1)));
+    invite(node);
     Files.delete(nextStep());
     return 0;
   }
 
+  private static void invite(LocalNode node) throws IOException, GeneralSecurityException {
+    Console.say(
+        "Run this on two more machines within an hour. It gives full access, so keep it secret:\n\n  "
+            + Invite.line(node, Duration.ofHours(1)));
+  }
+
+  /** An unfinished command goes on without its options, and a finished one is compared whole. */
+  private void requireSame(LocalNode node, boolean finished) {
+    node.store().refuseIfRemoved();
+    String scope = node.cluster().scope();
+    if (!node.root().has("bootstrap")
+        || (!scope.equals(cluster) && (finished || options.isGiven("--cluster")))) {
+      throw new Refusal(
+          "%s: exists, so this machine belongs to a cluster, %s; to add a node, run matriarch token, and to begin anew, matriarch reset"
+              .formatted(node.file(), scope));
+    }
+    if (adopt != Adoption.isAdopted(node) && (finished || adopt)) {
+      throw new Refusal(
+          "--adopt: this node was set up %s it; repeat that command, or run matriarch reset"
+              .formatted(adopt ? "without" : "with"));
+    }
+    options.requireSame(node);
+    Map<String, Object> first = node.root().section("bootstrap").section("dcs").all();
+    settings.forEach(
+        (key, value) -> {
+          Map<String, Object> asked = new LinkedHashMap<>(first);
+          set(asked, key, value);
+          if (!Json.value(Json.compact(asked)).equals(Json.value(Json.compact(first)))) {
+            throw new Refusal(
+                "--set %s: the cluster was set up with another value; change it with %s edit-config"
+                    .formatted(key, options.machine.ctl()));
+          }
+        });
+  }
+
   /** Exists while {@code init} is unfinished, and names the step that follows the node's file. */
   private Path nextStep() {
-    return options.machine.keysDir().resolve("init-unfinished");
+    return options.machine.unfinished("init");
   }
 
   /**
@@ -128,13 +165,12 @@ final class Init implements Callable<Integer> {
     StoreData data = new StoreData(store);
     if (!Files.exists(nextStep()) && (data.exists() || Files.exists(store.keys().path(Keys.CA)))) {
       throw new Refusal(
-          "%s or %s holds files of another cluster; move them away if it is gone"
+          "%s or %s holds files of another cluster; run matriarch reset, or move them away"
               .formatted(store.dataDir(), store.keysDir()));
     }
-    options.requireFreePorts(host, false);
+    options.examine(host, false);
     Map<String, Object> document = describe(name, store);
-    options.machine.prepare(store);
-    options.prepareDatabase(Path.of((String) below(document, "postgresql").get("data_dir")));
+    options.prepare(store, Path.of((String) below(document, "postgresql").get("data_dir")));
     try (FileChannel lock = data.lock()) {
       Disk.update(nextStep(), adopt ? CREATE_ROLES : START, Disk.PUBLIC);
       for (String authority : List.of(Keys.CA_KEY, Keys.STORE_CA_KEY)) {
@@ -151,8 +187,8 @@ final class Init implements Callable<Integer> {
   private Map<String, Object> describe(String name, OwnStore store)
       throws IOException, InterruptedException {
     // An adopted server keeps the passwords of its roles, so the agents get roles of their own.
-    String superuser = adopt ? "matriarch" : "postgres";
-    String replicator = adopt ? "matriarch_replicator" : "replicator";
+    String superuser = adopt ? ADOPTED_SUPERUSER : "postgres";
+    String replicator = adopt ? ADOPTED_REPLICATOR : "replicator";
     Section model =
         Section.ofYaml(
             map(
@@ -207,7 +243,16 @@ final class Init implements Callable<Integer> {
       rules.add("local all all peer");
       // With samenet, a primary in another subnet would refuse the clients of this one.
       subnets().forEach(subnet -> rules.add("hostssl all all " + subnet + " scram-sha-256"));
-      applySettings(dynamic);
+      rules.add("host all all 127.0.0.1/32 scram-sha-256");
+      rules.add("host all all ::1/128 scram-sha-256");
+      if (options.machine.dir.isEmpty()) {
+        Sizes sizes = Sizes.of(options.machine, options.database(name));
+        below(dynamic, "postgresql").put("parameters", sizes.parameters());
+        applySettings(dynamic);
+        Console.say(sizes.describe(below(below(dynamic, "postgresql"), "parameters")));
+      } else {
+        applySettings(dynamic);
+      }
       document.put(
           "bootstrap",
           map("initdb", List.of(map("encoding", "UTF8"), "data-checksums"), "dcs", dynamic));
@@ -216,20 +261,7 @@ final class Init implements Callable<Integer> {
   }
 
   private void applySettings(Map<String, Object> dynamic) {
-    settings.forEach(
-        (key, value) -> {
-          // A parameter's name may have dots itself.
-          String[] path = key.split("\\.", key.startsWith("postgresql.parameters.") ? 3 : -1);
-          Map<String, Object> section = dynamic;
-          for (int i = 0; i < path.length - 1; i++) {
-            section = below(section, path[i]);
-          }
-          try {
-            section.put(path[path.length - 1], new Yaml().load(value));
-          } catch (YAMLException e) {
-            throw new Refusal("--set " + key + ": the value is not YAML; put it in quotes");
-          }
-        });
+    settings.forEach((key, value) -> set(dynamic, key, value));
     ClusterConfig.parse(Json.compact(dynamic)).problems().stream()
         .findFirst()
         .ifPresent(
@@ -237,6 +269,20 @@ final class Init implements Callable<Integer> {
               throw new Refusal(
                   "--set " + problem.path() + ": " + problem.wrong() + "; " + problem.remedy());
             });
+  }
+
+  private static void set(Map<String, Object> dynamic, String key, String value) {
+    // A parameter's name may have dots itself.
+    String[] path = key.split("\\.", key.startsWith("postgresql.parameters.") ? 3 : -1);
+    Map<String, Object> section = dynamic;
+    for (int i = 0; i < path.length - 1; i++) {
+      section = below(section, path[i]);
+    }
+    try {
+      section.put(path[path.length - 1], new Yaml().load(value));
+    } catch (YAMLException e) {
+      throw new Refusal("--set " + key + ": the value is not YAML; put it in quotes");
+    }
   }
 
   private static Map<String, Object> login(String user) {

@@ -1,5 +1,7 @@
 package io.matriarch.server.setup;
 
+import static io.matriarch.server.setup.NewNode.below;
+
 import io.matriarch.agent.config.HostPort;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.settings.Section;
@@ -22,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -66,12 +69,23 @@ final class Join implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, GeneralSecurityException, InterruptedException {
     token();
+    contact();
     options.check();
     Machine machine = options.machine;
-    if (Files.exists(machine.file())) {
-      again(machine.node());
-    } else {
+    if (Files.notExists(machine.file())) {
       first();
+    } else {
+      LocalNode node = machine.node();
+      requireSame(node);
+      boolean listed = isListed(node);
+      if (listed && (options.noStart || Files.notExists(machine.unfinished("join")))) {
+        machine.sayUnchanged(node);
+        return 0;
+      }
+      Console.say("Going on with " + node.file() + " as it is");
+      if (!listed) {
+        again(node);
+      }
     }
     LocalNode node = machine.node();
     if (options.noStart) {
@@ -92,6 +106,7 @@ final class Join implements Callable<Integer> {
     Console.await(
         () -> Survey.of(node.store()).pendingVotes(),
         "open the store's ports between all nodes, and see matriarch store");
+    Files.deleteIfExists(machine.unfinished("join"));
     Console.say(node + " has joined the cluster " + node.cluster().scope() + ".");
     Console.say(Survey.of(node.store()).verdict());
     return 0;
@@ -99,6 +114,7 @@ final class Join implements Callable<Integer> {
 
   private void first() throws IOException, GeneralSecurityException, InterruptedException {
     Section cluster = describe();
+    Instant asked = Instant.now();
     Membership all = StoreStatus.decode(cluster.section("status")).membership();
     String host = options.address.isPresent() ? options.address.get() : addressTowards(contact());
     OwnStore store = options.machine.store(new HostPort(host, options.storePort));
@@ -113,7 +129,16 @@ final class Join implements Callable<Integer> {
       throw new Refusal(
           "--replace: the cluster has no node '" + replaced + "'; matriarch store lists them");
     }
-    options.requireFreePorts(host, witness);
+    options.examine(host, witness);
+    boolean remote = !Fitness.isThisMachine(contact().host());
+    if (remote) {
+      Fitness.requireReachable(host);
+      Fitness.requireKnown(
+          all.nodes().stream().filter(node -> !node.name().equals(replaced)).toList());
+      cluster
+          .integer("time", "")
+          .ifPresent(time -> Fitness.requireSameTime(asked, Instant.ofEpochSecond(time)));
+    }
     Map<String, Object> document =
         options.document(
             new ClusterId(
@@ -126,23 +151,47 @@ final class Join implements Callable<Integer> {
           Programs.postgres(
               options.binDir, OptionalInt.of((int) cluster.integer("major", "").orElseThrow()));
       options.addDatabase(document, store, options.database(name), programs, cluster);
-      OwnStore.shareNames(cluster, NewNode.below(document, OwnStore.SECTION));
+      OwnStore.shareNames(cluster, below(document, OwnStore.SECTION));
+      Sizes sizes = Sizes.of(options.machine, options.database(name));
+      if (remote) {
+        Fitness.requireFitForCopy(cluster, programs, sizes);
+      }
+      fit(below(below(document, "postgresql"), "parameters"), cluster, sizes);
     }
     Links.requireOpen(
         new Membership.Node(0, name, store.listen(), witness),
         witness ? List.of() : List.of(options.pgPort, options.apiPort),
         all,
         token());
-    options.machine.prepare(store);
-    if (!witness) {
-      options.prepareDatabase(options.database(name));
+    if (witness) {
+      options.machine.prepare(store);
+    } else {
+      options.prepare(store, options.database(name));
     }
     enter(name, store, cluster);
     options.write(document);
   }
 
-  private void again(LocalNode node)
-      throws IOException, GeneralSecurityException, InterruptedException {
+  /** Gives a small machine sizes of its own, and takes none over from a contact that has such. */
+  static void fit(Map<String, Object> local, Section cluster, Sizes sizes) {
+    Map<String, Object> inForce =
+        new HashMap<>(
+            Section.ofJson((String) cluster.all().getOrDefault("config", "{}"))
+                .section("postgresql")
+                .section("parameters")
+                .all());
+    sizes.parameters().keySet().stream().filter(inForce::containsKey).forEach(local::remove);
+    inForce.putAll(local);
+    Map<String, Object> own = sizes.below(inForce);
+    if (!own.isEmpty()) {
+      local.putAll(own);
+      Console.say(
+          sizes.describe(own)
+              + ". The cluster's values are too large here, so the node's file overrules them.");
+    }
+  }
+
+  private void requireSame(LocalNode node) {
     if (witness && !node.isWitness()) {
       throw new Refusal(
           "--witness: "
@@ -150,13 +199,48 @@ final class Join implements Callable<Integer> {
               + " is the file of a node with PostgreSQL; leave the option out");
     }
     witness = node.isWitness();
+    options.requireSame(node);
+  }
+
+  /**
+   * Whether the store of the token's cluster has this node, and no longer the one that it replaces.
+   * The node asks with its own keys, so the token may have expired.
+   */
+  private boolean isListed(LocalNode node) throws IOException {
+    OwnStore store = node.store();
+    Optional<Long> number = new StoreData(store).number(token().fingerprint());
+    if (number.isEmpty()
+        || Files.exists(store.removalMark())
+        || Files.notExists(store.keys().path(Keys.STORE_CA_KEY))) {
+      return false;
+    }
+    Optional<Survey> survey = Survey.attempt(store).filter(it -> it.view().serves());
+    if (survey.isEmpty()) {
+      return false;
+    }
+    Membership all = survey.get().view().membership();
+    if (!all.at(store.listen()).map(Membership.Node::number).equals(number)) {
+      return false;
+    }
+    if (replaced.equals(node.name())) {
+      return survey.get().serves(number.get());
+    }
+    if (all.named(replaced).isPresent()) {
+      throw new Refusal(
+          "--replace: %s has joined beside %s; run matriarch store remove %s"
+              .formatted(node, replaced, replaced));
+    }
+    return true;
+  }
+
+  private void again(LocalNode node)
+      throws IOException, GeneralSecurityException, InterruptedException {
     OwnStore store = node.store();
     Section cluster = describe();
     if (!cluster.text("scope").orElseThrow().equals(node.cluster().scope())) {
       throw otherCluster(node.file());
     }
     requireNoOtherCluster(store, cluster);
-    options.requireSame(node);
     Optional<Long> listed =
         StoreStatus.decode(cluster.section("status"))
             .membership()
@@ -189,6 +273,8 @@ final class Join implements Callable<Integer> {
               contact(),
               token(),
               Map.of("request", "admit", "node", self.encode(), "replace", replaced));
+      Disk.directory(options.machine.keysDir());
+      Disk.update(options.machine.unfinished("join"), "Repeat matriarch join.\n", Disk.PUBLIC);
       for (String file : Keys.shared(witness)) {
         Disk.update(
             store.keys().path(file),
@@ -218,7 +304,7 @@ final class Join implements Callable<Integer> {
   private static Refusal otherCluster(Path path) {
     return new Refusal(
         path
-            + ": belongs to another cluster; remove this node there, and move its files away first");
+            + ": belongs to another cluster; remove this node there, and run matriarch reset here");
   }
 
   private String freeName(Membership all) throws IOException {

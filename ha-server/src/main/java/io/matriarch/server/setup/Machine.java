@@ -24,6 +24,9 @@ import picocli.CommandLine.Option;
 final class Machine {
   static final String AGENT = "matriarch";
   static final String STORE = "matriarch-store";
+  private static final Path VOLUME = Path.of("/etc/systemd/system/matriarch.service.d/volume.conf");
+  private static final Path NO_MAIN_CLUSTER =
+      Path.of("/etc/postgresql-common/createcluster.d/matriarch.conf");
 
   @Option(
       names = "--dir",
@@ -41,6 +44,11 @@ final class Machine {
 
   Path keysDir() {
     return place("keys", "/etc/matriarch");
+  }
+
+  /** Exists while that command is unfinished. */
+  Path unfinished(String command) {
+    return keysDir().resolve(command + "-unfinished");
   }
 
   Path database(String name) {
@@ -75,14 +83,33 @@ final class Machine {
     }
   }
 
-  /** Makes the directories, and the services' user on a witness that lacks it. */
-  void prepare(OwnStore store) throws IOException, InterruptedException {
+  /** A property of a service; empty without systemd. */
+  String property(String service, String name) throws IOException, InterruptedException {
+    return usesSystemd() ? Programs.run("systemctl", "show", "--value", "-p", name, service) : "";
+  }
+
+  void requireUnit(String service) throws IOException, InterruptedException {
+    String state = property(service, "LoadState");
+    if (!state.matches("|loaded")) {
+      throw new Refusal(
+          "%s.service: is %s; install or unmask that unit, or add --no-start for a supervisor of your own"
+              .formatted(service, state));
+    }
+  }
+
+  /** A witness may lack the services' user. */
+  void makeUser() throws IOException, InterruptedException {
     if (dir.isEmpty()) {
       Programs.run(
           "sh",
           "-c",
           "PATH=$PATH:/usr/sbin; id postgres >/dev/null 2>&1 || { groupadd -fr postgres && useradd -r -g postgres -d /var/lib/postgresql postgres; }");
     }
+  }
+
+  /** Makes the directories, and the services' user. */
+  void prepare(OwnStore store) throws IOException, InterruptedException {
+    makeUser();
     // A directory with other things in it is not given away.
     if (dir.isPresent() && Disk.names(file().getParent()).isEmpty()) {
       Disk.directory(file().getParent());
@@ -168,13 +195,64 @@ final class Machine {
   }
 
   void stopStore() throws IOException, InterruptedException {
+    stop(STORE);
+  }
+
+  private void stop(String service) throws IOException, InterruptedException {
     if (usesSystemd()) {
-      Programs.run("systemctl", "stop", STORE);
+      Programs.run("systemctl", "stop", service);
     } else {
-      process(STORE).ifPresent(ProcessHandle::destroy);
+      process(service).ifPresent(ProcessHandle::destroy);
       Console.await(
-          () -> process(STORE).map(left -> "process " + left.pid() + " still runs"),
+          () -> process(service).map(left -> "process " + left.pid() + " still runs"),
           "kill it, and repeat this command");
+    }
+  }
+
+  /** Stops both services, also for the next boot. */
+  void disable() throws IOException, InterruptedException {
+    for (String service : List.of(AGENT, STORE)) {
+      if (!usesSystemd()) {
+        stop(service);
+        Files.deleteIfExists(pidFile(service));
+      } else if (property(service, "LoadState").matches("|loaded")) {
+        Programs.run("systemctl", "disable", "--now", service);
+      }
+    }
+  }
+
+  /** Debian's psql would reach the empty cluster that the package of another version creates. */
+  void preventMainCluster() throws IOException {
+    if (dir.isEmpty() && Files.isDirectory(NO_MAIN_CLUSTER.getParent().getParent())) {
+      addition(NO_MAIN_CLUSTER, "create_main_cluster = false\n");
+    }
+  }
+
+  private static void addition(Path file, String text) throws IOException {
+    Files.createDirectories(file.getParent());
+    Files.writeString(file, text);
+  }
+
+  /** Deletes the files that were added to the settings of other programs. */
+  void deleteAdditions() throws IOException, InterruptedException {
+    if (dir.isEmpty()) {
+      Files.deleteIfExists(NO_MAIN_CLUSTER);
+      if (Files.deleteIfExists(VOLUME) && usesSystemd()) {
+        Programs.run("systemctl", "daemon-reload");
+      }
+    }
+  }
+
+  /** A service that somebody has stopped stays so. */
+  void sayUnchanged(LocalNode node) {
+    Console.say(
+        "%s is a %s of the cluster %s already, so nothing was changed."
+            .formatted(node, node.isWitness() ? "witness" : "node", node.cluster().scope()));
+    if (StoreStatus.of(node.store().listen(), node.store().keys()).isEmpty()) {
+      Console.say("Its store does not answer; start " + STORE + ", or see " + log(STORE));
+    }
+    if (!node.isWitness() && new AgentState(node).progress().isPresent()) {
+      Console.say("Its database is not ready; start " + AGENT + ", or see " + log(AGENT));
     }
   }
 
@@ -197,10 +275,11 @@ final class Machine {
   void startAgent(LocalNode node) throws IOException, InterruptedException {
     if (usesSystemd() && !node.database().getParent().equals(Path.of("/var/lib/postgresql"))) {
       // Without its volume the node would look empty, and clone onto the disk beneath.
-      Path folder = Files.createDirectories(Path.of("/etc/systemd/system/matriarch.service.d"));
-      Files.writeString(
-          folder.resolve("volume.conf"),
+      addition(
+          VOLUME,
           "[Unit]\nRequiresMountsFor=\"" + node.database().toString().replace("%", "%%") + "\"\n");
+      // The unit has been loaded, and enable reloads only if it changes a link.
+      Programs.run("systemctl", "daemon-reload");
     }
     start(AGENT);
   }

@@ -22,7 +22,9 @@ import java.util.stream.IntStream;
 import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.Yaml;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /**
  * The options that {@code init} and {@code join} share, and the node's file that follows from them.
@@ -33,6 +35,9 @@ final class NewNode {
   /** Parameters that name this machine's files, and are not handed to other nodes. */
   static final String OF_THE_MACHINE =
       "ssl|ssl_(cert|key)_file|unix_socket_directories|stats_temp_directory|(hba|ident|external_pid)_file";
+
+  @Spec(Spec.Target.MIXEE)
+  CommandSpec command;
 
   @Mixin Machine machine = new Machine();
 
@@ -123,13 +128,36 @@ final class NewNode {
 
   /** A repeated command keeps the file, so it must not seem to obey other options. */
   void requireSame(LocalNode node) {
-    if (!name.orElse(node.name()).equals(node.name())
-        || address.filter(host -> !host.equals(node.store().listen().host())).isPresent()) {
-      throw new Refusal(
-          "%s: has this node as %s at %s; leave --name and --address out, or edit that file"
-              .formatted(node.file(), node, node.store().listen().host()));
+    requireSame("--name", name.orElse(""), node.name());
+    requireSame("--address", address.orElse(""), node.store().listen().host());
+    requireSame("--site", site.orElse(""), node.root().text("site").orElse("none"));
+    requireSame("--store-port", storePort, node.store().listen().port());
+    if (!node.isWitness()) {
+      Section server = node.root().section("postgresql");
+      requireSame("--data-dir", database(node.name()), node.database().normalize());
+      requireSame(
+          "--bin-dir",
+          binDir.orElse(Path.of("")).toAbsolutePath().normalize(),
+          Path.of(server.text("bin_dir").orElse("none")).normalize());
+      requireSame("--pg-port", pgPort, port(server, 5432));
+      requireSame("--api-port", apiPort, port(node.root().section("restapi"), 8008));
     }
-    Console.say("Going on with " + node.file() + " as it is");
+  }
+
+  private static int port(Section section, int usual) {
+    return HostPort.parse(section.text("listen").orElse(""), usual).port();
+  }
+
+  private void requireSame(String option, Object asked, Object found) {
+    if (isGiven(option) && !asked.equals(found)) {
+      throw new Refusal(
+          "%s: '%s' differs from '%s' in %s; leave the option out, or edit that file"
+              .formatted(option, asked, found, machine.file()));
+    }
+  }
+
+  boolean isGiven(String option) {
+    return command.commandLine().getParseResult().hasMatchedOption(option);
   }
 
   static String hostName() throws IOException {
@@ -141,7 +169,17 @@ final class NewNode {
     return dataDir.map(path -> path.toAbsolutePath().normalize()).orElse(machine.database(node));
   }
 
-  void requireFreePorts(String host, boolean witness) {
+  /** Looks at the address, the services and the ports of a new node. */
+  void examine(String host, boolean witness) throws IOException, InterruptedException {
+    if (machine.dir.isEmpty()) {
+      Fitness.requireReachable(host);
+    }
+    if (!noStart) {
+      machine.requireUnit(Machine.STORE);
+      if (!witness) {
+        machine.requireUnit(Machine.AGENT);
+      }
+    }
     for (int port = storePort; port < storePort + OwnStore.PORTS; port++) {
       requireFree(host, port, "end what uses it, or choose another --store-port");
     }
@@ -157,27 +195,39 @@ final class NewNode {
           data + ": is not empty; " + remedy + "name a new directory with --data-dir");
     }
     String other = remedy + "stop and disable that server, or choose another --pg-port";
-    requireFree(host, pgPort, other);
     if (machine.dir.isEmpty()) {
-      // A server on localhost has the Unix socket of that port.
+      Fitness.requireNoOtherServer(Path.of("/etc"), pgPort, remedy);
       requireFree("127.0.0.1", pgPort, other);
     }
+    requireFree(host, pgPort, other);
+  }
+
+  /** Makes the directories of a node with PostgreSQL, unless its user could not use them. */
+  void prepare(OwnStore store, Path data) throws IOException, InterruptedException {
+    if (machine.dir.isEmpty()) {
+      machine.makeUser();
+      requireWritable(data.getParent());
+    }
+    machine.prepare(store);
+    Disk.directory(data.getParent());
+    requireWritable(data.getParent());
+    if (Files.exists(data)) {
+      Disk.own(data);
+    }
+    machine.preventMainCluster();
   }
 
   /** The agent keeps files beside the data directory, and renames it. */
-  void prepareDatabase(Path data) throws IOException, InterruptedException {
-    Disk.directory(data.getParent());
+  private void requireWritable(Path parent) throws IOException, InterruptedException {
+    Path there = Sizes.nearest(parent);
     try {
-      Programs.asOwner(pgPort, "", "test", "-w", data.getParent().toString());
+      Programs.asOwner(pgPort, "", "test", there.equals(parent) ? "-w" : "-x", there.toString());
     } catch (Refusal closed) {
       throw new Refusal(
-          data.getParent()
+          there
               + ": user "
               + Disk.OWNER.name()
               + " cannot write there; give it that owner, or choose another directory");
-    }
-    if (Files.exists(data)) {
-      Disk.own(data);
     }
   }
 
@@ -254,8 +304,11 @@ final class NewNode {
 
     Section shared = model.section("postgresql");
     HostPort sql = new HostPort(store.listen().host(), pgPort);
+    // Nodes with --dir may share a machine and a port.
+    String listen =
+        sql.toString().replaceFirst(":\\d+$", machine.dir.isEmpty() ? ",localhost$0" : "$0");
     Map<String, Object> server =
-        map("listen", sql, "connect_address", sql, "data_dir", data, "bin_dir", programs);
+        map("listen", listen, "connect_address", sql, "data_dir", data, "bin_dir", programs);
     for (String role : shared.section("authentication").keys()) {
       Map<String, Object> login = below(below(server, "authentication"), role);
       copy(shared.section("authentication").section(role), login, "username", "password");

@@ -18,10 +18,10 @@ import picocli.CommandLine.ScopeType;
 /** Reads the command line of {@code init}, {@code join} and the commands of the store. */
 @Command(
     name = "matriarch",
-    subcommands = {Init.class, Join.class, Invite.class, Store.class, Recover.class})
+    subcommands = {Init.class, Join.class, Reset.class, Invite.class, Store.class, Recover.class})
 public final class Setup {
   private static final Set<String> NAMES =
-      Set.of("init", "join", "token", "store", "recover-store");
+      Set.of("init", "join", "reset", "token", "store", "recover-store");
 
   @Option(
       names = {"-h", "--help"},

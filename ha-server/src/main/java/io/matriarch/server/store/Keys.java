@@ -57,6 +57,15 @@ public record Keys(Path directory, List<String> names) {
     return Certificates.pem(authority.key()) + Certificates.pem(authority.chain().get(0));
   }
 
+  /** Whether the certificate for PostgreSQL is known to be the cluster's own work. */
+  public boolean hasIssuedCertificate() {
+    try {
+      return Certificates.isIssued(certificate(CERTIFICATE), certificate(CA_KEY));
+    } catch (IOException unreadable) {
+      return false;
+    }
+  }
+
   boolean areBeingReplaced() {
     return Files.exists(path(NEXT_STORE_CA_KEY));
   }

@@ -112,7 +112,9 @@ final class Requests implements AdminPort.Handler {
     Map<String, Object> answer = new HashMap<>();
     answer.put("scope", node.cluster().scope());
     answer.put("namespace", node.cluster().namespace());
+    answer.put("time", Instant.now().getEpochSecond());
     if (!witness) {
+      answer.put("config", peer.text(keys.config()));
       answer.put(
           "major",
           ProgramFolders.versionOf(now.database())

@@ -105,7 +105,8 @@ public record StoreData(OwnStore store) {
     }
   }
 
-  private boolean hasLog() throws IOException {
+  /** Whether the server has ever taken part in the store. */
+  public boolean hasLog() throws IOException {
     return Disk.names(current().resolve("version-2")).stream()
         .anyMatch(name -> name.startsWith("log."));
   }

@@ -200,7 +200,7 @@ public final class BuiltInStore implements DemoStore {
   }
 
   /** The first of so many ports in a row. They lie below those that {@link Ports} gives out. */
-  private static int freePorts(int count) {
+  public static int freePorts(int count) {
     return ThreadLocalRandom.current()
         .ints(100, 10_000, 15_000 - count)
         .filter(first -> IntStream.range(first, first + count).allMatch(BuiltInStore::isFree))

@@ -2,6 +2,7 @@ package io.matriarch.system.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.matriarch.system.cluster.BuiltInStore;
 import io.matriarch.system.cluster.DataOwner;
 import io.matriarch.system.cluster.DemoCluster;
 import io.matriarch.system.cluster.DemoNode;
@@ -12,6 +13,7 @@ import io.matriarch.system.cluster.Timing;
 import io.matriarch.system.cluster.Wait;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -24,6 +26,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -75,6 +78,45 @@ class AdoptionEndToEnd {
     Wait.until("the table", START, () -> ask(second, "SELECT value FROM treasure").equals("7"));
   }
 
+  @Test
+  void initKeepsTheServersSizesPreparesItForRewindsAndIsUndoneByReset() throws Exception {
+    makeByHand();
+    Path settings = first.spec().dataDirectory().resolve("postgresql.conf");
+    Files.writeString(settings, "full_page_writes = off\n", StandardOpenOption.APPEND);
+    program("pg_ctl", "reload");
+    Wait.until("the reload", START, () -> ask("SHOW full_page_writes").equals("off"));
+    String before = Files.readString(settings);
+    Path home = running.work().path().resolve("adopted");
+    Map<String, String> login =
+        Map.of(
+            "PGHOST",
+            "127.0.0.1",
+            "PGUSER",
+            NodeFile.SUPERUSER,
+            "PGPASSWORD",
+            cluster.file().passwords().superuser());
+
+    run(
+        login,
+        List.of(
+            "init",
+            "--adopt",
+            "--force",
+            "--no-start",
+            "--address=127.0.0.1",
+            "--dir=" + home,
+            "--pg-port=" + first.spec().sqlPort(),
+            "--api-port=" + first.spec().restPort(),
+            "--store-port=" + BuiltInStore.freePorts(4)));
+    assertThat(home.resolve("matriarch.yml"))
+        .content()
+        .contains("wal_log_hints: 'on'", "full_page_writes: 'on'", "shared_buffers: 128MB");
+
+    Files.writeString(settings, "# as the agent writes it\n");
+    run(login, List.of("reset", "--force", "--cluster-is-gone", "--dir=" + home));
+    assertThat(settings).hasContent(before);
+  }
+
   /** Replaces the first node's file by one that is generated from its server, plus the store. */
   private void generateConfiguration() throws Exception {
     NodeSpec node = first.spec();
@@ -106,9 +148,14 @@ class AdoptionEndToEnd {
   }
 
   private void matriarch(Map<String, String> variables, String... options) throws Exception {
+    List<String> arguments = new ArrayList<>(List.of(options));
+    arguments.add(first.spec().configuration().toString());
+    run(variables, arguments);
+  }
+
+  private void run(Map<String, String> variables, List<String> arguments) throws Exception {
     List<String> command = new ArrayList<>(List.of(Launcher.find().toString()));
-    command.addAll(List.of(options));
-    command.add(first.spec().configuration().toString());
+    command.addAll(arguments);
     Path said = Files.createTempFile(running.work().path(), "matriarch", ".log");
     ProcessBuilder builder =
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(said.toFile());

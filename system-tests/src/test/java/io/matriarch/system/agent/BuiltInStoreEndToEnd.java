@@ -8,6 +8,7 @@ import io.matriarch.core.tls.Identity;
 import io.matriarch.core.tls.PemFile;
 import io.matriarch.core.tls.TlsContexts;
 import io.matriarch.system.cluster.BuiltInStore;
+import io.matriarch.system.cluster.DemoCluster;
 import io.matriarch.system.cluster.NodeSpec;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -42,6 +43,55 @@ class BuiltInStoreEndToEnd {
       three.awaitLine(former, "follows; voters: node1");
       three.awaitLine(removed, "was removed from its cluster, and stops");
     }
+  }
+
+  @Test
+  void aRepeatedCommandChangesNothingAndOnlyANodeOutsideTheClusterIsReset() throws Exception {
+    try (ThreeServers three = new ThreeServers()) {
+      BuiltInStore store = three.store;
+      NodeSpec first = three.nodes.get(0);
+      NodeSpec second = three.nodes.get(1);
+      NodeSpec third = three.nodes.get(2);
+      String cluster = "--cluster=" + DemoCluster.SCOPE;
+      String said = store.run(first, "init", cluster, "--set=synchronous_mode=true");
+      assertThat(said).contains("nothing was changed");
+      assertThat(first.configuration()).content().doesNotContain("shared_buffers");
+      String[] join = said.substring(said.lastIndexOf("join ")).split(" ");
+      String expired = join[3].substring(0, 64) + "00000001";
+      assertThat(store.run(second, "join", join[1], "--token", expired, "--no-start"))
+          .contains("nothing was changed");
+
+      refused(store, first, "belongs to a cluster", "init", "--cluster=another");
+      refused(store, first, "--pg-port: '1999' differs", "init", cluster, "--pg-port=1999");
+      refused(store, first, "--set ttl", "init", cluster, "--set=ttl=77");
+      refused(store, second, "belongs to a cluster", "init", cluster);
+      refused(store, second, "--site", "join", join[1], "--token", join[3], "--site=b");
+      refused(store, third, "store remove node3", "reset", "--force", "--cluster-is-gone");
+
+      // This node does not hear of its removal.
+      store.kill(third);
+      store.run(first, "store", "remove", "node3");
+      assertThat(store.log(first) + store.log(second))
+          .doesNotContain("handshake", "LearnerHandler");
+      Path own = Files.writeString(third.home().resolve("keys/store.pem.mine"), "");
+      assertThat(store.run(third, "reset", "--force")).contains("is reset");
+      assertThat(third.home().resolve("matriarch.yml")).doesNotExist();
+      assertThat(third.home().resolve("store")).isEmptyDirectory();
+      assertThat(own.getParent().toFile().list()).containsExactly("store.pem.mine");
+      assertThat(store.run(third, "reset")).contains("nothing was changed");
+
+      store.stop();
+      Path database = Files.createDirectories(first.home().resolve("data"));
+      Files.writeString(database.resolve("PG_VERSION"), "15\n");
+      refused(store, first, "may still be a member", "reset", "--force");
+      store.run(first, "reset", "--force", "--cluster-is-gone");
+      assertThat(database.resolve("PG_VERSION")).exists();
+      assertThat(first.home().resolve("keys")).isEmptyDirectory();
+    }
+  }
+
+  private static void refused(BuiltInStore store, NodeSpec node, String why, String... command) {
+    assertThatThrownBy(() -> store.run(node, command)).hasMessageContaining(why);
   }
 
   @Test

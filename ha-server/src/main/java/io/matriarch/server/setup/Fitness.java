@@ -1,0 +1,212 @@
+package io.matriarch.server.setup;
+
+import io.matriarch.core.settings.Section;
+import io.matriarch.server.store.Disk;
+import io.matriarch.server.store.Keys;
+import io.matriarch.server.store.Membership;
+import io.matriarch.server.store.Refusal;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Properties;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Refuses a machine on which a node would fail later. No method changes the machine. */
+final class Fitness {
+  private static final Duration CLOCK_SKEW = Duration.ofHours(1);
+  private static final Pattern PORT = Pattern.compile("(?m)^\\s*port[\\s=']+(\\d+)");
+  private static final String LOCALES =
+      """
+      SELECT unnest(ARRAY[datcollate, datctype]::text[]) FROM pg_database
+      UNION SELECT setting FROM pg_settings WHERE name LIKE 'lc\\_%'
+      """;
+  private static final String LIBRARIES =
+      "SELECT regexp_split_to_table(current_setting('shared_preload_libraries'), ',')"
+          + " WHERE current_setting('dynamic_library_path') = '$libdir'";
+  private static final String MEGABYTES =
+      """
+      SELECT div(sum(pg_tablespace_size(oid)), 1048576) FROM pg_tablespace
+       WHERE pg_tablespace_location(oid) = ''
+      """;
+
+  private Fitness() {}
+
+  /** Debian's /etc/hosts gives the machine's own name the address 127.0.1.1. */
+  static void requireReachable(String host) throws IOException {
+    InetAddress address = InetAddress.getByName(host);
+    if (address.isLoopbackAddress() || address.isLinkLocalAddress()) {
+      throw new Refusal(
+          "--address: '%s' means %s here, which other machines cannot reach; name this machine's address in their network, or use --dir for nodes on one machine"
+              .formatted(host, address.getHostAddress()));
+    }
+  }
+
+  static boolean isThisMachine(String host) throws IOException {
+    InetAddress address = InetAddress.getByName(host);
+    return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
+  }
+
+  /** For a joiner on another machine than its contact. */
+  static void requireKnown(List<Membership.Node> nodes) {
+    for (Membership.Node node : nodes) {
+      String host = node.listen().host();
+      try {
+        if (!InetAddress.getByName(host).isLoopbackAddress()) {
+          continue;
+        }
+      } catch (UnknownHostException unknown) {
+        // The remedy is the same.
+      }
+      throw new Refusal(
+          "the address of %s, '%s', does not lead to that machine from here; correct DNS or /etc/hosts, or remove that node if it is lost"
+              .formatted(node.name(), host));
+    }
+  }
+
+  static void requireSameTime(Instant here, Instant there) {
+    if (Duration.between(here, there).abs().compareTo(CLOCK_SKEW) > 0) {
+      throw new Refusal(
+          "this machine's clock shows %s, and the cluster's %s; set the wrong one, since certificates and restores depend on the time"
+              .formatted(Instant.ofEpochSecond(here.getEpochSecond()), there));
+    }
+  }
+
+  /** A server that is only stopped would take the port at the next boot, before the agent's. */
+  static void requireNoOtherServer(Path etc, int port, String remedy) throws IOException {
+    Path enabled = etc.resolve("systemd/system/multi-user.target.wants");
+    for (String version : Disk.names(etc.resolve("postgresql"))) {
+      for (String name : Disk.names(etc.resolve("postgresql").resolve(version))) {
+        Path folder = etc.resolve("postgresql").resolve(version).resolve(name);
+        Path unit = enabled.resolve("postgresql@" + version + "-" + name + ".service");
+        if (Files.isRegularFile(folder.resolve("postgresql.conf"))
+            && portOf(folder) == port
+            && (Files.exists(unit, LinkOption.NOFOLLOW_LINKS)
+                || Disk.read(folder.resolve("start.conf"))
+                    .lines()
+                    .noneMatch(line -> line.matches("\\s*(manual|disabled)\\b.*")))) {
+          throw new Refusal(
+              "%s: Debian starts this cluster on port %d at each boot; %sdelete it and its data with pg_dropcluster --stop %s %s, or choose another --pg-port"
+                  .formatted(folder, port, remedy, version, name));
+        }
+      }
+    }
+    for (String unit : Disk.names(enabled)) {
+      // Debian's postgresql.service only starts the clusters above.
+      if (port == 5432
+          && unit.matches("postgresql(-\\d+)?\\.service")
+          && Files.notExists(etc.resolve("postgresql-common"))) {
+        throw new Refusal(
+            "%s starts another PostgreSQL at each boot; %srun systemctl disable --now %s, or choose another --pg-port"
+                .formatted(unit, remedy, unit));
+      }
+    }
+  }
+
+  private static long portOf(Path folder) throws IOException {
+    return PORT.matcher(Disk.read(folder.resolve("postgresql.conf")))
+        .results()
+        .map(found -> Long.valueOf(found.group(1)))
+        .reduce(5432L, (earlier, later) -> later);
+  }
+
+  /** Asks the contact's PostgreSQL what a copy of it needs. A server that is down stops no join. */
+  static void requireFitForCopy(Section cluster, Path programs, Sizes sizes)
+      throws IOException, InterruptedException {
+    Section server = cluster.section("postgresql");
+    Section role = server.section("authentication").section("superuser");
+    String address = server.text("connect_address").orElse("");
+    Path authority = Files.createTempFile("matriarch", ".crt");
+    Properties login = new Properties();
+    login.setProperty("user", role.text("username").orElse("postgres"));
+    login.setProperty("password", role.text("password").orElse(""));
+    login.setProperty("sslrootcert", authority.toString());
+    try {
+      Files.writeString(authority, (String) cluster.all().get(Keys.CA));
+      try (Connection connection =
+              DriverManager.getConnection(
+                  "jdbc:postgresql://%s/%s?sslmode=verify-ca&connectTimeout=10&socketTimeout=60"
+                      .formatted(address, server.text("database").orElse("postgres")),
+                  login);
+          Statement statement = connection.createStatement()) {
+        requireLocales(
+            column(statement, LOCALES),
+            Programs.run("sh", "-c", "locale -a 2>/dev/null || :").lines().toList());
+        requireLibraries(column(statement, LIBRARIES), programs);
+        long needed = Long.parseLong(column(statement, MEGABYTES).get(0));
+        if (needed > sizes.room()) {
+          throw new Refusal(
+              "--data-dir: its volume has %d MB free, and the database has %d MB; make room, or name another"
+                  .formatted(sizes.room(), needed));
+        }
+      }
+    } catch (SQLException e) {
+      Console.say(
+          "PostgreSQL at %s cannot be asked (SQLSTATE %s), so it is not known whether this machine has its locales and libraries, and room for it."
+              .formatted(address, e.getSQLState()));
+    } finally {
+      Files.delete(authority);
+    }
+  }
+
+  /** The list of the installed ones is empty on a system that cannot tell. */
+  static void requireLocales(List<String> needed, List<String> installed) {
+    for (String locale : needed) {
+      if (!locale.matches("|C|POSIX")
+          && !installed.isEmpty()
+          && installed.stream().map(Fitness::plain).noneMatch(plain(locale)::equals)) {
+        throw new Refusal(
+            "the cluster uses the locale '"
+                + locale
+                + "', which this machine lacks; install it, on Debian with dpkg-reconfigure locales");
+      }
+    }
+  }
+
+  private static String plain(String locale) {
+    return locale.toLowerCase(Locale.ROOT).replace("-", "");
+  }
+
+  /** Libraries that lie in an unusual place are left to the server's start. */
+  static void requireLibraries(List<String> needed, Path programs) {
+    List<Path> folders =
+        Stream.of("lib", "lib/postgresql", "lib64/pgsql")
+            .map(programs::resolveSibling)
+            .filter(folder -> Files.exists(folder.resolve("plpgsql.so")))
+            .toList();
+    for (String entry : needed) {
+      String name = entry.strip().replaceAll("\"|\\$libdir/|\\.so\\b", "");
+      if (!name.isEmpty()
+          && !folders.isEmpty()
+          && folders.stream().noneMatch(folder -> Files.exists(folder.resolve(name + ".so")))) {
+        throw new Refusal(
+            "%s: lacks the library '%s' of the cluster's shared_preload_libraries; install it"
+                .formatted(folders.get(0), name));
+      }
+    }
+  }
+
+  private static List<String> column(Statement statement, String query) throws SQLException {
+    List<String> values = new ArrayList<>();
+    try (ResultSet rows = statement.executeQuery(query)) {
+      while (rows.next()) {
+        values.add(rows.getString(1));
+      }
+    }
+    return values;
+  }
+}

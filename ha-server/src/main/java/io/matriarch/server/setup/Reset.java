@@ -1,0 +1,242 @@
+package io.matriarch.server.setup;
+
+import io.matriarch.agent.config.HostPort;
+import io.matriarch.core.tls.PemFile;
+import io.matriarch.postgres.tasks.data.Directories;
+import io.matriarch.server.store.Disk;
+import io.matriarch.server.store.Keys;
+import io.matriarch.server.store.LocalNode;
+import io.matriarch.server.store.Membership;
+import io.matriarch.server.store.OwnStore;
+import io.matriarch.server.store.Refusal;
+import io.matriarch.server.store.StoreData;
+import io.matriarch.server.store.StoreStatus;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "reset",
+    sortOptions = false,
+    description = "Undoes init or join on a node that has failed to join, or was removed.")
+final class Reset implements Callable<Integer> {
+  private static final String STORE_FILES = "current|former|next|trial\\d+";
+  private static final String KEYS =
+      "ca\\.key|store-ca\\.(crt|key|next)|store\\.(pem|hosts)|(init|join)-unfinished";
+  private static final String CERTIFICATES = "ca\\.crt|node\\.(crt|key)";
+
+  @Option(names = "--delete-database", description = "delete PostgreSQL's data directory too")
+  boolean deleteDatabase;
+
+  @Option(
+      names = "--cluster-is-gone",
+      description = "go on although no majority of the store answers")
+  boolean gone;
+
+  @Option(names = "--force", description = "do not ask")
+  boolean force;
+
+  @Mixin Machine machine = new Machine();
+
+  @Override
+  @SuppressWarnings("try") // The lock is only held.
+  public Integer call() throws IOException, GeneralSecurityException, InterruptedException {
+    machine.requireUsable();
+    Optional<LocalNode> node =
+        Files.exists(machine.file()) ? Optional.of(machine.node()) : Optional.empty();
+    // Without a file, only the directories of the store are known.
+    OwnStore store = node.map(LocalNode::store).orElse(machine.store(new HostPort("", 0)));
+    StoreData data = new StoreData(store);
+    Optional<LocalNode> server = node.filter(it -> !it.isWitness());
+    if (deleteDatabase) {
+      requireDeletable(server);
+    }
+    if (node.isEmpty()
+        && !data.exists()
+        && Disk.names(store.keysDir()).stream()
+            .noneMatch(name -> name.matches("store-ca\\.key|removed|(init|join)-unfinished"))) {
+      Console.say("This machine has nothing of init or join, so nothing was changed.");
+      return 0;
+    }
+    requireNoMember(node, store);
+    Console.say(
+        "This stops and disables the node's services, and deletes %s, the cluster's keys in %s and the store's data in %s."
+            .formatted(machine.file(), store.keysDir(), store.dataDir()));
+    server.ifPresent(
+        it ->
+            Console.say(
+                "The database in "
+                    + it.database()
+                    + (deleteDatabase ? " is DELETED." : " stays.")));
+    Console.confirm(force);
+    if (!force) {
+      requireNoMember(node, store);
+    }
+    if (node.isPresent()) {
+      machine.disable();
+    }
+    if (server.isPresent() && runs(server.get())) {
+      throw new Refusal(
+          server.get().database()
+              + ": PostgreSQL still runs there; stop its agent, or else run pg_ctl stop, and repeat this command");
+    }
+    try (FileChannel lock = data.lock()) {
+      // The mark goes last, so that an interrupted reset can be repeated without the keys.
+      Disk.directory(store.keysDir());
+      Disk.update(store.removalMark(), "matriarch reset is unfinished.\n", Disk.PUBLIC);
+      if (server.isPresent()) {
+        leaveDatabase(server.get());
+      }
+      delete(store.dataDir(), STORE_FILES);
+      deleteCertificates(store);
+      deleteKeys(store, KEYS);
+      machine.deleteAdditions();
+      Files.deleteIfExists(machine.file());
+      Files.delete(store.removalMark());
+      delete(store.dataDir(), "lock");
+    }
+    Console.say(
+        "The machine is reset."
+            + (node.isEmpty() ? " If matriarch store still lists it, remove it there." : ""));
+    return 0;
+  }
+
+  private void requireDeletable(Optional<LocalNode> server) {
+    if (Files.notExists(machine.file())) {
+      Console.say("No database is known without " + machine.file() + ", so none is deleted.");
+    }
+    if (server.filter(Adoption::isAdopted).isPresent()) {
+      throw new Refusal(
+          "--delete-database: "
+              + server.get().database()
+              + " was adopted, and is not the work of init; leave the option out, and delete it yourself");
+    }
+  }
+
+  /** Only evidence lets a reset go on: a node of which nothing is known may be a live member. */
+  private void requireNoMember(Optional<LocalNode> file, OwnStore store)
+      throws IOException, GeneralSecurityException {
+    if (Files.exists(store.removalMark())) {
+      return;
+    }
+    boolean harmless = gone || !new StoreData(store).hasLog();
+    if (file.isPresent()) {
+      LocalNode node = file.get();
+      Optional<StoreStatus> view =
+          Survey.attempt(store).map(Survey::view).filter(StoreStatus::serves);
+      if (view.isPresent()) {
+        List<Membership.Node> all = view.get().membership().nodes();
+        if (!isAmong(node, all)) {
+          return;
+        }
+        if (all.size() > 1) {
+          throw new Refusal(
+              "%s is a member of the cluster %s; run matriarch store remove %s on another node first"
+                  .formatted(node, node.cluster().scope(), node));
+        }
+      }
+      if (!node.isWitness() && runs(node)) {
+        throw new Refusal(
+            "%s runs the database of the cluster %s; stop the service matriarch first, if no application needs it"
+                .formatted(node, node.cluster().scope()));
+      }
+      // A store without a log may also be one that has lost its data.
+      boolean unfinished =
+          Files.exists(machine.unfinished("init"))
+              || (Files.exists(machine.unfinished("join"))
+                  && (node.isWitness() || Disk.names(node.database()).isEmpty()));
+      harmless = gone || view.isPresent() || (harmless && unfinished);
+    }
+    if (!harmless) {
+      throw new Refusal(
+          "no majority of the store answers, so this node may still be a member; start matriarch-store on the nodes, or add --cluster-is-gone if no cluster counts on this one");
+    }
+  }
+
+  /** The file's address or name may have been edited, and its name may be a successor's by now. */
+  private static boolean isAmong(LocalNode node, List<Membership.Node> all)
+      throws IOException, GeneralSecurityException {
+    Optional<Long> number = new StoreData(node.store()).number(node.store().keys().fingerprint());
+    return all.stream()
+        .anyMatch(
+            one ->
+                one.listen().equals(node.store().listen())
+                    || number
+                        .map(own -> own == one.number())
+                        .orElse(one.name().equals(node.name())));
+  }
+
+  /** A server that an adoption has not stopped yet is not the node's. */
+  private boolean runs(LocalNode node) throws IOException {
+    return Adoption.postmaster(node).isPresent() && !isBeforeAdoption();
+  }
+
+  private boolean isBeforeAdoption() throws IOException {
+    return List.of(Init.CREATE_ROLES, Init.STOP_SERVER)
+        .contains(Disk.read(machine.unfinished("init")));
+  }
+
+  private void leaveDatabase(LocalNode node) throws IOException, InterruptedException {
+    Path data = node.database();
+    String name = Pattern.quote(data.getFileName().toString());
+    String member = Pattern.quote(".matriarch-" + node.cluster().scope() + "-" + node.name());
+    if (Adoption.isAdopted(node)) {
+      Adoption.undo(node);
+    }
+    delete(
+        data.getParent(),
+        "%s\\.pgpass(\\.initdb)?|\\.%s\\.backup_pgpass|%s\\.(incarnation(\\.key)?|config-history)"
+            .formatted(name, name, member));
+    if (!deleteDatabase) {
+      Console.say(
+          "Move " + data + " away, if it holds a database, before the machine joins again.");
+      return;
+    }
+    if (Files.exists(data.resolve("PG_VERSION"))) {
+      // The directory may be a mount point. This file shows a repeated reset that it is a database.
+      delete(data, "(?!PG_VERSION$|lost\\+found$).*");
+      delete(data, "PG_VERSION");
+    } else if (!Disk.names(data).isEmpty()) {
+      Console.say(data + " holds no database, and stays.");
+    }
+    delete(
+        data.getParent(),
+        "%s\\.(new|ready|realigning|source\\.conf)|\\.%s\\.(postmaster|leash|old_archive|backups)"
+            .formatted(name, name));
+  }
+
+  /** A key without its certificate may be the operator's too. */
+  private static void deleteCertificates(OwnStore store) throws IOException {
+    Path certificate = store.keys().path(Keys.CERTIFICATE);
+    if (Files.notExists(certificate)) {
+      deleteKeys(store, "ca\\.crt");
+    } else if (store.keys().hasIssuedCertificate()) {
+      deleteKeys(store, CERTIFICATES);
+    } else {
+      Console.say(certificate + " is not the cluster's, and stays with its key.");
+    }
+  }
+
+  /** A write that was interrupted leaves a file with a dot and a number around the name. */
+  private static void deleteKeys(OwnStore store, String names) throws IOException {
+    delete(store.keysDir(), names + "|\\.(" + names + ")\\d+");
+  }
+
+  /** Links are not followed. */
+  private static void delete(Path directory, String names) throws IOException {
+    for (String name : Disk.names(directory)) {
+      if (name.matches(names)) {
+        Directories.delete(directory.resolve(name));
+      }
+    }
+  }
+}
