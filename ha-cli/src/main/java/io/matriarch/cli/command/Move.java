@@ -41,7 +41,11 @@ record Move(
       session.terminal().line(TimeText.fine(session.clock()) + " " + outcome.get().message());
     } else {
       if (cluster.leader().isEmpty() && outcome.get().cause() == Cause.NOT_BEGUN) {
-        session.terminal().error("The agent of %s refuses, although the store answers here:".formatted(asked.get().name()));
+        session
+            .terminal()
+            .error(
+                "The agent of %s refuses, although the store answers here:"
+                    .formatted(asked.get().name()));
       }
       failed(session, outcome.get());
       return;

@@ -1,7 +1,6 @@
 package io.matriarch.server.setup;
 
 import io.matriarch.agent.config.HostPort;
-import io.matriarch.core.tls.PemFile;
 import io.matriarch.postgres.tasks.data.Directories;
 import io.matriarch.server.store.Disk;
 import io.matriarch.server.store.Keys;

@@ -119,7 +119,8 @@ final class Store implements Callable<Integer> {
     HostPort contact = left.get(0).listen();
     AdminPort.ask(contact, keys, Map.of("request", "remove", "name", name), AdminPort.PATIENCE);
     Console.say(
-        name + " is removed. Its keys still work until you run matriarch store replace-keys. To use its machine again, run matriarch reset there.");
+        name
+            + " is removed. Its keys still work until you run matriarch store replace-keys. To use its machine again, run matriarch reset there.");
     if (!leaving.witness()) {
       forget(node, name, contact);
     }

@@ -28,7 +28,8 @@ class CiScriptsTest {
     "docs/install.md, own-store"
   })
   void thePartThatAChangeCanBreakComesFirst(String path, String part) throws Exception {
-    assertThat(bash("$PROJECT/.ci/run --plan " + path).get(0)).matches(part + " .* can break it: runs");
+    assertThat(bash("$PROJECT/.ci/run --plan " + path).get(0))
+        .matches(part + " .* can break it: runs");
   }
 
   @Test

@@ -1,6 +1,5 @@
 package io.matriarch.core.internal.election;
 
-import io.matriarch.core.model.RunState;
 import io.matriarch.core.api.Command.Move;
 import io.matriarch.core.config.FailoverPolicy;
 import io.matriarch.core.config.SynchronousReplication;
@@ -10,6 +9,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Signal;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.peer.PeerStatus;
