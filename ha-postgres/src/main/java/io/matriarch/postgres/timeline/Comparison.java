@@ -95,17 +95,22 @@ public final class Comparison {
   }
 
   /**
-   * The timeline of a source's last checkpoint.
+   * The timeline that {@code pg_rewind} reads from a source's control file, which may lag.
    *
    * @throws ResourceException it cannot be asked
    */
-  public long checkpointTimeline(ReplicationSource source, MonoTime deadline)
+  public long timelineForRewind(ReplicationSource source, int major, MonoTime deadline)
       throws ResourceException {
+    String query =
+        "SELECT %s FROM pg_catalog.pg_control_checkpoint(), pg_catalog.pg_control_recovery()"
+            .formatted(
+                major < Finding.REWIND_SEES_REPLAY_FROM
+                    ? "timeline_id"
+                    : "greatest(timeline_id, min_recovery_end_timeline)");
     try (Connection connection = instance.connections().remote(source, left(deadline));
         Statement statement = connection.createStatement()) {
       connection.setNetworkTimeout(Runnable::run, (int) left(deadline).toMillis());
-      try (ResultSet row =
-          statement.executeQuery("SELECT timeline_id FROM pg_catalog.pg_control_checkpoint()")) {
+      try (ResultSet row = statement.executeQuery(query)) {
         row.next();
         return row.getLong(1);
       }

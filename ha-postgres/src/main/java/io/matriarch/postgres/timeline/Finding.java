@@ -10,7 +10,7 @@ import java.util.Optional;
 
 /** How the local copy stands to one source. Pure. */
 public final class Finding {
-  private static final int REWIND_SEES_REPLAY_FROM = 16;
+  static final int REWIND_SEES_REPLAY_FROM = 16;
 
   private final LocalCopy copy;
   private final Lineage own;
@@ -100,11 +100,6 @@ public final class Finding {
       return Optional.empty();
     }
     return unseenByRewind().or(rewindCheck(remote)::objection).or(() -> ownCheckpoint(major));
-  }
-
-  /** True if {@code pg_rewind} takes the source's timeline from its last checkpoint. */
-  public boolean dependsOnSourceCheckpoint(int major) {
-    return major < REWIND_SEES_REPLAY_FROM && !dataAreInLine();
   }
 
   /** True if the source's history up to this timeline already shows the fork. */

@@ -61,17 +61,18 @@ class CiScriptsTest {
   void onlyAClassWhoseFailuresAreAllListedIsRepeated() throws Exception {
     Files.writeString(
         Files.createDirectory(folder.resolve("scripts")).resolve("unsteady-tests.txt"),
-        "WholeTest why\nPartTest.slow why\nMixedTest.slow why\nPassedTest why\n");
+        "WholeTest why\nPartTest.slow why\nMixedTest.slow why\nPassedTest why\nUnsafeTest why\n");
     report("WholeTest", "any");
     report("PartTest", "slow");
     report("MixedTest", "slow", "rows");
     report("OtherTest", "slow");
     report("PassedTest");
+    report("UnsafeTest", "the members do not hold the same rows");
     List<String> repeated =
         bash(
             """
             logs=.; for script in lib results reports tests; do . $PROJECT/scripts/$script.sh; done
-            printf 'm/%sTest.java\\n' Whole Part Mixed Other Passed | to_repeat
+            printf 'm/%sTest.java\\n' Whole Part Mixed Other Passed Unsafe | to_repeat
             """);
     assertThat(repeated).containsExactly("m/WholeTest.java", "m/PartTest.java");
   }

@@ -2,15 +2,16 @@ package io.matriarch.core.internal.election;
 
 import io.matriarch.core.internal.state.SyncState;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
-import io.matriarch.core.model.Role;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.wire.SyncCodec;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * An election in a store that has lost the cluster's keys. Only an agent that has seen the cluster
@@ -28,7 +29,7 @@ public final class EmptyStore {
 
   /** Why the answers so far do not let this replica claim the lock. */
   static Optional<String> objection(Situation s) {
-    if (s.initialized()
+    if (!isEmpty(s)
         || s.leader().isPresent()
         || s.sync().isPresent()
         || s.state().inStandbyCluster()
@@ -36,10 +37,14 @@ public final class EmptyStore {
         || hasNoSuccessor(s)) {
       return Optional.empty();
     }
+    ClusterView last = last(s).orElseThrow();
     List<String> silent =
-        last(s).orElseThrow().members().values().stream()
-            .filter(member -> !member.tags().nofailover() || member.role() == Role.PRIMARY)
-            .map(MemberRecord::name)
+        Stream.concat(
+                last.leader().map(LeaderRecord::holder).stream(),
+                last.members().values().stream()
+                    .filter(member -> !member.tags().nofailover())
+                    .map(MemberRecord::name))
+            .distinct()
             .filter(name -> !name.equals(s.self()) && answer(s, name).isEmpty())
             .map(NodeName::value)
             .toList();
@@ -47,6 +52,12 @@ public final class EmptyStore {
             "the store has lost the cluster's keys: waiting for %s, which may have later commits"
                 .formatted(String.join(", ", silent)))
         .filter(any -> !silent.isEmpty());
+  }
+
+  /** Any member with a primary's data writes the identifier again, but only a leader the status. */
+  private static boolean isEmpty(Situation s) {
+    return !s.initialized()
+        || (SyncMembers.inForce(s) && s.view().orElseThrow().status().position() == 0);
   }
 
   /**

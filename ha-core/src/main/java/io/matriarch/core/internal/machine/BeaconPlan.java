@@ -13,7 +13,9 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -118,6 +120,15 @@ final class BeaconPlan {
         .view()
         .ifPresent(view -> view.members().forEach((name, m) -> members.put(name, m.apiUrl())));
     members.put(draft.settings.name(), draft.settings.apiUrl());
+    // A renamed member would be asked under its former name too, and refuse.
+    Map<NodeName, String> all = Map.copyOf(members);
+    members
+        .keySet()
+        .removeIf(
+            name ->
+                !name.equals(draft.settings.name())
+                    && draft.store.view().flatMap(view -> view.member(name)).isEmpty()
+                    && Collections.frequency(all.values(), all.get(name)) > 1);
     members.values().removeIf(String::isEmpty);
     return Optional.of(members);
   }

@@ -169,8 +169,8 @@ public final class RewindTask {
     if (!comparison.lineage(source, limit).equals(finding.source())) {
       throw new ResourceException("not rewound yet: " + source.name() + " has changed timeline");
     }
-    if (finding.dependsOnSourceCheckpoint(major)
-        && !finding.showsFork(comparison.checkpointTimeline(source, limit))) {
+    if (!finding.dataAreInLine()
+        && !finding.showsFork(comparison.timelineForRewind(source, major, limit))) {
       throw new ResourceException(
           "not rewound yet: %s has no checkpoint on timeline %s; wait, or run CHECKPOINT there"
               .formatted(source.name(), finding.source().timeline()));

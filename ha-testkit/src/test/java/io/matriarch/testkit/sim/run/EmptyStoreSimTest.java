@@ -15,6 +15,7 @@ import io.matriarch.testkit.sim.fault.Swarm;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.world.Trace;
 import io.matriarch.testkit.sim.world.World;
+import io.matriarch.testkit.store.StoreKeys;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -78,6 +79,16 @@ class EmptyStoreSimTest {
           cluster.cutOff(primary, false);
         });
     world.runUntil(world.now().plus(swarm.ttl().multipliedBy(3)));
+    assertThat(hasPrimary()).isEqualTo(swarm.replication() == Replication.ASYNC);
+
+    cluster
+        .store()
+        .operate(
+            keys -> {
+              keys.write(StoreKeys.INITIALIZE, primary.server().systemId());
+              return true;
+            });
+    world.runUntil(world.now().plus(swarm.ttl()));
     assertThat(hasPrimary()).isEqualTo(swarm.replication() == Replication.ASYNC);
   }
 
