@@ -37,6 +37,7 @@ class PurityTest {
     CORE + "wire..",
     CORE + "config..",
     CORE + "rolling..",
+    CORE + "rewind..",
     INTERNAL + "event..",
     INTERNAL + "effect..",
     INTERNAL + "machine..",

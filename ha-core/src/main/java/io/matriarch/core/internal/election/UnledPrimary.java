@@ -9,11 +9,9 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
-import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.zip.CRC32;
 
 /**
  * In pause no leash guards a primary, so it can outlive its agent, its lock and the pause. The
@@ -56,9 +54,12 @@ public final class UnledPrimary {
 
   /** Above 1, which older agents write. */
   private static long checksum(String connUrl, String apiUrl) {
-    CRC32 sum = new CRC32();
-    sum.update((connUrl + " " + apiUrl).getBytes(StandardCharsets.UTF_8));
-    return sum.getValue() + 2;
+    long sum = 0;
+    String text = connUrl + " " + apiUrl;
+    for (int i = 0; i < text.length(); i++) {
+      sum = (sum * 65_599 + text.charAt(i)) % 1_099_511_627_689L;
+    }
+    return sum + 2;
   }
 
   /**
