@@ -39,7 +39,10 @@ class ChangingSourceTest {
 
     awaitRows(c, "1,2");
     await().atMost(SOON).until(() -> c.look().position().orElseThrow().epoch() == 2);
-    assertThat(c.look().history()).isEqualTo(b.look().history());
+    // Each server's entry has the time of its own file.
+    assertThat(c.look().history())
+        .usingRecursiveFieldByFieldElementComparatorIgnoringFields("at")
+        .isEqualTo(b.look().history());
     assertThat(c.look().sourceAddress()).contains(b.asSource().address());
   }
 
