@@ -33,6 +33,8 @@ check_quickstart() (
     skip "patronictl on the quickstart" "there is no cluster to look at"
     return 0
   fi
+  # The log of an earlier run would be judged until tee has emptied it.
+  : >"$log"
   ./quickstart --keep > >(tee "$log" | sed -u 's/^/  /') 2>&1 </dev/null &
   quickstart_pid=$!
   trap 'kill "$quickstart_pid" 2>/dev/null || true; wait "$quickstart_pid" || true' EXIT
