@@ -41,6 +41,7 @@ public final class Stalemates {
       most = most.isPrefixOf(wal(other)) && !facts.standbyCluster() ? wal(other) : most;
     }
     if (!facts.standbyCluster()
+        && facts.nodes().stream().allMatch(it -> !it.server().hasData() || it.server().standby())
         && facts
             .image()
             .document(StoreKeys.INITIALIZE)
