@@ -206,7 +206,7 @@ public final class BackupService implements AutoCloseable {
                         || self.attribute("archive_gap")
                             .filter(gap -> !passedGap.equals(Optional.of(gap)))
                             .isPresent()
-                        || schedule.isDue(known, ticker.wallClock()))
+                        || !ticker.wallClock().isBefore(schedule.dueAt(known)))
             .isPresent();
   }
 

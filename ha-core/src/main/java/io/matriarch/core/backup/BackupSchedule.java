@@ -75,10 +75,14 @@ public record BackupSchedule(
     return catalog.lastFull().map(last -> !now.isBefore(next(last, full))).orElse(true);
   }
 
-  public boolean isDue(Catalog catalog, Instant now) {
-    return catalog.needsBackup()
-        || isFullDue(catalog, now)
-        || !now.isBefore(next(catalog.newest().orElseThrow().start(), incremental));
+  /** When the next backup of either type is to begin. */
+  public Instant dueAt(Catalog catalog) {
+    if (catalog.needsBackup() || catalog.lastFull().isEmpty()) {
+      return Instant.MIN;
+    }
+    Instant nextFull = next(catalog.lastFull().get(), full);
+    Instant nextIncremental = next(catalog.newest().orElseThrow().start(), incremental);
+    return nextFull.isBefore(nextIncremental) ? nextFull : nextIncremental;
   }
 
   /**

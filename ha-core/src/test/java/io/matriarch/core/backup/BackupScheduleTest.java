@@ -34,7 +34,7 @@ class BackupScheduleTest {
             List.of(),
             false,
             false);
-    assertThat(firstHour(at -> schedule.isDue(catalog, at))).isEqualTo(14);
+    assertThat(firstHour(at -> !at.isBefore(schedule.dueAt(catalog)))).isEqualTo(14);
     assertThat(firstHour(at -> schedule.isFullDue(catalog, at))).isEqualTo(62);
     assertThat(firstHour(at -> schedule.isLate(catalog, at, true))).isEqualTo(49);
     assertThat(schedule.drill()).isEmpty();

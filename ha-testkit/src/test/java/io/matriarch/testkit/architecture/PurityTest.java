@@ -36,6 +36,7 @@ class PurityTest {
     CORE + "model..",
     CORE + "wire..",
     CORE + "config..",
+    CORE + "operations..",
     CORE + "rolling..",
     CORE + "rewind..",
     INTERNAL + "event..",
