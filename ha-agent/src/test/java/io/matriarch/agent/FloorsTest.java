@@ -16,8 +16,19 @@ class FloorsTest {
   /** The lowest first. */
   private static final List<String> FLOORS =
       List.of(
-          "input", "tls", "config", "peers", "client", "status", "rolling", "upgrade", "backup",
-          "check", "page", "rest");
+          "input",
+          "tls",
+          "config",
+          "peers",
+          "client",
+          "status",
+          "operations",
+          "rolling",
+          "upgrade",
+          "backup",
+          "check",
+          "page",
+          "rest");
 
   private static final Path ROOT = Path.of("src/main/java/io/matriarch/agent");
   private static final Pattern USE =

@@ -92,6 +92,11 @@ final class NodeProxy implements NodeView {
   }
 
   @Override
+  public CompletionStage<Void> nextStatusChange() {
+    return node.map(HaNode::nextStatusChange).orElse(attached);
+  }
+
+  @Override
   public CompletionStage<CommandResult> submit(Command command) {
     return node.map(running -> running.submit(command))
         .orElseGet(

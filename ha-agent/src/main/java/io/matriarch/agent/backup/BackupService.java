@@ -1,82 +1,64 @@
 package io.matriarch.agent.backup;
 
+import io.matriarch.agent.operations.Driver;
+import io.matriarch.agent.operations.Driver.Wait;
+import io.matriarch.agent.operations.JobThread;
+import io.matriarch.agent.operations.OwnNode;
 import io.matriarch.agent.peers.Peers;
 import io.matriarch.agent.status.StatusJson;
-import io.matriarch.agent.upgrade.Upgrades;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.backup.BackupSchedule;
 import io.matriarch.core.backup.BackupTool.Use;
 import io.matriarch.core.backup.Catalog;
 import io.matriarch.core.backup.Job;
-import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.operations.BackupPlanner;
+import io.matriarch.core.operations.BackupPlanner.Action;
+import io.matriarch.core.operations.BackupPlanner.Known;
+import io.matriarch.core.operations.BackupPlanner.Memory;
+import io.matriarch.core.operations.Operation;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.upgrade.UpgradeRun;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the schedule on the leader, takes the backups, and reports on them. The repository tells
- * what is due, so a failover neither skips nor repeats a backup. Thread safe; a method that throws
- * blocks.
+ * Gathers the facts for {@link BackupPlanner} and performs its actions, takes the backups, and
+ * reports on them. Thread safe; a method that throws blocks.
  */
-public final class BackupService implements AutoCloseable {
+public final class BackupService implements Driver.Driven {
   public static final String ROUTE = "ha/backups";
 
   private static final Logger LOG = LoggerFactory.getLogger(BackupService.class);
-  private static final Duration TICK = Duration.ofSeconds(1);
-  private static final Duration FIRST_RETRY = Duration.ofSeconds(5);
-  private static final Duration READ_AGAIN = Duration.ofMinutes(1);
-  private static final Duration BETWEEN_READS = Duration.ofMinutes(15);
+  private static final String GAP = "archive_gap";
 
-  private final Upgrades.Node node;
+  private final Driver driver;
   private final LocalMember self;
   private final Copies copies;
   private final CopyOrders orders;
   private final Ticker ticker;
-  private final ScheduledThreadPoolExecutor threads =
-      new ScheduledThreadPoolExecutor(
-          2,
-          work -> {
-            Thread thread = new Thread(work, "backup-schedule");
-            thread.setDaemon(true);
-            return thread;
-          });
-  private final List<Future<?>> ticks = new ArrayList<>();
-
-  private volatile Optional<Catalog> catalog = Optional.empty();
-  private volatile Optional<String> unreadable = Optional.empty();
-  private volatile Optional<String> failure = Optional.empty();
   private volatile List<String> warnings = List.of();
 
-  /** The gap that the last backup has followed. Reports show it until the next look. */
-  private volatile Optional<Object> passedGap = Optional.empty();
+  // Written under this object's lock.
+  private volatile Memory memory = Memory.NONE;
+  private JobThread acting = JobThread.NONE;
 
-  // Only the schedule's tick uses these.
-  private List<Object> circumstances = List.of();
-  private MonoTime readAt = MonoTime.MIN;
-  private MonoTime tryAt = MonoTime.MIN;
-  private Duration retry = FIRST_RETRY;
-
-  public BackupService(Upgrades.Node node, Peers peers, Ticker ticker) {
-    this.node = node;
+  public BackupService(OwnNode node, Driver driver, Peers peers, Ticker ticker) {
+    this.driver = driver;
     this.ticker = ticker;
-    this.self = new LocalMember(node, peers);
+    this.self = new LocalMember(node, driver, peers);
     this.copies = new Copies(self, ticker);
-    this.orders = new CopyOrders(self, ticker);
+    this.orders = new CopyOrders(self, driver, ticker);
   }
 
   LocalMember self() {
@@ -91,123 +73,98 @@ public final class BackupService implements AutoCloseable {
     return orders;
   }
 
-  /** Keeps the schedule until {@link #close}. A cluster that never had one costs no thread. */
-  public synchronized void watch() {
-    if (threads.isShutdown()) {
-      return;
-    }
-    CompletionStage<?> change = node.nextConfigChange().get();
-    if (self.schedule().isEmpty()) {
-      change.whenComplete((any, failed) -> watch());
-    } else if (ticks.isEmpty()) {
-      // The node announces no change of its status, so each tick looks at that snapshot.
-      // A slow repository must not delay the end of a former leader's backup.
-      for (Runnable tick : List.<Runnable>of(this::tick, this::endOutdatedJobs)) {
-        ticks.add(threads.scheduleWithFixedDelay(tick, 0, TICK.toMillis(), TimeUnit.MILLISECONDS));
-      }
-    }
+  @Override
+  public synchronized Wait turn() {
+    Optional<BackupSchedule> schedule = self.schedule();
+    BackupPlanner.Turn turn = BackupPlanner.next(memory, input(schedule));
+    memory = turn.memory();
+    self.loaded().ifPresent(jobs -> turn.cancel().forEach(jobs::cancel));
+    turn.action()
+        .ifPresent(action -> acting = driver.startJob("backup-schedule", () -> perform(action)));
+    return new Wait(
+        schedule.isPresent() || self.runs(Job.BACKUP) || self.runs(Job.DRILL), turn.wakeAt());
   }
 
-  private void endOutdatedJobs() {
-    self.loaded()
-        .ifPresent(
-            jobs -> {
-              if (!self.status().leading()) {
-                jobs.cancel(Job.BACKUP, "this member no longer leads");
-              }
-              copies.endOutdatedDrill(jobs);
-            });
-  }
-
-  private void tick() {
-    BackupSchedule schedule = self.schedule().orElse(null);
+  private BackupPlanner.Input input(Optional<BackupSchedule> schedule) {
     NodeStatus status = self.status();
-    if (!status.leading()) {
-      catalog = Optional.empty();
-      failure = Optional.empty();
+    // A job that starts another does so before it ends, so this is read first.
+    boolean acts = acting.runs();
+    Set<Operation> here = EnumSet.noneOf(Operation.class);
+    Set<Operation> anywhere = EnumSet.noneOf(Operation.class);
+    if (self.runs(Job.BACKUP)) {
+      here.add(Operation.BACKUP);
     }
-    if (schedule == null
-        || status.state() != RunState.RUNNING
-        || status.configuring()
-        || status.config().standbyCluster().isPresent()) {
-      return;
+    if (self.runs(Job.DRILL)) {
+      here.add(Operation.DRILL);
     }
-    List<Object> now =
-        List.of(
-            schedule,
-            self.leads(),
-            self.attribute(StatusJson.POSTMASTER_START_TIME),
-            self.attribute("archive_gap"));
-    if (!now.equals(circumstances)) {
-      if (catalog.filter(known -> known.backups().isEmpty()).isPresent()) {
-        // The first backup has usually waited for this restart.
-        failure = Optional.empty();
-      }
-      circumstances = now;
-      readAt = MonoTime.MIN;
-      tryAt = MonoTime.MIN;
-      retry = FIRST_RETRY;
+    UpgradeRun run = self.openRun().orElse(null);
+    if (run != null) {
+      Operation kind = run.restore().isPresent() ? Operation.RESTORE : Operation.UPGRADE;
+      (run.phase().isBeforeCommit() && run.leader().equals(status.name()) ? here : anywhere)
+          .add(kind);
     }
+    orders.runningDrill().ifPresent(any -> anywhere.add(Operation.DRILL));
+    if (orders.copyRuns()) {
+      anywhere.add(Operation.COPY);
+    }
+    anywhere.addAll(here);
+    boolean serves =
+        status.state() == RunState.RUNNING
+            && !status.configuring()
+            && status.config().standbyCluster().isEmpty();
+    return new BackupPlanner.Input(
+        schedule.filter(any -> serves).map(this::server),
+        status.leading(),
+        acts,
+        here,
+        copies.drillBeganAsLeader(),
+        anywhere,
+        orders.canDrill(),
+        orders.lastDrill(),
+        ticker.now(),
+        ticker.wallClock());
+  }
+
+  private BackupPlanner.Server server(BackupSchedule schedule) {
+    return new BackupPlanner.Server(
+        schedule,
+        self.leads(),
+        self.attribute(StatusJson.POSTMASTER_START_TIME),
+        self.attribute(GAP));
+  }
+
+  private void perform(Action action) {
+    Optional<String> before = memory.known().unreadable();
     try {
-      copies.tidy();
-      if (self.jobs().runs(Job.BACKUP) || !ticker.now().hasReached(tryAt)) {
-        return;
-      }
-      if (ticker.now().hasReached(readAt) || unreadable.isPresent() || isDue(schedule)) {
-        if (self.leads()) {
-          self.tool()
-              .prepare(
-                  id ->
-                      status
-                          .view()
-                          .flatMap(UpgradeRun::of)
-                          .filter(run -> run.knows(id))
-                          .isPresent());
-        }
-        orders.gather();
-        refresh();
-        readAt = ticker.now().plus(BETWEEN_READS);
-      }
-      if (isDue(schedule)) {
-        backOff();
-        backUp(false);
-      } else {
-        retry = FIRST_RETRY;
-        if (self.leads() && catalog.isPresent()) {
-          orders.drillIfDue(schedule);
-        }
+      switch (action) {
+        case READ -> readAll();
+        case BACK_UP -> backUp(false);
+        case DRILL -> orders.drillOnSchedule();
       }
     } catch (ResourceException | TaskCancelled e) {
-      if (!unreadable.equals(Optional.of(e.getMessage())) && self.leads()) {
+      if (!before.equals(Optional.of(e.getMessage())) && self.leads() && !driver.isClosed()) {
         LOG.warn("backup: {}", e.getMessage());
       }
-      unreadable = Optional.of(e.getMessage());
-      backOff();
+      note(known -> known.readFailed(e.getMessage()));
     } catch (RuntimeException e) {
       LOG.error("the schedule of backups failed unexpectedly", e);
-      unreadable = Optional.of("the schedule failed unexpectedly; see the agent's log");
-      backOff();
+      note(known -> known.readFailed("the schedule failed unexpectedly; see the agent's log"));
     }
   }
 
-  private void backOff() {
-    tryAt = ticker.now().plus(retry);
-    retry =
-        Collections.min(
-            List.of(unreadable.isPresent() ? READ_AGAIN : BETWEEN_READS, retry.multipliedBy(2)));
+  private synchronized void note(UnaryOperator<Known> result) {
+    memory = memory.knowing(result.apply(memory.known()));
+    driver.wake();
   }
 
-  private boolean isDue(BackupSchedule schedule) {
-    return self.leads()
-        && catalog
-            .filter(
-                known ->
-                    failure.isPresent()
-                        || self.attribute("archive_gap")
-                            .filter(gap -> !passedGap.equals(Optional.of(gap)))
-                            .isPresent()
-                        || !ticker.wallClock().isBefore(schedule.dueAt(known)))
-            .isPresent();
+  private void readAll() throws ResourceException, TaskCancelled {
+    copies.tidy();
+    if (self.leads()) {
+      Optional<UpgradeRun> last = self.status().view().flatMap(UpgradeRun::of);
+      self.tool().prepare(id -> last.filter(run -> run.knows(id)).isPresent());
+    }
+    orders.gather();
+    refresh();
   }
 
   /**
@@ -216,11 +173,11 @@ public final class BackupService implements AutoCloseable {
   private Optional<Catalog> refresh() throws ResourceException, TaskCancelled {
     try {
       warnings = self.tool().check();
-      Optional<Catalog> read = self.leads() ? Optional.of(read()) : Optional.empty();
-      unreadable = Optional.empty();
+      Optional<Catalog> read = self.leads() ? Optional.of(self.catalog()) : Optional.empty();
+      note(known -> known.read(read));
       return read;
     } catch (ResourceException e) {
-      unreadable = Optional.of(e.getMessage());
+      note(known -> known.readFailed(e.getMessage()));
       throw e;
     }
   }
@@ -263,12 +220,6 @@ public final class BackupService implements AutoCloseable {
     json.put("gaps", read.gaps());
   }
 
-  private Catalog read() throws ResourceException, TaskCancelled {
-    Catalog read = self.catalog();
-    catalog = Optional.of(read);
-    return read;
-  }
-
   /** This member's jobs and {@link #health}. */
   public Map<String, Object> document() {
     Map<String, Object> json = new TreeMap<>(health());
@@ -284,23 +235,29 @@ public final class BackupService implements AutoCloseable {
   /** What {@code check} and the metrics tell; empty without a schedule. Never blocks. */
   public Map<String, Object> health() {
     Map<String, Object> json = new TreeMap<>();
-    boolean underWay = self.loaded().filter(jobs -> jobs.runs(Job.BACKUP)).isPresent();
+    boolean underWay = self.runs(Job.BACKUP);
+    Known known = memory.known();
     self.schedule()
         .ifPresent(
             schedule -> {
-              unreadable.or(() -> failure).ifPresent(why -> json.put("failure", why));
+              known.unreadable().or(known::failure).ifPresent(why -> json.put("failure", why));
               json.put("warnings", warnings);
-              catalog.ifPresent(
-                  known -> {
-                    json.put("late", schedule.isLate(known, ticker.wallClock(), underWay));
-                    json.put(
-                        "last_backup",
-                        known.newest().map(backup -> backup.stop().getEpochSecond()).orElse(0L));
-                    orders
-                        .lastDrill()
-                        .filter(job -> job.state() == Job.State.FAILED)
-                        .ifPresent(job -> json.put("drill_failure", job.message()));
-                  });
+              known
+                  .catalog()
+                  .ifPresent(
+                      catalog -> {
+                        json.put("late", schedule.isLate(catalog, ticker.wallClock(), underWay));
+                        json.put(
+                            "last_backup",
+                            catalog
+                                .newest()
+                                .map(backup -> backup.stop().getEpochSecond())
+                                .orElse(0L));
+                        orders
+                            .lastDrill()
+                            .filter(job -> job.state() == Job.State.FAILED)
+                            .ifPresent(job -> json.put("drill_failure", job.message()));
+                      });
             });
     return json;
   }
@@ -308,43 +265,37 @@ public final class BackupService implements AutoCloseable {
   /** On the leader: begins a backup. It is a full one also if one is due. */
   public Job backUp(boolean full) throws ResourceException {
     BackupSchedule schedule = self.requireLeader();
-    if (self.jobs().runs(Job.BACKUP)) {
-      throw new ResourceException("a backup is running; see matriarchctl backups");
-    }
+    self.jobs().refuseBeside(Job.BACKUP, Operation.BACKUP.refusalBeside(Operation.BACKUP));
     return self.jobs()
         .start(
             Job.BACKUP,
             ticker.wallClock(),
             self.status().name(),
-            progress -> {
-              try {
-                Optional<Object> gap = self.attribute("archive_gap");
-                self.tool()
-                    .backUp(full || schedule.isFullDue(read(), ticker.wallClock()), progress);
-                Catalog.Backup made =
-                    read()
-                        .newest()
-                        .orElseThrow(
-                            () ->
-                                new ResourceException(
-                                    "the archive lacks the WAL of the new backup"));
-                failure = Optional.empty();
-                passedGap = gap;
-                return "the backup " + made.label() + " is complete";
-              } catch (ResourceException e) {
-                failure = Optional.of(e.getMessage());
-                throw e;
-              }
-            });
+            progress -> takeBackup(schedule, full, progress));
   }
 
-  @Override
-  public synchronized void close() {
-    threads.shutdownNow();
-    self.loaded()
-        .ifPresent(
-            jobs ->
-                List.of(Job.BACKUP, Job.DRILL, Job.BESIDE)
-                    .forEach(kind -> jobs.cancel(kind, "the agent was stopped")));
+  private String takeBackup(BackupSchedule schedule, boolean full, Consumer<String> progress)
+      throws ResourceException, TaskCancelled {
+    try {
+      Optional<Object> gap = self.attribute(GAP);
+      self.tool().backUp(full || schedule.isFullDue(self.catalog(), ticker.wallClock()), progress);
+      Catalog after = self.catalog();
+      Catalog.Backup made =
+          after
+              .newest()
+              .orElseThrow(
+                  () -> new ResourceException("the archive lacks the WAL of the new backup"));
+      note(known -> known.backedUp(after, gap));
+      return "the backup " + made.label() + " is complete";
+    } catch (ResourceException e) {
+      note(known -> known.backupFailed(e.getMessage()));
+      throw e;
+    }
+  }
+
+  public void cancelJobs(String why) {
+    for (String kind : List.of(Job.BACKUP, Job.DRILL, Job.BESIDE)) {
+      self.loaded().ifPresent(jobs -> jobs.cancel(kind, why));
+    }
   }
 }

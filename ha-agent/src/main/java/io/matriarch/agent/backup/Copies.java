@@ -4,6 +4,8 @@ import io.matriarch.core.backup.BackupTool.Use;
 import io.matriarch.core.backup.Job;
 import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.operations.BackupPlanner;
+import io.matriarch.core.operations.Operation;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
 import java.util.List;
@@ -16,11 +18,9 @@ import java.util.Optional;
 public final class Copies {
   public static final String ROUTE = "ha/backup-work";
 
-  private static final String GAVE_WAY = "it gave way to a restore";
-
   private final LocalMember self;
   private final Ticker ticker;
-  private volatile boolean copiesAsLeader;
+  private volatile boolean drillBeganAsLeader;
   private volatile boolean tidied;
 
   Copies(LocalMember self, Ticker ticker) {
@@ -30,17 +30,22 @@ public final class Copies {
 
   /** Throws if this member cannot restore the point. Changes nothing. */
   public void review(RestorePoint point, Use use) throws ResourceException, TaskCancelled {
-    if (self.jobs().runs(Job.BESIDE)) {
-      throw new ResourceException(
-          "it is restoring a copy; wait, or run matriarchctl restore --beside --remove");
-    }
+    Operation beginning =
+        switch (use) {
+          case DRILL -> Operation.DRILL;
+          case BESIDE -> Operation.COPY;
+          case IN_PLACE -> Operation.RESTORE;
+        };
+    self.jobs().refuseBeside(Job.BESIDE, beginning.refusalBeside(Operation.COPY));
     self.tool().review(point, use);
   }
 
   /** Begins a drill or a copy on this member. */
   public Job begin(Use use, RestorePoint point) throws ResourceException, TaskCancelled {
     review(point, use);
-    copiesAsLeader = self.status().leading();
+    if (use == Use.DRILL) {
+      drillBeganAsLeader = self.status().leading();
+    }
     return self.jobs()
         .start(
             kind(use),
@@ -50,8 +55,10 @@ public final class Copies {
               if (use == Use.DRILL) {
                 return self.tool().drill(point, progress);
               }
-              self.jobs().cancel(Job.DRILL, GAVE_WAY);
-              self.jobs().awaitEnd(Job.DRILL);
+              if (Operation.COPY.displaces(Operation.DRILL)) {
+                self.jobs().cancel(Job.DRILL, BackupPlanner.GAVE_WAY);
+                self.jobs().awaitEnd(Job.DRILL);
+              }
               self.tool().restoreBeside(point, progress);
               return "a read-only copy shows the data as of " + RestorePoint.text(point.time());
             });
@@ -84,17 +91,7 @@ public final class Copies {
     tidied = true;
   }
 
-  void endOutdatedDrill(Jobs jobs) {
-    if (!jobs.runs(Job.DRILL)) {
-      return;
-    }
-    if (self.status().leading() && !copiesAsLeader) {
-      jobs.cancel(Job.DRILL, "this member became the leader");
-    } else if (self.openRun()
-        .filter(run -> run.restore().isPresent() && run.phase().isBeforeCommit())
-        .filter(run -> run.leader().equals(self.status().name()))
-        .isPresent()) {
-      jobs.cancel(Job.DRILL, GAVE_WAY);
-    }
+  boolean drillBeganAsLeader() {
+    return drillBeganAsLeader;
   }
 }

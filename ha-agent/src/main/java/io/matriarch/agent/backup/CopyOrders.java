@@ -1,20 +1,18 @@
 package io.matriarch.agent.backup;
 
+import io.matriarch.agent.operations.Driver;
 import io.matriarch.agent.status.SyncMembership;
-import io.matriarch.core.backup.BackupSchedule;
 import io.matriarch.core.backup.BackupTool.Use;
 import io.matriarch.core.backup.Catalog;
 import io.matriarch.core.backup.Job;
 import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
-import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -33,18 +31,16 @@ import org.slf4j.LoggerFactory;
 public final class CopyOrders {
   private static final Logger LOG = LoggerFactory.getLogger(CopyOrders.class);
   private static final String LAST_DRILL = "last_drill";
-  private static final Duration DRILL_AGAIN = Duration.ofHours(6);
-
-  /** How long a scheduled drill waits if an operator's copy is being restored. */
-  private static final Duration POSTPONED = Duration.ofMinutes(15);
 
   private final LocalMember self;
+  private final Driver driver;
   private final Ticker ticker;
   private volatile Optional<Job> runningDrill = Optional.empty();
-  private volatile MonoTime drillAt = MonoTime.MIN;
+  private volatile boolean copyRuns;
 
-  CopyOrders(LocalMember self, Ticker ticker) {
+  CopyOrders(LocalMember self, Driver driver, Ticker ticker) {
     this.self = self;
+    this.driver = driver;
     this.ticker = ticker;
   }
 
@@ -57,43 +53,25 @@ public final class CopyOrders {
     return self.loaded().flatMap(jobs -> jobs.get(LAST_DRILL));
   }
 
-  void drillIfDue(BackupSchedule schedule) throws ResourceException, TaskCancelled {
-    Instant now = ticker.wallClock();
-    Optional<Job> last = self.jobs().get(LAST_DRILL);
-    boolean due =
-        last.map(
-                job ->
-                    !now.isBefore(schedule.next(job.began(), schedule.drill()))
-                        || (job.state() == Job.State.FAILED
-                            && now.isAfter(job.began().plus(DRILL_AGAIN))))
-            .orElse(true);
-    ClusterView view = self.status().view().orElse(null);
-    if (due
-        && runningDrill.isEmpty()
-        && ticker.now().hasReached(drillAt)
-        && schedule.drill().isPresent()
-        && view != null
-        && !self.status().config().paused()
-        && !candidates(view, Use.DRILL).isEmpty()
-        && self.openRun().isEmpty()) {
-      if (gather().stream().anyMatch(copy -> copy.state() == Job.State.RUNNING)) {
-        drillAt = ticker.now().plus(POSTPONED);
-        return;
-      }
-      try {
-        drill(Optional.empty());
-      } catch (ResourceException e) {
-        LOG.warn("drill failed: {}", e.getMessage());
-        self.jobs()
-            .put(
-                LAST_DRILL,
-                Optional.of(
-                    new Job(
-                        now.toEpochMilli(),
-                        self.status().name().value(),
-                        Job.State.FAILED,
-                        e.getMessage())));
-      }
+  /** Some member was restoring a copy at the last {@link #gather}. */
+  boolean copyRuns() {
+    return copyRuns;
+  }
+
+  boolean canDrill() {
+    return !self.status().config().paused()
+        && self.status().view().filter(view -> !candidates(view, Use.DRILL).isEmpty()).isPresent();
+  }
+
+  /** Nobody waits for the answer, so a drill that cannot begin counts as a failed one. */
+  void drillOnSchedule() throws ResourceException, TaskCancelled {
+    long id = ticker.wallClock().toEpochMilli();
+    try {
+      drill(Optional.empty());
+    } catch (ResourceException e) {
+      LOG.warn("drill failed: {}", e.getMessage());
+      Job failed = new Job(id, self.status().name().value(), Job.State.FAILED, e.getMessage());
+      self.jobs().put(LAST_DRILL, Optional.of(failed));
     }
   }
 
@@ -116,10 +94,14 @@ public final class CopyOrders {
                 .filter(job -> job.state() == Job.State.DONE || job.state() == Job.State.FAILED)
                 .max(Comparator.comparingLong(Job::id)));
     runningDrill = drills.stream().filter(job -> job.state() == Job.State.RUNNING).findFirst();
-    return answers.stream()
-        .flatMap(json -> Job.decode(json.get(Job.BESIDE)).stream())
-        .filter(job -> !job.isUnfinished())
-        .toList();
+    List<Job> copies =
+        answers.stream()
+            .flatMap(json -> Job.decode(json.get(Job.BESIDE)).stream())
+            .filter(job -> !job.isUnfinished())
+            .toList();
+    copyRuns = copies.stream().anyMatch(copy -> copy.state() == Job.State.RUNNING);
+    driver.wake();
+    return copies;
   }
 
   /** On the leader: has a member restore the newest backup up to now. */

@@ -1,5 +1,7 @@
 package io.matriarch.agent.backup;
 
+import io.matriarch.agent.operations.Driver;
+import io.matriarch.agent.operations.JobThread;
 import io.matriarch.core.backup.BackupTool;
 import io.matriarch.core.backup.Job;
 import io.matriarch.core.config.Json;
@@ -30,14 +32,16 @@ final class Jobs {
   }
 
   private final Map<String, Job> last = new ConcurrentHashMap<>();
-  private final Map<String, Thread> threads = new ConcurrentHashMap<>();
+  private final Map<String, JobThread> threads = new ConcurrentHashMap<>();
   private final Map<String, String> cancelled = new ConcurrentHashMap<>();
   private final BackupTool tool;
+  private final Driver driver;
 
   /** Gets the kind of each job that has ended. */
   private final Consumer<String> ended;
 
-  Jobs(BackupTool tool, Consumer<String> ended) {
+  Jobs(BackupTool tool, Driver driver, Consumer<String> ended) {
+    this.driver = driver;
     this.ended = ended;
     this.tool = tool;
     Json.object(tool.kept())
@@ -62,6 +66,13 @@ final class Jobs {
     return get(kind).filter(job -> job.state() == Job.State.RUNNING).isPresent();
   }
 
+  /** Throws the refusal, if there is one, while a job of this kind runs. */
+  void refuseBeside(String kind, Optional<String> refusal) throws ResourceException {
+    if (runs(kind) && refusal.isPresent()) {
+      throw new ResourceException(refusal.get());
+    }
+  }
+
   Map<String, Object> encode() {
     Map<String, Object> json = new TreeMap<>();
     last.forEach((kind, job) -> json.put(kind, job.encode()));
@@ -82,11 +93,10 @@ final class Jobs {
     }
     Job job = new Job(now.toEpochMilli(), member.value(), Job.State.RUNNING, "beginning");
     cancelled.remove(kind);
+    threads.remove(kind);
     put(kind, Optional.of(job));
-    Thread thread = new Thread(() -> run(kind, job, work), "backup-" + kind);
-    thread.setDaemon(true);
-    threads.put(kind, thread);
-    thread.start();
+    threads.put(kind, driver.startJob("backup-" + kind, () -> run(kind, job, work)));
+    driver.wake();
     return job;
   }
 
@@ -123,19 +133,18 @@ final class Jobs {
     }
   }
 
-  /** Returns at once. A second interruption would cut the job's cleaning up short. */
+  /** Returns at once. The first reason stays. */
   void cancel(String kind, String why) {
-    Thread thread = threads.get(kind);
-    if (thread != null && runs(kind) && cancelled.putIfAbsent(kind, why) == null) {
-      thread.interrupt();
+    JobThread thread = threads.get(kind);
+    if (thread != null && runs(kind)) {
+      cancelled.putIfAbsent(kind, why);
+      thread.cancel();
     }
   }
 
   void awaitEnd(String kind) throws ResourceException {
     try {
-      if (threads.containsKey(kind)) {
-        threads.get(kind).join(ENDING.toMillis());
-      }
+      threads.getOrDefault(kind, JobThread.NONE).awaitEnd(ENDING);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

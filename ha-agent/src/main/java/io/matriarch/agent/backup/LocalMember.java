@@ -1,9 +1,10 @@
 package io.matriarch.agent.backup;
 
+import io.matriarch.agent.operations.Driver;
+import io.matriarch.agent.operations.OwnNode;
 import io.matriarch.agent.peers.Peers;
 import io.matriarch.agent.peers.Reply;
 import io.matriarch.agent.status.StatusJson;
-import io.matriarch.agent.upgrade.Upgrades;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.backup.BackupSchedule;
 import io.matriarch.core.backup.BackupTool;
@@ -32,12 +33,14 @@ final class LocalMember {
   private static final Duration MEMBER_CALL = Duration.ofSeconds(3);
   private static final Duration REVIEW = Duration.ofMinutes(2);
 
-  private final Upgrades.Node node;
+  private final OwnNode node;
+  private final Driver driver;
   private final Peers peers;
   private volatile Optional<Jobs> loaded = Optional.empty();
 
-  LocalMember(Upgrades.Node node, Peers peers) {
+  LocalMember(OwnNode node, Driver driver, Peers peers) {
     this.node = node;
+    this.driver = driver;
     this.peers = peers;
   }
 
@@ -106,7 +109,7 @@ final class LocalMember {
 
   synchronized Jobs jobs() throws ResourceException {
     if (loaded.isEmpty()) {
-      loaded = Optional.of(new Jobs(tool(), this::tellLeader));
+      loaded = Optional.of(new Jobs(tool(), driver, this::tellLeader));
     }
     return loaded.get();
   }
@@ -114,6 +117,10 @@ final class LocalMember {
   /** The jobs, unless they are still to be read from the disk. */
   Optional<Jobs> loaded() {
     return loaded;
+  }
+
+  boolean runs(String kind) {
+    return loaded.filter(jobs -> jobs.runs(kind)).isPresent();
   }
 
   Catalog catalog() throws ResourceException, TaskCancelled {

@@ -60,7 +60,7 @@ public final class MemberSurvey implements AutoCloseable {
 
   /**
    * Notes the members from the node's snapshot until {@link #close}, for a page that is first
-   * opened after a member or the store has gone. A node has no event for members.
+   * opened after a member or the store has gone. Each status would be too often for that.
    */
   public void watch() {
     if (!closed) {

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -67,6 +68,11 @@ public interface NodeView {
       @Override
       public CompletionStage<Void> nextConfigChange() {
         return node.nextConfigChange();
+      }
+
+      @Override
+      public CompletionStage<Void> nextStatusChange() {
+        return node.nextStatusChange();
       }
 
       @Override
@@ -152,6 +158,16 @@ public interface NodeView {
    */
   default CompletionStage<Void> nextConfigChange() {
     return new CompletableFuture<>();
+  }
+
+  /**
+   * Tells of the next snapshot; see {@link io.matriarch.core.api.HaNode#nextStatusChange}. By
+   * default it completes after a second, so the status is polled while an operation needs it.
+   *
+   * @return the change to come
+   */
+  default CompletionStage<Void> nextStatusChange() {
+    return new CompletableFuture<Void>().completeOnTimeout(null, 1, TimeUnit.SECONDS);
   }
 
   /**

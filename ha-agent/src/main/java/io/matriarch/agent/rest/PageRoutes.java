@@ -4,7 +4,7 @@ import io.matriarch.agent.page.MemberSurvey;
 import io.matriarch.agent.page.Overview;
 import io.matriarch.agent.peers.Peers;
 import io.matriarch.agent.peers.Reply;
-import io.matriarch.agent.rolling.RollingDriver;
+import io.matriarch.agent.rolling.RollingService;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.rolling.StoredRun;
@@ -33,7 +33,7 @@ final class PageRoutes {
 
   private final NodeView node;
   private final StatusRoutes status;
-  private final RollingDriver rolling;
+  private final RollingService rolling;
   private final MemberSurvey survey;
   private final Peers peers;
   private final BoundedWaits restarts = new BoundedWaits(32);
@@ -48,7 +48,7 @@ final class PageRoutes {
   PageRoutes(
       NodeView node,
       StatusRoutes status,
-      RollingDriver rolling,
+      RollingService rolling,
       MemberSurvey survey,
       Peers peers,
       BiFunction<String, String, Route> table) {

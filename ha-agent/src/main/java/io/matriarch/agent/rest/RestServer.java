@@ -1,12 +1,7 @@
 package io.matriarch.agent.rest;
 
-import io.matriarch.agent.backup.BackupService;
 import io.matriarch.agent.config.RestSection;
-import io.matriarch.agent.page.MemberSurvey;
-import io.matriarch.agent.peers.Peers;
-import io.matriarch.agent.rolling.RollingDriver;
 import io.matriarch.agent.tls.TlsFileException;
-import io.matriarch.agent.upgrade.Upgrades;
 import io.matriarch.core.api.HaNode;
 import io.matriarch.core.api.SystemTicker;
 import io.matriarch.core.model.Ticker;
@@ -26,12 +21,7 @@ public final class RestServer implements AutoCloseable {
   private final String instance = UUID.randomUUID().toString();
   private final RestThreads threads;
   private final ExchangeHandler exchanges;
-  private final Peers peers;
-  private final RollingDriver rolling;
-  private final Upgrades upgrades;
-  private final BackupService backups;
-  private final CheckRoutes check;
-  private final MemberSurvey survey;
+  private final Services services;
   private volatile Listener listener;
   private volatile RestSection section;
   private boolean accessIsGiven;
@@ -39,15 +29,9 @@ public final class RestServer implements AutoCloseable {
 
   private RestServer(RestSection section, Listener listener, NodeView node, Ticker ticker) {
     this.threads = new RestThreads(section.threadPoolSize());
-    Router router = new Router(node, ticker, instance);
-    this.exchanges = new ExchangeHandler(router, threads, section);
-    this.peers = router.peers();
-    this.rolling = router.rolling();
-    this.upgrades = router.upgrades();
-    this.backups = router.backups();
-    this.check = router.check();
-    check.served(section, listener.tls());
-    this.survey = router.survey();
+    this.services = new Services(node, ticker);
+    this.exchanges = new ExchangeHandler(new Router(services, instance), threads, section);
+    services.check.served(section, listener.tls());
     this.listener = listener;
     this.section = section;
   }
@@ -137,10 +121,7 @@ public final class RestServer implements AutoCloseable {
     RestServer rest = new RestServer(section, Listener.bind(section, tls), node, ticker);
     rest.callWithOwnCredentials();
     rest.serve(rest.listener);
-    rest.rolling.watch();
-    rest.upgrades.watch();
-    rest.backups.watch();
-    rest.survey.watch();
+    rest.services.start();
     return rest;
   }
 
@@ -156,7 +137,7 @@ public final class RestServer implements AutoCloseable {
     if (closed) {
       return;
     }
-    check.forgetMissing();
+    services.check.forgetMissing();
     try {
       Optional<ServerTls.Settings> tls = ServerTls.read(next);
       boolean moved = !next.listen().equals(section.listen());
@@ -167,7 +148,7 @@ public final class RestServer implements AutoCloseable {
       }
       threads.resize(next.threadPoolSize());
       exchanges.reconfigure(next);
-      check.served(next, listener.tls());
+      services.check.served(next, listener.tls());
       section = next;
       callWithOwnCredentials();
     } catch (TlsFileException e) {
@@ -189,16 +170,16 @@ public final class RestServer implements AutoCloseable {
    * @param access what to say of oneself, and whom to trust
    */
   public void callMembersAs(PeerAccess access) {
-    synchronized (peers) {
+    synchronized (services.peers) {
       accessIsGiven = true;
-      peers.callAs(access.caller());
+      services.peers.callAs(access.caller());
     }
   }
 
   private void callWithOwnCredentials() {
-    synchronized (peers) {
+    synchronized (services.peers) {
       if (!accessIsGiven) {
-        peers.callAs(
+        services.peers.callAs(
             section.authentication().map(PeerAccess::as).orElseGet(PeerAccess::open).caller());
       }
     }
@@ -218,12 +199,7 @@ public final class RestServer implements AutoCloseable {
   @Override
   public synchronized void close() {
     closed = true;
-    rolling.close();
-    upgrades.close();
-    backups.close();
-    check.close();
-    survey.close();
-    peers.close();
+    services.close();
     listener.stop();
     threads.close();
   }

@@ -2,13 +2,14 @@ package io.matriarch.agent.rest;
 
 import io.matriarch.agent.client.ClusterState;
 import io.matriarch.agent.client.RollingRestart;
-import io.matriarch.agent.rolling.RollingDriver;
+import io.matriarch.agent.rolling.RollingService;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.UnknownSettings;
 import io.matriarch.core.config.Values;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.operations.Operation;
 import io.matriarch.core.rolling.Run;
 import io.matriarch.core.rolling.Run.State;
 import io.matriarch.core.rolling.StoredRun;
@@ -23,9 +24,9 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Records, shows and cancels a rolling restart. {@link RollingDriver} carries it out. */
+/** Records, shows and cancels a rolling restart. {@link RollingService} carries it out. */
 final class RollingRoutes {
-  static final String PATH = RollingDriver.ROUTE;
+  static final String PATH = RollingService.ROUTE;
 
   private static final Set<String> KEYS = Set.of("members", "restart_pending", "timeout");
   private static final int WAITING_AT_MOST = 32;
@@ -33,7 +34,7 @@ final class RollingRoutes {
   private static final Duration LONGEST = Duration.ofMinutes(1);
 
   private final NodeView node;
-  private final RollingDriver driver;
+  private final RollingService rolling;
   private final Ticker ticker;
   private final BoundedWaits waits = new BoundedWaits(WAITING_AT_MOST);
 
@@ -42,9 +43,9 @@ final class RollingRoutes {
     CompletionStage<Optional<Answer>> apply(ClusterState cluster, StoredRun stored);
   }
 
-  RollingRoutes(NodeView node, RollingDriver driver, Ticker ticker) {
+  RollingRoutes(NodeView node, RollingService rolling, Ticker ticker) {
     this.node = node;
-    this.driver = driver;
+    this.rolling = rolling;
     this.ticker = ticker;
   }
 
@@ -62,7 +63,7 @@ final class RollingRoutes {
 
   private CompletionStage<Optional<Answer>> show(StoredRun stored) {
     return now(
-        driver
+        rolling
             .progress(stored.run())
             .map(Answer::json)
             .orElseGet(() -> Answer.text(404, "no rolling restart is known")));
@@ -71,13 +72,15 @@ final class RollingRoutes {
   private CompletionStage<Optional<Answer>> start(
       ClusterState cluster, StoredRun stored, Run.Request wanted) {
     Optional<Run> running = stored.run().filter(run -> run.state() == State.RUNNING);
-    if (running.isPresent()) {
+    Optional<String> conflict =
+        running.flatMap(any -> Operation.ROLLING_RESTART.refusalBeside(Operation.ROLLING_RESTART));
+    if (conflict.isPresent()) {
       // The same request joins the run, so that it can be repeated after a lost answer.
       Run.Request other = running.get().request();
       return now(
           other.members().equals(wanted.members()) && other.onlyPending() == wanted.onlyPending()
               ? accepted(running.get())
-              : Answer.text(409, "another rolling restart is under way; wait, or cancel it"));
+              : Answer.text(409, conflict.get()));
     }
     Optional<String> obstacle = obstacle(cluster, wanted);
     if (obstacle.isPresent()) {

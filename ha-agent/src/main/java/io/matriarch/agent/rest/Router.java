@@ -1,14 +1,6 @@
 package io.matriarch.agent.rest;
 
-import io.matriarch.agent.backup.BackupService;
-import io.matriarch.agent.backup.Restores;
-import io.matriarch.agent.page.MemberSurvey;
-import io.matriarch.agent.peers.Peers;
-import io.matriarch.agent.peers.Roster;
-import io.matriarch.agent.rolling.RollingDriver;
-import io.matriarch.agent.upgrade.Upgrades;
 import io.matriarch.core.model.ClusterView;
-import io.matriarch.core.model.Ticker;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -23,87 +15,47 @@ import java.util.stream.Stream;
 final class Router {
   static final String INSTANCE_HEADER = "Matriarch-Instance";
 
-  private final NodeView node;
+  private final Services services;
   private final StatusRoutes status;
-  private final Peers peers;
-  private final RollingDriver rolling;
-  private final Upgrades upgrades;
-  private final BackupService backups;
-  private final CheckRoutes check;
-  private final MemberSurvey survey;
   private final PageRoutes page;
   private final Map<String, Route> table = new LinkedHashMap<>();
-  private final Roster roster = new Roster();
-  private volatile Optional<ClusterView> lastView = Optional.empty();
 
   /**
    * @param instance tells this process from every other one
    */
-  Router(NodeView node, Ticker ticker, String instance) {
-    this.node = node;
+  Router(Services services, String instance) {
+    this.services = services;
+    NodeView node = services.node;
     this.status =
-        new StatusRoutes(node, this::lastView, ticker, instance, () -> backups().health());
-    this.peers = Peers.ofAgent(PeerAccess.open().caller(), () -> node.status().cluster().scope());
-    this.rolling =
-        new RollingDriver(
-            new RollingDriver.Node(
-                node::status,
-                node::reread,
-                node::nextConfigChange,
-                node::configHistory,
-                node::submit),
-            peers,
-            roster,
-            ticker);
-    Upgrades.Node calls =
-        new Upgrades.Node(
-            node::status, node::reread, node::nextConfigChange, node::submit, node::upgradeSteps);
-    this.upgrades = new Upgrades(calls, peers, roster, ticker);
-    this.backups = new BackupService(calls, peers, ticker);
-    this.check = new CheckRoutes(node, this::lastView, roster, ticker, peers, backups::health);
-    this.survey = new MemberSurvey(node::status, this::lastView, roster, peers, ticker);
+        new StatusRoutes(
+            node, services::lastView, services.ticker, instance, services.backups::health);
     this.page =
         new PageRoutes(
-            node, status, rolling, survey, peers, (method, path) -> table.get(key(method, path)));
+            node,
+            status,
+            services.rolling,
+            services.survey,
+            services.peers,
+            (method, path) -> table.get(key(method, path)));
     Stream.of(
             status.routes(),
-            new ClusterRoutes(node, this::lastView).routes(),
-            new FailsafeRoutes(node, this::lastView).routes(),
+            new ClusterRoutes(node, services::lastView).routes(),
+            new FailsafeRoutes(node, services::lastView).routes(),
             new ConfigHistoryRoutes(node).routes(),
             new PeerLeaseRoute(node).routes(),
             new CommandRoutes(node).routes(),
             page.routes(),
-            new RollingRoutes(node, rolling, ticker).routes(),
-            new UpgradeRoutes(upgrades).routes(),
-            new BackupRoutes(new Restores(backups, upgrades, roster, ticker)).routes(),
-            check.routes(),
+            new RollingRoutes(node, services.rolling, services.ticker).routes(),
+            new UpgradeRoutes(services.upgrades).routes(),
+            new BackupRoutes(services.restores).routes(),
+            services.check.routes(),
             new HaRoutes(node, status::now).routes())
         .flatMap(List::stream)
         .forEach(route -> table.put(key(route.method(), route.path()), route));
   }
 
-  Peers peers() {
-    return peers;
-  }
-
-  RollingDriver rolling() {
-    return rolling;
-  }
-
-  BackupService backups() {
-    return backups;
-  }
-
-  Upgrades upgrades() {
-    return upgrades;
-  }
-
-  CheckRoutes check() {
-    return check;
-  }
-
-  MemberSurvey survey() {
-    return survey;
+  Optional<ClusterView> lastView() {
+    return services.lastView();
   }
 
   PageRoutes page() {
@@ -116,24 +68,11 @@ final class Router {
   }
 
   /**
-   * What the store said last, also while it cannot be read: who asks for documents then is better
-   * served with the last known ones.
-   */
-  Optional<ClusterView> lastView() {
-    Optional<ClusterView> now = node.status().view();
-    if (now.isPresent()) {
-      lastView = now;
-      roster.note(now.get());
-    }
-    return lastView;
-  }
-
-  /**
    * @throws RefusedRequest it is answered without having been carried out
    * @throws IOException the client is gone
    */
   CompletionStage<Answer> route(Request request, AccessControl access) throws IOException {
-    Optional<Answer> misdirected = Envelope.refusal(request, node::status);
+    Optional<Answer> misdirected = Envelope.refusal(request, services.node::status);
     if (misdirected.isPresent()) {
       return CompletableFuture.completedFuture(misdirected.get());
     }

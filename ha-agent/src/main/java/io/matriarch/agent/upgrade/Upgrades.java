@@ -1,5 +1,9 @@
 package io.matriarch.agent.upgrade;
 
+import io.matriarch.agent.operations.Driver;
+import io.matriarch.agent.operations.Driver.Wait;
+import io.matriarch.agent.operations.JobThread;
+import io.matriarch.agent.operations.OwnNode;
 import io.matriarch.agent.peers.Peers;
 import io.matriarch.agent.peers.Reply;
 import io.matriarch.agent.peers.Roster;
@@ -10,12 +14,14 @@ import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.model.Versioned;
+import io.matriarch.core.operations.Operation;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.TaskCancelled;
@@ -38,16 +44,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * What an agent's routes call for a major upgrade. Thread safe; a method blocks only if it says so.
  */
-public final class Upgrades implements AutoCloseable {
+public final class Upgrades implements Driver.Driven {
 
   public static final String ROUTE = "ha/upgrade";
   public static final String REVIEW_ROUTE = "ha/upgrade-review";
@@ -60,20 +64,13 @@ public final class Upgrades implements AutoCloseable {
   private static final Duration MEMBER_CALL = Duration.ofSeconds(10);
   private static final Duration WITHOUT_PROGRESS = Duration.ofMinutes(30);
 
-  /** The agent gets no event when its server has become the primary. */
-  private static final Duration BETWEEN_LOOKS = Duration.ofMillis(500);
+  /** After statistics whose end could not be stored. */
+  private static final Duration ANALYZE_AGAIN = Duration.ofMillis(500);
 
   private static final int WRITES = 5;
 
-  /** The calls to this agent's own node, as {@code HaNode} has them. */
-  public record Node(
-      Supplier<NodeStatus> status,
-      Supplier<CompletionStage<NodeStatus>> reread,
-      Supplier<CompletionStage<?>> nextConfigChange,
-      Function<Command, CompletionStage<CommandResult>> submit,
-      Supplier<Optional<Steps>> upgradeSteps) {}
-
-  private final Node node;
+  private final OwnNode node;
+  private final Driver driver;
   private final Peers peers;
   private final Roster roster;
   private final Ticker ticker;
@@ -82,28 +79,28 @@ public final class Upgrades implements AutoCloseable {
 
   // Guarded by this.
   private Optional<Attempt> rehearsing = Optional.empty();
-  private Optional<Thread> analyzing = Optional.empty();
-  private boolean closed;
+  private JobThread analyzing = JobThread.NONE;
 
-  public Upgrades(Node node, Peers peers, Roster roster, Ticker ticker) {
+  public Upgrades(OwnNode node, Driver driver, Peers peers, Roster roster, Ticker ticker) {
     this.node = node;
+    this.driver = driver;
     this.peers = peers;
     this.roster = roster;
     this.ticker = ticker;
   }
 
-  /**
-   * Until {@link #close}, makes the statistics whenever this member leads an upgraded cluster that
-   * lacks them.
-   */
-  public synchronized void watch() {
-    if (!closed) {
-      CompletionStage<?> change = node.nextConfigChange().get();
-      if (analyzing.isEmpty() && mayLackStatistics()) {
-        analyzing = Optional.of(start("upgrade-statistics", this::analyze));
-      }
-      change.whenComplete((any, failure) -> watch());
+  /** Makes the statistics whenever this member leads an upgraded cluster that lacks them. */
+  @Override
+  public synchronized Wait turn() {
+    NodeStatus status = node.status().get();
+    Optional<UpgradeRun> due = runAsPrimary(status).filter(any -> mayLackStatistics(status));
+    if (due.isEmpty()) {
+      return new Wait(status.view().isEmpty() || mayLackStatistics(status), MonoTime.MAX);
     }
+    if (ticker.now().hasReached(analyzing.endedAt().plus(ANALYZE_AGAIN))) {
+      analyzing = driver.startJob("upgrade-statistics", () -> makeStatistics(due.get()));
+    }
+    return new Wait(false, analyzing.endedAt().plus(ANALYZE_AGAIN));
   }
 
   /**
@@ -112,14 +109,15 @@ public final class Upgrades implements AutoCloseable {
   public synchronized CommandResult begin(UpgradeRequest request) {
     NodeStatus status = node.status().get();
     OptionalInt version = status.report().map(ResourceReport::version).orElse(OptionalInt.empty());
-    if (closed || status.view().isEmpty()) {
-      return CommandResult.notBegun(closed ? "the agent is stopping" : NO_STORE);
+    if (driver.isClosed() || status.view().isEmpty()) {
+      return CommandResult.notBegun(driver.isClosed() ? "the agent is stopping" : NO_STORE);
     }
     if (!status.leading() || version.isEmpty()) {
       return CommandResult.notBegun(status.name() + " is not the running leader");
     }
-    if ("running".equals(rehearsal.get("state"))) {
-      return new CommandResult(Outcome.CONFLICT, "another upgrade is being rehearsed");
+    Optional<String> conflict = Operation.UPGRADE.refusalBeside(Operation.REHEARSAL);
+    if ("running".equals(rehearsal.get("state")) && conflict.isPresent()) {
+      return new CommandResult(Outcome.CONFLICT, conflict.get());
     }
     Attempt attempt =
         new Attempt(
@@ -131,7 +129,7 @@ public final class Upgrades implements AutoCloseable {
                 ticker.wallClock()));
     attempt.publish("running");
     rehearsing = Optional.of(attempt);
-    attempt.thread = start("upgrade-rehearsal", attempt::make);
+    attempt.job = driver.startJob("upgrade-rehearsal", attempt::make);
     return CommandResult.accepted(Long.toString(attempt.id));
   }
 
@@ -319,13 +317,6 @@ public final class Upgrades implements AutoCloseable {
     }
   }
 
-  @Override
-  public synchronized void close() {
-    closed = true;
-    rehearsing.ifPresent(attempt -> attempt.thread.interrupt());
-    analyzing.ifPresent(Thread::interrupt);
-  }
-
   /** Decides anew after a conflict or a lost answer. The node's stages end in bounded time. */
   public CommandResult change(Function<ClusterView, UpgradeChange> decide) {
     CommandResult result = CommandResult.notBegun(NO_STORE);
@@ -358,34 +349,15 @@ public final class Upgrades implements AutoCloseable {
     return node.reread().get().toCompletableFuture().join().view();
   }
 
-  private boolean mayLackStatistics() {
-    return node.status()
-        .get()
+  private static boolean mayLackStatistics(NodeStatus status) {
+    return status
         .view()
         .flatMap(UpgradeRun::stored)
         .filter(run -> run.isNewInForce() && !run.analyzed())
         .isPresent();
   }
 
-  private synchronized boolean keepsAnalyzing() {
-    boolean goesOn = !closed && (node.status().get().view().isEmpty() || mayLackStatistics());
-    analyzing = analyzing.filter(any -> goesOn);
-    return goesOn;
-  }
-
-  private void analyze() {
-    try {
-      while (keepsAnalyzing()) {
-        runAsPrimary().ifPresent(this::makeStatistics);
-        Thread.sleep(BETWEEN_LOOKS.toMillis());
-      }
-    } catch (InterruptedException closing) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  private Optional<UpgradeRun> runAsPrimary() {
-    NodeStatus status = node.status().get();
+  private static Optional<UpgradeRun> runAsPrimary(NodeStatus status) {
     return status
         .view()
         .filter(
@@ -408,7 +380,7 @@ public final class Upgrades implements AutoCloseable {
               + e.getMessage());
     }
     // Otherwise the next primary does the work again.
-    if (!Thread.currentThread().isInterrupted() && runAsPrimary().isPresent()) {
+    if (!Thread.currentThread().isInterrupted() && runAsPrimary(node.status().get()).isPresent()) {
       notes.forEach(note -> LOG.warn("major upgrade: {}", note));
       change(view -> UpgradeChange.analyzed(view, run.id(), notes));
     }
@@ -424,13 +396,6 @@ public final class Upgrades implements AutoCloseable {
     return new Order(id, version, node.status().get().config().text());
   }
 
-  private static Thread start(String name, Runnable work) {
-    Thread thread = new Thread(work, name);
-    thread.setDaemon(true);
-    thread.start();
-    return thread;
-  }
-
   /**
    * Everything before the run is stored. Nothing has stopped if it is cut off. Other threads only
    * cancel it.
@@ -443,7 +408,7 @@ public final class Upgrades implements AutoCloseable {
     private UpgradeRun run;
     private Duration rehearsed = Duration.ZERO;
     private boolean prepared;
-    private volatile Thread thread;
+    private volatile JobThread job;
 
     // Written under this attempt's lock, so cancelling and storing exclude each other.
     private volatile boolean cancelled;
@@ -460,7 +425,7 @@ public final class Upgrades implements AutoCloseable {
       if (!decided) {
         decided = true;
         cancelled = true;
-        thread.interrupt();
+        job.cancel();
       }
       return cancelled;
     }

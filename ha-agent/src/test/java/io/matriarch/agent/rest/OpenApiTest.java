@@ -47,7 +47,8 @@ class OpenApiTest {
   @Test
   void everyRouteIsDescribedAndNothingElse() {
     Router router =
-        new Router(new FixedNode(Statuses.primary().build()), new TestTicker(), "instance");
+        new Router(
+            new Services(new FixedNode(Statuses.primary().build()), new TestTicker()), "instance");
     Set<String> routes =
         router.table().stream()
             .map(route -> route.method() + " /" + route.path())
@@ -62,7 +63,8 @@ class OpenApiTest {
   @Test
   void guardsAreDescribed() {
     Router router =
-        new Router(new FixedNode(Statuses.primary().build()), new TestTicker(), "instance");
+        new Router(
+            new Services(new FixedNode(Statuses.primary().build()), new TestTicker()), "instance");
 
     assertThat(router.table())
         .allSatisfy(

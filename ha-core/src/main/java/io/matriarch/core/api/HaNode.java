@@ -55,6 +55,17 @@ public interface HaNode extends AutoCloseable {
   }
 
   /**
+   * Waits for the node to publish its next {@link #status}, which need not differ from the last one
+   * in more than its time. Ask before you read the status, so that you miss no change. Does not
+   * block. The stage has no deadline and never fails. By default it completes after a second.
+   *
+   * @return completed on a thread of the node's, once {@link #status} shows the new snapshot
+   */
+  default CompletionStage<Void> nextStatusChange() {
+    return NodeRuntime.inASecond();
+  }
+
+  /**
    * Asks for something. The stage completes in bounded time and never fails: whatever goes wrong is
    * a {@link CommandResult}. What has been taken up is carried out even if nobody waits for it.
    *

@@ -20,7 +20,10 @@ public enum Operation {
   /** Without a refusal, the operation under way is ended for the one that begins. */
   private record Row(List<Operation> beginning, Operation underWay, Optional<String> refusal) {}
 
-  /** Every other pair runs side by side. A scheduled drill that is refused waits. */
+  /**
+   * Every other pair runs side by side. A scheduled drill that is refused waits. Upgrades and
+   * restores share one key of the store, so their rows about each other must stay.
+   */
   private static final List<Row> CONFLICTS =
       List.of(
           // In the whole cluster.

@@ -9,6 +9,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Versioned;
+import io.matriarch.core.operations.Operation;
 import io.matriarch.core.wire.FailoverCodec;
 import io.matriarch.core.wire.SyncCodec;
 import java.time.Duration;
@@ -135,12 +136,15 @@ public record UpgradeRequest(
     }
     return UpgradeRun.of(view)
         .filter(last -> !last.phase().hasEnded() || last.id() >= run.id())
-        .map(
+        .flatMap(
             other ->
-                (other.restore().isPresent()
-                        ? "there is a restore. "
-                        : "there is another upgrade. ")
-                    + other.summary());
+                operation(run)
+                    .refusalBeside(operation(other))
+                    .map(why -> why + ". " + other.summary()));
+  }
+
+  private static Operation operation(UpgradeRun run) {
+    return run.restore().isPresent() ? Operation.RESTORE : Operation.UPGRADE;
   }
 
   static List<String> ofCluster(UpgradeRun run, ClusterView view) {
@@ -163,7 +167,7 @@ public record UpgradeRequest(
         .flatMap(document -> Json.asObject(document.get(ConfigChange.RUN_KEY)))
         .filter(restart -> "running".equals(restart.get("state")))
         .isPresent()) {
-      lines.add("a rolling restart is under way; wait for its end");
+      operation(run).refusalBeside(Operation.ROLLING_RESTART).ifPresent(lines::add);
     }
     if (run.restore().isEmpty()
         && run.needsStandby(config)

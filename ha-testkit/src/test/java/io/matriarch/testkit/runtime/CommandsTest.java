@@ -10,6 +10,7 @@ import io.matriarch.core.api.CommandResult.Outcome;
 import io.matriarch.core.api.HaNode;
 import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.JournalEntry.Phase;
+import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.RestartConditions;
@@ -211,6 +212,17 @@ class CommandsTest {
 
     assertThat(change).succeedsWithin(SOON);
     assertThat(document(StoreKeys.CONFIG)).contains("{\"own\":1}");
+  }
+
+  @Test
+  void aNewStatusIsAnnouncedOnceItCanBeRead() {
+    HaNode node = herd.nodes.get(replica);
+    NodeStatus before = node.status();
+    CompletionStage<NodeStatus> announced = node.nextStatusChange().thenApply(any -> node.status());
+
+    node.refresh();
+
+    assertThat(announced).succeedsWithin(SOON).isNotSameAs(before);
   }
 
   @Test

@@ -49,7 +49,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -103,6 +105,10 @@ public final class NodeRuntime implements HaNode {
   private final AtomicBoolean ending = new AtomicBoolean();
   private final CompletableFuture<ExitReason> ended = new CompletableFuture<>();
   private final List<AutoCloseable> hints = new CopyOnWriteArrayList<>();
+
+  /** Holds null while nobody waits, so that a step then costs no other thread. */
+  private final AtomicReference<CompletableFuture<Void>> statusChange = new AtomicReference<>();
+
   private volatile StatusBuilder status;
   private volatile NodeState state;
   private volatile Optional<Thread> stopper = Optional.empty();
@@ -283,6 +289,21 @@ public final class NodeRuntime implements HaNode {
     return configChange.minimalCompletionStage();
   }
 
+  @Override
+  public CompletionStage<Void> nextStatusChange() {
+    return statusChange
+        .updateAndGet(awaited -> awaited == null ? new CompletableFuture<>() : awaited)
+        .minimalCompletionStage();
+  }
+
+  private void show(StatusBuilder next) {
+    status = next;
+    CompletableFuture<Void> awaited = statusChange.getAndSet(null);
+    if (awaited != null) {
+      threads.answers().execute(() -> awaited.complete(null));
+    }
+  }
+
   /** The last leadership that began, as far as this node saw it. */
   public Optional<LeadershipState.SeenElection> lastElection() {
     return state.leadership().lastElection();
@@ -402,6 +423,11 @@ public final class NodeRuntime implements HaNode {
     return new CompletableFuture<>();
   }
 
+  /** The stage of a node whose status has to be polled. */
+  public static CompletionStage<Void> inASecond() {
+    return new CompletableFuture<Void>().completeOnTimeout(null, 1, TimeUnit.SECONDS);
+  }
+
   /** The answer of a node that does not vote. */
   public static CompletionStage<String> noPartInFastFailover() {
     return CompletableFuture.completedStage("{}");
@@ -482,7 +508,7 @@ public final class NodeRuntime implements HaNode {
     wakeAt = confirmed.wakeAt();
     permits.publish(state.lease(), state.bootstrap().creation());
     guard.obey(confirmed.guard());
-    status = new StatusBuilder(confirmed, refusals.standing(), stuck.signal());
+    show(new StatusBuilder(confirmed, refusals.standing(), stuck.signal()));
   }
 
   private MonoTime alarmAt() {
@@ -528,7 +554,7 @@ public final class NodeRuntime implements HaNode {
 
   private void publish(StatusBuilder after, List<JournalEntry> news) {
     StatusBuilder before = status;
-    status = after;
+    show(after);
     requests.publish(after, state.resource().askedAt(), storeLookedAt());
     Optional<Versioned> stored = state.store().view().flatMap(ClusterView::config);
     if (!stored.equals(storedConfig)) {

@@ -1,8 +1,11 @@
 package io.matriarch.agent.rolling;
 
+import io.matriarch.agent.operations.Driver;
+import io.matriarch.agent.operations.Driver.Wait;
+import io.matriarch.agent.operations.JobThread;
+import io.matriarch.agent.operations.OwnNode;
 import io.matriarch.agent.peers.Peers;
 import io.matriarch.agent.peers.Roster;
-import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.ConfigHistory;
 import io.matriarch.core.api.NodeStatus;
@@ -25,64 +28,65 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gathers the facts for {@link Rolling#next} and performs its actions, on a thread that lives while
- * the store holds a run. It decides nothing. Thread safe; no method blocks.
+ * Gathers the facts for {@link Rolling#next} and performs its actions, in one job after another
+ * while the store holds a run. It decides nothing. Thread safe; no method blocks.
  */
-public final class RollingDriver implements AutoCloseable {
+public final class RollingService implements Driver.Driven {
   /** The route of the REST API that starts, shows and cancels a run. */
   public static final String ROUTE = "ha/rolling-restart";
 
-  private static final Logger LOG = LoggerFactory.getLogger(RollingDriver.class);
+  private static final Logger LOG = LoggerFactory.getLogger(RollingService.class);
 
   /** Between two looks at the members, whose states cause no event. */
-  private static final Duration BETWEEN_TURNS = Duration.ofMillis(250);
+  private static final Duration BETWEEN_LOOKS = Duration.ofMillis(250);
 
   private static final Duration MEMBER_CALL = Duration.ofSeconds(3);
   private static final Duration STORE_CALL = Duration.ofMinutes(1);
 
-  /** The calls to this agent's own node, as {@code HaNode} has them. */
-  public record Node(
-      Supplier<NodeStatus> status,
-      Supplier<CompletionStage<NodeStatus>> reread,
-      Supplier<CompletionStage<?>> nextConfigChange,
-      Supplier<ConfigHistory> configHistory,
-      Function<Command, CompletionStage<CommandResult>> submit) {}
-
-  private final Node node;
+  private final OwnNode node;
+  private final Driver driver;
   private final Peers peers;
   private final Roster roster;
   private final Ticker ticker;
 
-  /** Only the thread writes it. */
+  /** Only the job writes it, or a turn while no job runs. */
   private volatile Memory memory = Memory.NONE;
 
   // Guarded by this.
   private Optional<Run> stored = Optional.empty();
   private Optional<Run> ended = Optional.empty();
-  private Optional<Thread> thread = Optional.empty();
-  private boolean closed;
+  private Optional<Worker> worker = Optional.empty();
+  private JobThread job = JobThread.NONE;
 
-  public RollingDriver(Node node, Peers peers, Roster roster, Ticker ticker) {
+  public RollingService(OwnNode node, Driver driver, Peers peers, Roster roster, Ticker ticker) {
     this.node = node;
+    this.driver = driver;
     this.peers = peers;
     this.roster = roster;
     this.ticker = ticker;
   }
 
-  /** Follows the stored configuration until {@link #close}. */
-  public synchronized void watch() {
-    if (!closed) {
-      CompletionStage<?> change = node.nextConfigChange().get();
-      notice();
-      change.whenComplete((any, failure) -> watch());
+  @Override
+  public synchronized Wait turn() {
+    notice();
+    if (job.runs()) {
+      return Wait.IDLE;
     }
+    if (stored.filter(Run::needsDriver).isEmpty()) {
+      worker = Optional.empty();
+      memory = Memory.NONE;
+      return Wait.IDLE;
+    }
+    if (ticker.now().hasReached(job.endedAt().plus(BETWEEN_LOOKS))) {
+      worker = worker.or(() -> Optional.of(new Worker()));
+      job = driver.startJob("rolling-restart", worker.get()::work);
+    }
+    return new Wait(false, job.endedAt().plus(BETWEEN_LOOKS));
   }
 
   /** The stored run, or else the last one whose end this agent has seen. */
@@ -91,23 +95,13 @@ public final class RollingDriver implements AutoCloseable {
     return inStore.or(() -> ended).map(run -> run.progress(memory.waitingIn(run)));
   }
 
-  @Override
-  public synchronized void close() {
-    closed = true;
-    thread.ifPresent(Thread::interrupt);
-  }
-
   private synchronized void notice() {
     Optional<Run> now =
         node.status().get().view().flatMap(StoredRun::of).map(StoredRun::run).orElse(stored);
     if (!now.equals(stored)) {
       stored = now;
       now.ifPresent(this::remember);
-    }
-    if (isActive() && thread.isEmpty()) {
-      thread = Optional.of(new Thread(new Worker()::work, "rolling-restart"));
-      thread.get().setDaemon(true);
-      thread.get().start();
+      driver.wake();
     }
   }
 
@@ -115,21 +109,7 @@ public final class RollingDriver implements AutoCloseable {
     ended = Optional.of(run).filter(any -> run.state() != Run.State.RUNNING);
   }
 
-  private synchronized boolean isActive() {
-    return !closed && stored.filter(Run::needsDriver).isPresent();
-  }
-
-  /** False once there is nothing to do; the thread must end then. */
-  private synchronized boolean goesOn() {
-    notice();
-    if (!isActive()) {
-      thread = Optional.empty();
-      memory = Memory.NONE;
-    }
-    return isActive();
-  }
-
-  /** The state of the thread. */
+  /** What the jobs of one run share. */
   private final class Worker {
     private final Map<NodeName, Boolean> knowsRuns = new TreeMap<>();
     private CompletableFuture<CommandResult> call = new CompletableFuture<>();
@@ -137,23 +117,18 @@ public final class RollingDriver implements AutoCloseable {
 
     void work() {
       try {
-        while (goesOn()) {
-          try {
-            turn();
-          } catch (ExecutionException | TimeoutException | RuntimeException e) {
-            if (!e.toString().equals(lastProblem)) {
-              lastProblem = e.toString();
-              LOG.warn("rolling restart: {}; trying again", lastProblem);
-            }
-          }
-          Thread.sleep(BETWEEN_TURNS.toMillis());
+        look();
+      } catch (ExecutionException | TimeoutException | RuntimeException e) {
+        if (!e.toString().equals(lastProblem)) {
+          lastProblem = e.toString();
+          LOG.warn("rolling restart: {}; trying again", lastProblem);
         }
       } catch (InterruptedException closing) {
         Thread.currentThread().interrupt();
       }
     }
 
-    private void turn() throws InterruptedException, ExecutionException, TimeoutException {
+    private void look() throws InterruptedException, ExecutionException, TimeoutException {
       Optional<CommandResult> result = Optional.ofNullable(call.getNow(null));
       NodeStatus status = node.status().get();
       boolean drives = status.view().isPresent() && drives(status.name(), status.view().get());

@@ -1,0 +1,42 @@
+package io.matriarch.agent.operations;
+
+import io.matriarch.core.model.MonoTime;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** Blocking work that the {@link Driver} has started. Thread safe. */
+public final class JobThread {
+  /** Stands for the last job before there was one. It has ended long ago. */
+  public static final JobThread NONE = new JobThread(MonoTime.MIN);
+
+  private final AtomicBoolean cancelled = new AtomicBoolean();
+  volatile Thread thread;
+  volatile MonoTime endedAt;
+
+  JobThread(MonoTime endedAt) {
+    this.endedAt = endedAt;
+  }
+
+  public boolean runs() {
+    return endedAt.equals(MonoTime.MAX);
+  }
+
+  /** {@link MonoTime#MAX} while it runs. */
+  public MonoTime endedAt() {
+    return endedAt;
+  }
+
+  /** Interrupts the work once, because a second interruption would cut its cleaning up short. */
+  public void cancel() {
+    if (runs() && !cancelled.getAndSet(true)) {
+      thread.interrupt();
+    }
+  }
+
+  /** Blocks until the end, for this long at most. */
+  public void awaitEnd(Duration within) throws InterruptedException {
+    if (runs()) {
+      thread.join(within.toMillis());
+    }
+  }
+}

@@ -1,0 +1,2 @@
+/** The one driver of the long operations, and the threads of their blocking work. */
+package io.matriarch.agent.operations;

@@ -1,0 +1,75 @@
+package io.matriarch.agent.rest;
+
+import io.matriarch.agent.backup.BackupService;
+import io.matriarch.agent.backup.Restores;
+import io.matriarch.agent.operations.Driver;
+import io.matriarch.agent.operations.OwnNode;
+import io.matriarch.agent.page.MemberSurvey;
+import io.matriarch.agent.peers.Peers;
+import io.matriarch.agent.peers.Roster;
+import io.matriarch.agent.rolling.RollingService;
+import io.matriarch.agent.upgrade.Upgrades;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.Ticker;
+import java.util.List;
+import java.util.Optional;
+
+/** Everything that works behind the routes, and lives as long as the server. Thread safe. */
+final class Services implements AutoCloseable {
+  final NodeView node;
+  final Ticker ticker;
+  final Roster roster = new Roster();
+  final Peers peers;
+  final RollingService rolling;
+  final Upgrades upgrades;
+  final BackupService backups;
+  final Restores restores;
+  final CheckRoutes check;
+  final MemberSurvey survey;
+  private final Driver driver;
+  private volatile Optional<ClusterView> lastView = Optional.empty();
+
+  /** Nothing runs before {@link #start}. */
+  Services(NodeView node, Ticker ticker) {
+    this.node = node;
+    this.ticker = ticker;
+    OwnNode own =
+        new OwnNode(
+            node::status, node::reread, node::configHistory, node::submit, node::upgradeSteps);
+    peers = Peers.ofAgent(PeerAccess.open().caller(), () -> node.status().cluster().scope());
+    driver = new Driver(node::nextConfigChange, node::nextStatusChange, ticker);
+    rolling = new RollingService(own, driver, peers, roster, ticker);
+    upgrades = new Upgrades(own, driver, peers, roster, ticker);
+    backups = new BackupService(own, driver, peers, ticker);
+    restores = new Restores(backups, upgrades, roster, ticker);
+    check = new CheckRoutes(node, this::lastView, roster, ticker, peers, backups::health);
+    survey = new MemberSurvey(node::status, this::lastView, roster, peers, ticker);
+  }
+
+  void start() {
+    driver.start(List.of(rolling, upgrades, backups));
+    survey.watch();
+  }
+
+  /**
+   * What the store said last, also while it cannot be read: who asks for documents then is better
+   * served with the last known ones.
+   */
+  Optional<ClusterView> lastView() {
+    Optional<ClusterView> now = node.status().view();
+    if (now.isPresent()) {
+      lastView = now;
+      roster.note(now.get());
+    }
+    return lastView;
+  }
+
+  @Override
+  public void close() {
+    backups.cancelJobs("the agent was stopped");
+    driver.close();
+    check.close();
+    survey.close();
+    peers.close();
+  }
+}
