@@ -1,5 +1,6 @@
 package io.matriarch.agent.client;
 
+import io.matriarch.agent.client.LongOperations.AfterUnknown;
 import io.matriarch.core.backup.Job;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Values;
@@ -27,8 +28,6 @@ public final class Backups {
   private static final String BACKUPS = "ha/backups";
   private static final String RESTORE = "ha/restore";
   private static final Duration ORDER = Duration.ofMinutes(15);
-  private static final Duration POLL = Duration.ofMillis(500);
-  private static final Duration LONGEST_SILENCE = Duration.ofMinutes(2);
 
   /**
    * One backup.
@@ -349,64 +348,33 @@ public final class Backups {
         progress);
   }
 
-  private interface Look {
-    Progress now() throws ClusterException;
-  }
-
-  private static Progress await(Look look, Consumer<? super Progress> progress)
+  private static Progress await(
+      LongOperations.Look<Progress> look, Consumer<? super Progress> progress)
       throws ClusterException, InterruptedException {
-    Progress last = null;
-    for (long heard = System.nanoTime(); ; Thread.sleep(POLL.toMillis())) {
-      try {
-        Progress now = look.now();
-        if (!now.equals(last)) {
-          progress.accept(now);
-        }
-        if (now.state() != State.RUNNING) {
-          return now;
-        }
-        last = now;
-        heard = System.nanoTime();
-      } catch (ClusterException silence) {
-        if (System.nanoTime() - heard > LONGEST_SILENCE.toNanos()) {
-          throw silence;
-        }
-      }
-    }
+    return LongOperations.follow(look, now -> now.state() == State.RUNNING, progress);
   }
 
   /** Calls the leader first, and last the member whose data a restore has taken. */
   private Outcome send(String path, Map<String, Object> body) {
-    Outcome answer = Outcome.refused("This cluster has no members");
     try {
       ClusterState cluster = route.get().read();
       Optional<NodeName> restoring = run(cluster).map(UpgradeRun::leader);
-      for (Member member :
+      return LongOperations.order(
           route.get().via().map(List::of).orElse(cluster.members()).stream()
               .sorted(
                   Comparator.comparing((Member it) -> !it.isLeader())
                       .thenComparing(it -> restoring.equals(Optional.of(it.name()))))
-              .toList()) {
-        answer = post(member, path, body);
-        if (!answer.isUnanswered() || answer.kind() == Outcome.Kind.UNKNOWN) {
-          break;
-        }
-      }
-      return answer;
+              .toList(),
+          member -> Optional.of(post(member, path, body)),
+          AfterUnknown.STOP,
+          "This cluster has no members");
     } catch (ClusterException unread) {
       return Outcome.refused(unread.getMessage());
     }
   }
 
   private Outcome post(Member member, String path, Map<String, Object> body) {
-    Outcome answer =
-        route
-            .get()
-            .rest()
-            .send(member, new RestCalls.Request("POST", path, Optional.of(body), ORDER));
-    return answer.httpStatus().orElse(0) == 501
-        ? Outcome.refused(member.name() + " runs Patroni or an older agent; update it first")
-        : answer;
+    return LongOperations.post(route.get().rest(), member, path, body, ORDER);
   }
 
   private Optional<Map<String, Object>> get(ClusterState cluster, NodeName name, String path) {

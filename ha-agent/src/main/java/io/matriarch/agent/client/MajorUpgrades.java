@@ -1,5 +1,6 @@
 package io.matriarch.agent.client;
 
+import io.matriarch.agent.client.LongOperations.AfterUnknown;
 import io.matriarch.agent.client.MajorUpgrade.State;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Values;
@@ -7,7 +8,6 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.upgrade.UpgradeRun;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,12 +21,7 @@ import java.util.function.Consumer;
 record MajorUpgrades(Route route) {
 
   private static final String PATH = "ha/upgrade";
-  private static final int NOT_IMPLEMENTED = 501;
-  private static final Duration POLL = Duration.ofMillis(500);
   private static final Duration CHANGE = Duration.ofMinutes(1);
-
-  /** Long enough for an election in the store and one among the members. */
-  private static final Duration LONGEST_SILENCE = Duration.ofMinutes(2);
 
   Outcome begin(String action, MajorUpgrade.Request request) throws ClusterException {
     Map<String, Object> body =
@@ -52,26 +47,15 @@ record MajorUpgrades(Route route) {
 
   /** These requests may be repeated. */
   Outcome end(String action) throws ClusterException {
-    Outcome failure = Outcome.refused("This cluster has no members");
-    for (Member member : members()) {
-      Outcome answer = send(member, Map.of("action", action));
-      if (answer.isDone()) {
-        return answer;
-      }
-      failure = failure.kind() == Outcome.Kind.UNKNOWN ? failure : answer;
-      if (!answer.isUnanswered()) {
-        break;
-      }
-    }
-    return failure;
+    return LongOperations.order(
+        route.members(),
+        member -> Optional.of(send(member, Map.of("action", action))),
+        AfterUnknown.REPEAT_FOR_SUCCESS,
+        "This cluster has no members");
   }
 
   private Outcome send(Member member, Map<String, Object> body) {
-    Outcome answer =
-        route.rest().send(member, new RestCalls.Request("POST", PATH, Optional.of(body), CHANGE));
-    return answer.httpStatus().orElse(0) == NOT_IMPLEMENTED
-        ? Outcome.refused(member.name() + " runs Patroni or an older agent; update it first")
-        : answer;
+    return LongOperations.post(route.rest(), member, PATH, body, CHANGE);
   }
 
   /**
@@ -79,7 +63,7 @@ record MajorUpgrades(Route route) {
    */
   Optional<MajorUpgrade> read(Optional<String> id) throws ClusterException {
     List<String> failures = new ArrayList<>();
-    List<Member> members = members();
+    List<Member> members = route.members();
     boolean leaderSilent = false;
     for (Member member : members) {
       Outcome answer = route.rest().send(member, route.rest().request("GET", PATH));
@@ -106,39 +90,12 @@ record MajorUpgrades(Route route) {
 
   MajorUpgrade await(String id, Consumer<? super MajorUpgrade> progress)
       throws ClusterException, InterruptedException {
-    Optional<MajorUpgrade> last = Optional.empty();
-    for (long heard = System.nanoTime(); ; Thread.sleep(POLL.toMillis())) {
-      try {
-        MajorUpgrade now =
-            read(Optional.of(id))
-                .orElseThrow(
-                    () ->
-                        new ClusterException(
-                            "no member knows of upgrade "
-                                + id
-                                + "; a rehearsal ends with the leader's agent"));
-        if (!last.equals(Optional.of(now))) {
-          progress.accept(now);
-        }
-        if (now.state() != State.RUNNING) {
-          return now;
-        }
-        last = Optional.of(now);
-        heard = System.nanoTime();
-      } catch (ClusterException silence) {
-        if (System.nanoTime() - heard > LONGEST_SILENCE.toNanos()) {
-          throw silence;
-        }
-      }
-    }
-  }
-
-  private List<Member> members() throws ClusterException {
-    return route.via().isPresent()
-        ? List.of(route.via().get())
-        : route.read().members().stream()
-            .sorted(Comparator.comparing(member -> !member.isLeader()))
-            .toList();
+    String unknown =
+        "no member knows of upgrade " + id + "; a rehearsal ends with the leader's agent";
+    return LongOperations.follow(
+        () -> read(Optional.of(id)).orElseThrow(() -> new ClusterException(unknown)),
+        now -> now.state() == State.RUNNING,
+        progress);
   }
 
   /** The rehearsal's id, unless the stored run is as new, or has yet to end. */

@@ -1,15 +1,15 @@
 package io.matriarch.agent.client;
 
+import io.matriarch.agent.client.LongOperations.AfterUnknown;
 import io.matriarch.agent.client.RollingRestart.State;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.NodeName;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
@@ -21,11 +21,6 @@ import java.util.function.Consumer;
 record RollingRestarts(Route route) {
   private static final String PATH = "ha/rolling-restart";
   private static final int NOT_FOUND = 404;
-  private static final int NOT_IMPLEMENTED = 501;
-  private static final Duration POLL = Duration.ofMillis(500);
-
-  /** Long enough for an election in the store and one among the members. */
-  private static final Duration LONGEST_SILENCE = Duration.ofMinutes(2);
 
   Outcome start(RollingRestart.Request request) throws ClusterException {
     Map<String, Object> body =
@@ -41,25 +36,19 @@ record RollingRestarts(Route route) {
   }
 
   private Outcome send(RestCalls.Request request) throws ClusterException {
-    Outcome failure = Outcome.refused("no member knows rolling restarts; upgrade the agents");
-    for (Member member : members()) {
-      Outcome answer = route.rest().send(member, request);
-      if (answer.httpStatus().orElse(0) == NOT_IMPLEMENTED) {
-        continue;
-      }
-      if (!answer.isUnanswered()) {
-        return answer;
-      }
-      failure = failure.kind() == Outcome.Kind.UNKNOWN ? failure : answer;
-    }
-    return failure;
+    return LongOperations.order(
+        route.members(),
+        member ->
+            Optional.of(route.rest().send(member, request)).filter(LongOperations::isKnownRoute),
+        AfterUnknown.REPEAT_FOR_ANSWER,
+        "no member knows rolling restarts; upgrade the agents");
   }
 
   /** Only the member that has ended a run remembers it for certain, so all are asked. */
   Optional<RollingRestart> read() throws ClusterException {
     List<String> failures = new ArrayList<>();
     boolean none = false;
-    for (Member member : members()) {
+    for (Member member : route.members()) {
       Outcome answer = route.rest().send(member, route.rest().request("GET", PATH));
       Optional<Map<String, Object>> json = Json.object(answer.message());
       Optional<RollingRestart> run = json.flatMap(RollingRestarts::decode);
@@ -81,40 +70,19 @@ record RollingRestarts(Route route) {
 
   RollingRestart await(Consumer<? super RollingRestart> progress)
       throws ClusterException, InterruptedException {
-    Optional<RollingRestart> last = Optional.empty();
-    for (long heard = System.nanoTime(); ; Thread.sleep(POLL.toMillis())) {
-      Optional<RollingRestart> now;
-      try {
-        now = read();
-        heard = System.nanoTime();
-      } catch (ClusterException silence) {
-        if (System.nanoTime() - heard > LONGEST_SILENCE.toNanos()) {
-          throw silence;
-        }
-        continue;
-      }
-      if (now.isEmpty() || (last.isPresent() && !last.get().id().equals(now.get().id()))) {
-        throw new ClusterException(
-            last.isEmpty()
-                ? "no rolling restart is known"
-                : "the rolling restart is over, and no member knows how it has ended");
-      }
-      if (!now.equals(last)) {
-        progress.accept(now.get());
-      }
-      if (now.get().state() != State.RUNNING) {
-        return now.get();
-      }
-      last = now;
-    }
-  }
-
-  private List<Member> members() throws ClusterException {
-    return route.via().isPresent()
-        ? List.of(route.via().get())
-        : route.read().members().stream()
-            .sorted(Comparator.comparing(member -> !member.isLeader()))
-            .toList();
+    AtomicReference<String> id = new AtomicReference<>();
+    Optional<RollingRestart> end =
+        LongOperations.follow(
+            () ->
+                read().filter(run -> id.compareAndSet(null, run.id()) || id.get().equals(run.id())),
+            now -> now.filter(run -> run.state() == State.RUNNING).isPresent(),
+            now -> now.ifPresent(progress));
+    return end.orElseThrow(
+        () ->
+            new ClusterException(
+                id.get() == null
+                    ? "no rolling restart is known"
+                    : "the rolling restart is over, and no member knows how it has ended"));
   }
 
   private static Optional<RollingRestart> decode(Map<String, Object> json) {

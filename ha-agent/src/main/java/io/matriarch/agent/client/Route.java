@@ -1,5 +1,7 @@
 package io.matriarch.agent.client;
 
+import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -25,6 +27,15 @@ record Route(Source source, RestCalls rest, Optional<Member> via) {
       throw new ClusterException("the store has no such cluster; check its name and the namespace");
     }
     return cluster;
+  }
+
+  /** The members to call for a long operation, the leader first. */
+  List<Member> members() throws ClusterException {
+    return via.isPresent()
+        ? List.of(via.get())
+        : read().members().stream()
+            .sorted(Comparator.comparing(member -> !member.isLeader()))
+            .toList();
   }
 
   Outcome send(ClusterState cluster, RestCalls.Request request) {
