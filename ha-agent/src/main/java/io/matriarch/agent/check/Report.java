@@ -6,6 +6,7 @@ import io.matriarch.agent.client.Assessment.Status;
 import io.matriarch.core.backup.BackupSchedule;
 import io.matriarch.core.model.NodeName;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -30,7 +31,7 @@ public final class Report {
     Needs needs = new Needs(seen);
     Forecast forecast = new Forecast(seen, needs);
     List<Assessment.Loss> losses = Losses.of(seen, forecast);
-    List<Finding> findings = Risks.find(seen, needs, forecast, losses);
+    List<Finding> findings = findings(new Risks.Basis(seen, needs, forecast, losses));
     List<String> notChecked = new ArrayList<>(needs.notChecked());
     if (seen.store().filter(servers -> servers.count() == 0).isPresent()) {
       notChecked.add("the store's servers, of which this store tells nothing");
@@ -58,6 +59,26 @@ public final class Report {
         losses,
         findings,
         notChecked);
+  }
+
+  /** The worst first. */
+  private static List<Finding> findings(Risks.Basis basis) {
+    List<Risks> subjects =
+        List.of(
+            new TakeOverRisks(basis),
+            new ReplicaRisks(basis),
+            new SiteRisks(basis),
+            new OperationRisks(basis),
+            new StoreRisks(basis),
+            new AgentRisks(basis),
+            new WalRisks(basis),
+            new CertificateRisks(basis),
+            new DifferenceRisks(basis));
+    subjects.forEach(Risks::find);
+    return subjects.stream()
+        .flatMap(subject -> subject.findings.stream())
+        .sorted(Comparator.comparing(Finding::status))
+        .toList();
   }
 
   private static Assessment.Replica replica(Forecast.Chance chance, Observations seen) {

@@ -13,6 +13,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -32,9 +33,13 @@ class FindingsPageTest {
   @Test
   void thePageShowsEveryFinding() throws IOException {
     Set<String> rows = new TreeSet<>();
-    for (String file : List.of("Risks.java", "Needs.java")) {
-      String source = Files.readString(SOURCES.resolve(file));
-      ROW.matcher(source).results().forEach(call -> rows.add(row(call, source)));
+    try (Stream<Path> files = Files.list(SOURCES)) {
+      for (Path file : files.toList()) {
+        if (file.getFileName().toString().matches("(\\w*Risks|Needs)\\.java")) {
+          String source = Files.readString(file);
+          ROW.matcher(source).results().forEach(call -> rows.add(row(call, source)));
+        }
+      }
     }
     String old = Files.readString(PAGE);
     String page =

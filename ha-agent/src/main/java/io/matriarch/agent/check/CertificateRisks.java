@@ -1,0 +1,64 @@
+package io.matriarch.agent.check;
+
+import static io.matriarch.agent.client.Assessment.Status.CRITICAL;
+import static io.matriarch.agent.client.Assessment.Status.UNKNOWN;
+import static io.matriarch.agent.client.Assessment.Status.WARNING;
+
+import io.matriarch.agent.check.MemberFacts.Validity;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+
+/** The findings about certificates. */
+final class CertificateRisks extends Risks {
+  private static final Duration CERTIFICATE_NOTICE = Duration.ofDays(30);
+  private static final String RENEW = "Replace the file, and reload the agent.";
+
+  CertificateRisks(Basis basis) {
+    super(basis);
+  }
+
+  @Override
+  void find() {
+    each(
+        "certificate-expired",
+        CRITICAL,
+        m -> m.certificates().stream().filter(this::expired).map(Validity::setting),
+        (setting, on) ->
+            "The certificate in %s has expired on %s.".formatted(setting, Words.names(on, "and")),
+        RENEW);
+    each(
+        "certificate-expires",
+        WARNING,
+        m ->
+            m.certificates().stream()
+                .filter(one -> !expired(one) && nearItsEnd(one))
+                .map(
+                    one ->
+                        one.setting()
+                            + " expires at "
+                            + one.until().truncatedTo(ChronoUnit.SECONDS)),
+        (end, on) -> "The certificate in %s on %s.".formatted(end, Words.names(on, "and")),
+        RENEW);
+    each(
+        "certificate-unreadable",
+        UNKNOWN,
+        m -> m.unreadableCertificates().stream(),
+        (setting, on) ->
+            "The certificate in %s cannot be read on %s."
+                .formatted(setting, Words.names(on, "and")),
+        "Name a PEM file that the agent's user can read.");
+  }
+
+  private boolean expired(Validity certificate) {
+    return seen.now().isAfter(certificate.until());
+  }
+
+  /**
+   * Short-lived certificates are renewed with a third of their life left, and are no risk before.
+   */
+  private boolean nearItsEnd(Validity certificate) {
+    Duration left = Duration.between(seen.now(), certificate.until());
+    Duration quarter = Duration.between(certificate.from(), certificate.until()).dividedBy(4);
+    return left.compareTo(CERTIFICATE_NOTICE) < 0 && left.compareTo(quarter) < 0;
+  }
+}

@@ -1,0 +1,60 @@
+package io.matriarch.agent.check;
+
+import static io.matriarch.agent.client.Assessment.Status.WARNING;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** The findings about versions and settings that differ between members. */
+final class DifferenceRisks extends Risks {
+  private static final String SERVER_VERSION = "server_version";
+
+  DifferenceRisks(Basis basis) {
+    super(basis);
+  }
+
+  @Override
+  void find() {
+    differ(
+        "versions-differ",
+        "Matriarch",
+        MemberFacts::agentVersion,
+        "Finish the upgrade of the agents.");
+    differ(
+        "versions-differ",
+        "PostgreSQL",
+        m -> m.setting(SERVER_VERSION),
+        "Install one version everywhere, and run matriarchctl restart "
+            + seen.cluster()
+            + " --rolling --pending.");
+    seen.members().stream()
+        .flatMap(member -> member.settingNames().stream())
+        .filter(name -> !name.equals(SERVER_VERSION))
+        .distinct()
+        .forEach(
+            name ->
+                differ(
+                    "settings-differ",
+                    name,
+                    m -> m.setting(name),
+                    "Set it with edit-config alone, not in a member's file or by ALTER SYSTEM, and restart members that wait for it."));
+  }
+
+  /** Members that never lead may differ: no failover brings their values into force. */
+  private void differ(
+      String id, String subject, Function<MemberFacts, Optional<String>> value, String remedy) {
+    Map<String, List<MemberFacts>> byValue =
+        grouped(m -> value.apply(m).filter(any -> m.mayLead() || seen.leads(m)).stream());
+    if (byValue.size() > 1) {
+      String values =
+          byValue.entrySet().stream()
+              .map(one -> "'" + one.getKey() + "' on " + Words.names(one.getValue(), "and"))
+              .collect(Collectors.joining(", "));
+      List<MemberFacts> all = byValue.values().stream().flatMap(List::stream).toList();
+      add(id, WARNING, all, subject + " is " + values + ".", remedy);
+    }
+  }
+}

@@ -1,0 +1,59 @@
+package io.matriarch.agent.check;
+
+import static io.matriarch.agent.client.Assessment.Status.CRITICAL;
+import static io.matriarch.agent.client.Assessment.Status.WARNING;
+
+import io.matriarch.core.upgrade.UpgradeRun;
+
+/** The findings about upgrades, restores, backups and drills. */
+final class OperationRisks extends Risks {
+  OperationRisks(Basis basis) {
+    super(basis);
+  }
+
+  @Override
+  void find() {
+    cluster(
+        "upgrade-unfinished",
+        WARNING,
+        seen.upgrade().filter(run -> run.restore().isEmpty()).isPresent(),
+        "A major upgrade has not ended. " + seen.upgrade().map(UpgradeRun::summary).orElse(""),
+        "Once the new version has proved itself, take a backup and run matriarchctl upgrade --finish.");
+    cluster(
+        "restore-unfinished",
+        CRITICAL,
+        seen.standsStillForRestore(),
+        "A restore has stopped the writes.",
+        "Run matriarchctl restore, which names the next step.");
+    cluster(
+        "restore-unfinished",
+        WARNING,
+        seen.upgrade().flatMap(UpgradeRun::restore).isPresent() && !seen.standsStillForRestore(),
+        "A restore has not ended. " + seen.upgrade().map(UpgradeRun::summary).orElse(""),
+        "Run matriarchctl restore, which names the next step.");
+    each(
+        "backup-failed",
+        WARNING,
+        m -> m.backups("failure"),
+        (why, on) -> "Backups fail on %s: %s.".formatted(Words.names(on, "and"), why),
+        "Mend the cause. The agent tries again within 15 minutes, and matriarchctl backup at once.");
+    members(
+        "backup-late",
+        WARNING,
+        m -> m.backups("late").anyMatch("true"::equals),
+        "A backup of %s is overdue.",
+        "Run matriarchctl backups, which shows whether one is under way.");
+    each(
+        "drill-failed",
+        WARNING,
+        m -> m.backups("drill_failure"),
+        (why, on) -> "The last trial restore has failed: %s.".formatted(why),
+        "Mend the cause, and run matriarchctl drill.");
+    each(
+        "archive-drops-wal",
+        WARNING,
+        m -> m.backups("warnings"),
+        (why, on) -> "On %s, %s.".formatted(Words.names(on, "and"), why),
+        "Remove that option from pgbackrest.conf, unless you prefer a gap to a full disk.");
+  }
+}
