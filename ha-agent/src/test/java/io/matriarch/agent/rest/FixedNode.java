@@ -7,6 +7,7 @@ import io.matriarch.core.api.FailsafeAnswer;
 import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.resource.UpgradableResource.Steps;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +41,7 @@ final class FixedNode implements NodeView {
   volatile Function<String, CompletionStage<String>> peerLease = CompletableFuture::completedStage;
 
   volatile Map<String, Object> builtInStore = Map.of();
+  volatile Optional<Steps> steps = Optional.empty();
 
   FixedNode(NodeStatus status) {
     this.status = status;
@@ -48,6 +50,11 @@ final class FixedNode implements NodeView {
   @Override
   public Optional<Map<String, Object>> builtInStore() {
     return Optional.of(builtInStore);
+  }
+
+  @Override
+  public Optional<Steps> upgradeSteps() {
+    return steps;
   }
 
   void answers(CommandResult.Outcome outcome, String text) {
