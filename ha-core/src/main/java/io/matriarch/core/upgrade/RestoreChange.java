@@ -3,7 +3,6 @@ package io.matriarch.core.upgrade;
 import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.NodeName;
-import io.matriarch.core.model.Versioned;
 import java.util.List;
 import java.util.Optional;
 
@@ -26,14 +25,9 @@ public final class RestoreChange {
     if (last.filter(run -> run.id() == id).isPresent()) {
       return new UpgradeChange.To(last.get());
     }
-    String systemId = view.initialize().map(Versioned::value).orElse("");
     UpgradeRun run =
-        UpgradeRun.begun(id, version, version, member, systemId)
-            .after(view)
-            .withNewSystemId(systemId)
-            .withSpare(Optional.of(primary))
-            .withAnalyzed(true)
-            .withRestore(Optional.of(new Restore(point, "")));
+        UpgradeRun.begun(
+            id, new Restore(version, primary, member, point, false, Optional.empty()), view);
     List<String> refusals =
         UpgradeRequest.ofStore(run, view)
             .map(List::of)
@@ -43,20 +37,18 @@ public final class RestoreChange {
 
   public static UpgradeChange retarget(UpgradeRun run, RestorePoint point) {
     Restore restore = run.restore().orElseThrow();
-    if (run.phase().compareTo(UpgradeRun.Phase.CONVERTING) > 0) {
+    if (run.phase().compareTo(UpgradeRun.Phase.REPLAYING) > 0) {
       return new UpgradeChange.Refused(List.of(run.summary()));
     }
     return new UpgradeChange.To(
-        restore.point().equals(point)
-            ? run
-            : run.withReady(List.of()).withRestore(Optional.of(new Restore(point, ""))));
+        restore.point().equals(point) ? run : run.withKind(restore.at(point, false)));
   }
 
   public static UpgradeChange promote(UpgradeRun run) {
     if (run.isAtTarget()) {
-      return new UpgradeChange.To(run.withPhase(UpgradeRun.Phase.LINKING));
+      return new UpgradeChange.To(run.withPhase(UpgradeRun.Phase.PROMOTING));
     }
-    return run.phase() == UpgradeRun.Phase.LINKING || run.isNewInForce()
+    return run.phase() == UpgradeRun.Phase.PROMOTING || run.isNewInForce()
         ? new UpgradeChange.To(run)
         : new UpgradeChange.Refused(List.of(run.summary()));
   }

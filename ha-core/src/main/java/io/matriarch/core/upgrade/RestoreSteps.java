@@ -21,20 +21,20 @@ public interface RestoreSteps extends UpgradableResource.Steps {
   /** How far the restore on this member is, for people. Does not block. */
   String progress();
 
-  /** On the stopped primary: leaves {@code HELD}, with {@link Restore#SPARE}. */
+  /** On the stopped primary: leaves {@link RunCodec#spareMark}. */
   void hold(UpgradableResource.Order order, TaskContext task)
       throws ResourceException, TaskCancelled;
 
   /**
    * On a replica: gives its data up for a copy that pauses at the point, and that no report shows.
-   * Writes {@code HELD} with {@link Restore#COPY} first.
+   * Writes {@link RunCodec#copyMark} first.
    */
   void restore(UpgradableResource.Order order, RestorePoint point, TaskContext task)
       throws ResourceException, TaskCancelled;
 
   /**
    * Likewise, but the copy begins a timeline and stops, without clients and without archiving.
-   * Leaves {@code CONVERTED}, with {@link Restore#branch} after {@link Restore#COPY}.
+   * Leaves that mark with the timeline.
    */
   void promote(UpgradableResource.Order order, RestorePoint point, TaskContext task)
       throws ResourceException, TaskCancelled;

@@ -31,13 +31,16 @@ public sealed interface UpgradeChange {
   /** Without a spare there is nothing left to decide, so the run is finished too. */
   static UpgradeChange analyzed(ClusterView view, long id, List<String> notes) {
     return UpgradeRun.of(view)
-        .filter(run -> run.id() == id)
+        .filter(run -> run.id() == id && run.kind() instanceof Upgrade)
         .map(
             run ->
                 run.phase() == Phase.OPEN && run.spare().isEmpty()
                     ? run.withPhase(Phase.FINISHED)
                     : run)
-        .<UpgradeChange>map(run -> new To(run.withAnalyzed(true).withNotes(notes)))
+        .<UpgradeChange>map(
+            run ->
+                new To(
+                    run.withKind(run.upgrade().orElseThrow().withAnalyzed(true).withNotes(notes))))
         .orElse(refused("the upgrade is gone"));
   }
 
@@ -61,8 +64,7 @@ public sealed interface UpgradeChange {
     return serves
         ? new To(run.withPhase(Phase.FINISHED))
         : refused(
-            "no primary runs on the %s, so the way back is kept"
-                .formatted(run.restore().isPresent() ? "restored data" : "new version"));
+            "no primary runs on %s, so the way back is kept".formatted(run.kind().data(true)));
   }
 
   /**
@@ -78,9 +80,9 @@ public sealed interface UpgradeChange {
     }
     if (run.phase().hasEnded() || run.spare().isEmpty()) {
       return refused(
-          run.restore().isPresent()
-              ? "the restore is finished; matriarchctl backups names the timeline that has the former data"
-              : "no member has version " + run.from() + " any more; restore a backup");
+          run.kind() instanceof Upgrade upgrade
+              ? "no member has version " + upgrade.from() + " any more; restore a backup"
+              : "the restore is finished; matriarchctl backups names the timeline that has the former data");
     }
     if (ClusterConfig.parse(view.config().orElseThrow().value()).paused()) {
       return refused("the cluster is paused; resume it");

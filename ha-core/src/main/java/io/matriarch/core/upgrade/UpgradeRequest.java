@@ -86,16 +86,17 @@ public record UpgradeRequest(
             ? Optional.empty()
             : spare.or(() -> others.stream().max(missedLeastLast).map(MemberRecord::name));
     return UpgradeRun.begun(
-            id, from, version, leader, view.initialize().map(Versioned::value).orElse(""))
-        .after(view)
-        .withSpare(kept)
-        .withAllowNoReplica(allowNoReplica)
-        .withPatience(SHORTEST_PATIENCE)
-        .withReplicas(
-            others.stream()
-                .map(MemberRecord::name)
-                .filter(name -> !kept.equals(Optional.of(name)))
-                .toList());
+        id,
+        Upgrade.of(from, version, leader)
+            .withSpare(kept)
+            .withAllowNoReplica(allowNoReplica)
+            .withPatience(SHORTEST_PATIENCE)
+            .withReplicas(
+                others.stream()
+                    .map(MemberRecord::name)
+                    .filter(name -> !kept.equals(Optional.of(name)))
+                    .toList()),
+        view);
   }
 
   /** Commits can wait for this member. */
@@ -110,21 +111,31 @@ public record UpgradeRequest(
       return List.of(unfit.get());
     }
     List<String> lines = new ArrayList<>(ofCluster(run, view));
-    if (version <= run.from()) {
-      lines.add("the cluster runs version %s; name a higher one than that".formatted(run.from()));
+    Upgrade upgrade = run.upgrade().orElseThrow();
+    if (upgrade.needsStandby(ClusterConfig.parse(view.config().orElseThrow().value()))
+        && upgrade.replicas().stream()
+            .flatMap(name -> view.member(name).stream())
+            .noneMatch(UpgradeRequest::mayConfirm)) {
+      lines.add(
+          "no upgraded replica could be a synchronous standby; name another spare, or add a member");
+    }
+    if (version <= upgrade.from()) {
+      lines.add(
+          "the cluster runs version %s; name a higher one than that".formatted(upgrade.from()));
     }
     if (noWayBack && spare.isPresent()) {
       lines.add("a spare is a way back; name one, or give --no-way-back");
-    } else if (!noWayBack && run.replicas().isEmpty()) {
+    } else if (!noWayBack && upgrade.replicas().isEmpty()) {
       lines.add("a way back needs three members; add one, or take a backup and give --no-way-back");
     }
-    run.awaited().stream()
+    upgrade.awaited().stream()
         .filter(name -> name.equals(run.leader()) || view.member(name).isEmpty())
         .forEach(name -> lines.add(name + " is no replica of this cluster"));
     view.members()
         .values()
         .forEach(
-            member -> ofMember(run, member).ifPresent(why -> lines.add(member.name() + " " + why)));
+            member ->
+                ofMember(upgrade, member).ifPresent(why -> lines.add(member.name() + " " + why)));
     return lines;
   }
 
@@ -169,23 +180,15 @@ public record UpgradeRequest(
         .isPresent()) {
       operation(run).refusalBeside(Operation.ROLLING_RESTART).ifPresent(lines::add);
     }
-    if (run.restore().isEmpty()
-        && run.needsStandby(config)
-        && run.replicas().stream()
-            .flatMap(name -> view.member(name).stream())
-            .noneMatch(UpgradeRequest::mayConfirm)) {
-      lines.add(
-          "no upgraded replica could be a synchronous standby; name another spare, or add a member");
-    }
     return lines;
   }
 
-  private static Optional<String> ofMember(UpgradeRun run, MemberRecord member) {
-    boolean leads = member.name().equals(run.leader());
+  private static Optional<String> ofMember(Upgrade upgrade, MemberRecord member) {
+    boolean leads = member.name().equals(upgrade.primary());
     if (!member.native_()) {
       return Optional.of("runs Patroni; replace it with Matriarch first");
     }
-    if (!leads && !run.awaited().contains(member.name())) {
+    if (!leads && !upgrade.awaited().contains(member.name())) {
       return Optional.of("has joined during the rehearsal; try again");
     }
     if (member.state() != RunState.RUNNING) {

@@ -1,8 +1,8 @@
 /**
- * A major upgrade as the store holds it; pure and immutable. Each node carries it out in its own
- * steps: {@code UpgradeTasks} decides about its data and its lease, and {@code UpgradeWriter} about
- * the store. Both go by the stored run and the mark on the disk, so a restarted agent goes on where
- * it was.
+ * A major upgrade or a restore as the store holds it; pure and immutable. Each node carries it out
+ * in its own steps: {@code UpgradeTasks} decides about its data and its lease, and {@code
+ * UpgradeWriter} about the store. Both go by the stored run and the mark on the disk, so a
+ * restarted agent goes on where it was.
  *
  * <p>Four rules make it safe:
  *
@@ -17,9 +17,7 @@
  *       after the operator has finished the run.
  * </ol>
  *
- * <p>A {@code Restore} is a run with the same phases. Its primary stops and becomes the spare, one
- * replica restores while it is converting, and that copy begins its timeline while it is linking.
- * Once the primary has stopped, no lost lock abandons it. A copy from the wrong side of a restore
- * runs only to follow a running leader.
+ * <p>A {@code Restore} has its own phases before the commit. Once the primary has stopped, no lost
+ * lock abandons it. A copy from the wrong side of a restore runs only to follow a running leader.
  */
 package io.matriarch.core.upgrade;

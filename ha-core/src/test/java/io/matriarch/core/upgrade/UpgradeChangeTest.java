@@ -39,13 +39,11 @@ class UpgradeChangeTest {
   private static final NodeName C = NodeName.of("c");
   private static final UpgradeRequest REQUEST =
       new UpgradeRequest(18, false, false, Optional.empty(), false);
+  private static final Upgrade UPGRADE =
+      Upgrade.of(15, 18, A).withNewSystemId("2").withSpare(Optional.of(C)).withReplicas(List.of(B));
   private static final UpgradeRun OPEN =
-      UpgradeRun.begun(7, 15, 18, A, "1")
-          .withNewSystemId("2")
-          .withSpare(Optional.of(C))
-          .withReplicas(List.of(B))
-          .withOpening(new Lsn(9))
-          .withPhase(Phase.OPEN);
+      new UpgradeRun(
+          7, UPGRADE, Phase.OPEN, "1", new Position(0, 0), new Lsn(9), "", "", List.of());
   private static final Optional<UpgradeMark> HELD = UpgradeMark.parse("7 HELD");
 
   private final SortedMap<NodeName, MemberRecord> members =
@@ -56,7 +54,7 @@ class UpgradeChangeTest {
     UpgradeRun run = REQUEST.plan(view("{}", "1"), A, 15, Instant.EPOCH);
 
     assertThat(run.spare()).contains(B);
-    assertThat(run.replicas()).containsExactly(C);
+    assertThat(run.upgrade().orElseThrow().replicas()).containsExactly(C);
     assertThat(refusals(REQUEST, "{\"ttl\":30}")).isEmpty();
   }
 
@@ -154,7 +152,8 @@ class UpgradeChangeTest {
 
   @Test
   void anEditNeitherRemovesNorChangesTheRun() {
-    UpgradeRun run = OPEN.withAllowNoReplica(true).readyOn(C).failedOn(B, "no \"room\"");
+    UpgradeRun run =
+        OPEN.withKind(UPGRADE.withAllowNoReplica(true).readyOn(C).failedOn(B, "no \"room\""));
     ConfigChange change = ConfigChange.of(ClusterConfig.parse(run.into("{}")));
 
     for (ConfigChange edit :
@@ -178,13 +177,14 @@ class UpgradeChangeTest {
     for (Phase end : List.of(Phase.FINISHED, Phase.RETURNED)) {
       UpgradeRun first =
           OPEN.withOldSystemId("2")
-              .withRestore(Optional.of(new Restore(point, "2/100")))
+              .withKind(new Restore(15, C, A, point, true, Optional.of(new Position(2, 100))))
               .withPhase(end);
       UpgradeRun second =
           ((UpgradeChange.To) RestoreChange.begin(view(first), 8, 15, A, B, point))
               .run()
               .abandoned("");
-      UpgradeRun upgrade = REQUEST.plan(view(second), A, 15, Instant.EPOCH).withNewSystemId("3");
+      UpgradeRun upgrade =
+          REQUEST.plan(view(second), A, 15, Instant.EPOCH).withKind(UPGRADE.withNewSystemId("3"));
       for (UpgradeRun run :
           List.of(first, second, upgrade.abandoned(""), upgrade.withPhase(Phase.RETURNED))) {
         UpgradeRun stored = UpgradeRun.of(view(run)).orElseThrow();

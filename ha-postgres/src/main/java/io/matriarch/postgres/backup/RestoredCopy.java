@@ -1,6 +1,7 @@
 package io.matriarch.postgres.backup;
 
 import io.matriarch.core.backup.RestorePoint;
+import io.matriarch.core.model.Position;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.postgres.control.ControlFile;
@@ -171,10 +172,8 @@ public final class RestoredCopy {
         .privately(server().flatMap(PostmasterFile::socket).orElseThrow(this::ended), ASKING);
   }
 
-  /**
-   * Leaves the data of a cleanly stopped primary, and returns its timeline as {@code NUMBER/FORK}.
-   */
-  public String branchAt(RestorePoint point, Runnable working, Consumer<String> progress)
+  /** Leaves the data of a cleanly stopped primary, and returns where its timeline begins. */
+  public Position branchAt(RestorePoint point, Runnable working, Consumer<String> progress)
       throws IOException, SQLException, ResourceException, TaskCancelled, InterruptedException {
     promoteAt(point, working, progress);
     try (Connection session = connect()) {
@@ -204,7 +203,8 @@ public final class RestoredCopy {
     }
     TimelineHistory written = TimelineHistory.parse(Files.readString(history.file(timeline)));
     instance.data().writeSynced(history.file(timeline), Inventory.history(written, point));
-    return timeline + "/" + written.branches().get(written.branches().size() - 1).end().bytes();
+    return new Position(
+        timeline, written.branches().get(written.branches().size() - 1).end().bytes());
   }
 
   private void restore(RestorePoint point, Runnable working, Consumer<String> progress)

@@ -31,6 +31,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -69,7 +70,7 @@ class MajorUpgradeEndToEnd {
   private record Kill(Phase phase, String role, String what) {
     @Override
     public String toString() {
-      return phase.word() + "-" + role + "-" + what;
+      return phase.name().toLowerCase(Locale.ROOT) + "-" + role + "-" + what;
     }
   }
 
@@ -136,7 +137,14 @@ class MajorUpgradeEndToEnd {
 
   @Test
   void everyUpgradeEndsOnOneVersionWithEveryCommit() throws Exception {
-    for (Phase phase : EnumSet.range(Phase.STOPPING, Phase.RETURNING)) {
+    for (Phase phase :
+        EnumSet.of(
+            Phase.STOPPING,
+            Phase.CONVERTING,
+            Phase.LINKING,
+            Phase.COMMITTED,
+            Phase.OPEN,
+            Phase.RETURNING)) {
       for (String role : List.of("leader", "replica", "spare")) {
         for (Kill kill :
             List.of(new Kill(phase, role, "agent"), new Kill(phase, role, "machine"))) {
@@ -173,7 +181,8 @@ class MajorUpgradeEndToEnd {
           writer.ledger().longestGapSince(beforeUpgrade.get(0).nanoTime()).length().toMillis());
     }
     if (run.isNewInForce()) {
-      awaitVersion(List.of(node(run.leader()), node(run.replicas().get(0))), newer);
+      awaitVersion(
+          List.of(node(run.leader()), node(run.upgrade().orElseThrow().replicas().get(0))), newer);
       Wait.until("the way back", SOON, () -> order("back").code() == 200);
       if (kill.phase() == Phase.RETURNING) {
         strike(kill, run);
@@ -226,8 +235,8 @@ class MajorUpgradeEndToEnd {
           TABLES,
           value(cluster.awaitPrimary(SOON), "SELECT pg_size_pretty(pg_database_size('postgres'))"));
       assertThat(output).contains("Success", "as the way back").doesNotContain("is cloned");
-      UpgradeRun run = await(0, UpgradeRun::analyzed);
-      DemoNode replica = node(run.replicas().get(0));
+      UpgradeRun run = await(0, it -> it.upgrade().orElseThrow().analyzed());
+      DemoNode replica = node(run.upgrade().orElseThrow().replicas().get(0));
       DemoNode spare = node(run.spare().orElseThrow());
       assertThat(spare.rest().send("POST", "/reinitialize", "{}").body()).contains("way back");
       assertThat(spare.isServerAlive()).isFalse();
@@ -323,7 +332,7 @@ class MajorUpgradeEndToEnd {
         node(
             switch (kill.role()) {
               case "leader" -> run.leader();
-              case "replica" -> run.replicas().get(0);
+              case "replica" -> run.upgrade().orElseThrow().replicas().get(0);
               default -> run.spare().orElseThrow();
             });
     ProcessHandle agent = ProcessHandle.of(victim.agentPid()).orElseThrow();
@@ -349,7 +358,7 @@ class MajorUpgradeEndToEnd {
       assertThat(victim.awaitExit(SOON)).isPresent();
       victim.start();
     }
-    System.out.printf("%s: killed in phase %s%n", kill, seen.word());
+    System.out.printf("%s: killed in phase %s%n", kill, seen);
   }
 
   private void revive() {

@@ -9,6 +9,7 @@ import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.upgrade.Restore;
 import io.matriarch.core.upgrade.RestoreSteps;
+import io.matriarch.core.upgrade.RunCodec;
 import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.upgrade.UpgradeRun.Phase;
 import java.time.Duration;
@@ -93,8 +94,9 @@ public final class UpgradeStanding {
   public static boolean awaitsFirstStream(Situation s, NodeName member) {
     return run(s)
         .filter(run -> run.isNewInForce() && run.leader().equals(s.self()))
-        .filter(run -> run.synchronous().contains(member) && s.state().sync().required() == 0)
-        .filter(run -> !hasLasted(s, FIRST_STREAM))
+        .flatMap(UpgradeRun::upgrade)
+        .filter(it -> it.synchronous().contains(member) && s.state().sync().required() == 0)
+        .filter(any -> !hasLasted(s, FIRST_STREAM))
         .isPresent();
   }
 
@@ -104,7 +106,7 @@ public final class UpgradeStanding {
    */
   public static boolean mayDismiss(Situation s) {
     return mark(s)
-            .filter(mark -> !Restore.owns(mark))
+            .filter(mark -> !RunCodec.isOfRestore(mark))
             .filter(
                 mark ->
                     mark.stage() == UpgradeMark.Stage.HELD

@@ -33,7 +33,7 @@ import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.DataState;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.settings.LastGoodConfig;
-import io.matriarch.core.upgrade.Restore;
+import io.matriarch.core.upgrade.RunCodec;
 import io.matriarch.core.wire.Versions;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -335,7 +335,7 @@ public final class MemberRecordFactory {
   private static RunState stopped(NodeState state, ResourceReport report) {
     if (state.config().paused()
         || UpgradeMark.of(report)
-            .filter(mark -> Restore.owns(mark) && report.systemId().isEmpty())
+            .filter(mark -> RunCodec.isOfRestore(mark) && report.systemId().isEmpty())
             .isPresent()) {
       return RunState.STOPPED;
     }

@@ -16,12 +16,13 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.Versioned;
-import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.resource.UpgradeMark.Stage;
 import io.matriarch.core.store.Expected;
 import io.matriarch.core.store.StoreDocument;
 import io.matriarch.core.upgrade.Restore;
+import io.matriarch.core.upgrade.RunCodec;
+import io.matriarch.core.upgrade.Upgrade;
 import io.matriarch.core.upgrade.UpgradeRequest;
 import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.upgrade.UpgradeRun.Phase;
@@ -33,8 +34,8 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Decides what this node writes into the store for a major upgrade. Each write expects the version
- * that was read, and only a later read tells what became of it.
+ * Decides what this node writes into the store for a major upgrade or a restore. Each write expects
+ * the version that was read, and only a later read tells what became of it.
  */
 public final class UpgradeWriter implements WritePlanner {
 
@@ -50,8 +51,7 @@ public final class UpgradeWriter implements WritePlanner {
       return Optional.of(
           store(
               s,
-              UpgradeRun.begun(id, 0, 0, s.self(), s.initialize().orElseThrow())
-                  .after(s.view().orElseThrow())
+              UpgradeRun.begun(id, Upgrade.of(0, 0, s.self()), s.view().orElseThrow())
                   .abandoned("it was removed from the dynamic configuration")));
     }
     UpgradeRun run = UpgradeStanding.run(s).filter(it -> it.phase().standsStill()).orElse(null);
@@ -59,8 +59,7 @@ public final class UpgradeWriter implements WritePlanner {
       return Optional.empty();
     }
     if (run.phase().isBeforeCommit()) {
-      return (run.restore().isPresent() ? restore(s, run) : beforeCommit(s, run))
-          .map(next -> store(s, next));
+      return beforeCommit(s, run).map(next -> store(s, next));
     }
     if (UpgradeStanding.hasOpened(s, run)) {
       return Optional.of(store(s, run.withPhase(Phase.OPEN)));
@@ -75,78 +74,76 @@ public final class UpgradeWriter implements WritePlanner {
   }
 
   private static Optional<UpgradeRun> beforeCommit(Situation s, UpgradeRun run) {
-    boolean leads = run.leader().equals(s.self());
-    if (leads
-        ? s.lease().isEmpty()
-        : s.leader().filter(lock -> lock.holder().equals(run.leader())).isEmpty()) {
-      return Optional.of(
-          run.abandoned(run.leader() + " lost the leader lock, or its agent was restarted"));
-    }
-    if (!isIdle(s)) {
-      return Optional.empty();
-    }
-    Optional<String> failure = UpgradeStanding.failure(s);
-    if (leads) {
-      return failure.map(why -> run.abandoned(s.self() + ": " + why)).or(() -> advance(s, run));
-    }
-    if (!run.awaited().contains(s.self())) {
-      return Optional.empty();
-    }
-    if (run.keepsSpare(s.self())) {
-      return isAt(s, run, Stage.HELD)
-          ? Optional.of(run.readyOn(s.self()))
-          : failure.map(why -> run.abandoned("the spare " + s.self() + " failed: " + why));
-    }
-    return UpgradeStanding.mark(s)
-            .equals(Optional.of(new UpgradeMark(run.id(), Stage.CONVERTED, run.newSystemId())))
-        ? Optional.of(run.readyOn(s.self()))
-        : failure.map(why -> run.failedOn(s.self(), why));
-  }
-
-  private static Optional<UpgradeRun> restore(Situation s, UpgradeRun run) {
-    boolean stopping = run.phase() == Phase.STOPPING;
-    boolean due = s.self().equals(stopping ? run.primary() : run.leader());
-    if (stopping
-        && (due
+    // An upgrade needs its primary until the commit, and a restore only until that has stopped.
+    if ((run.kind() instanceof Upgrade || run.phase() == Phase.STOPPING)
+        && (run.primary().equals(s.self())
             ? s.lease().isEmpty()
             : s.leader().filter(lock -> lock.holder().equals(run.primary())).isEmpty())) {
       return Optional.of(
           run.abandoned(run.primary() + " lost the leader lock, or its agent was restarted"));
     }
-    if (!due || !isIdle(s)) {
+    if (!isIdle(s)) {
+      return Optional.empty();
+    }
+    if (!s.self().equals(run.phase() == Phase.STOPPING ? run.primary() : run.leader())) {
+      return run.upgrade().flatMap(upgrade -> follow(s, run, upgrade));
+    }
+    return UpgradeStanding.failure(s)
+        .map(why -> run.abandoned(s.self() + ": " + why))
+        .or(() -> run.upgrade().flatMap(upgrade -> upgrade(s, run, upgrade)))
+        .or(() -> run.restore().flatMap(restore -> restore(s, run, restore)));
+  }
+
+  /** What a replica or the spare reports of its part in an upgrade. */
+  private static Optional<UpgradeRun> follow(Situation s, UpgradeRun run, Upgrade upgrade) {
+    if (!upgrade.awaited().contains(s.self())) {
       return Optional.empty();
     }
     Optional<String> failure = UpgradeStanding.failure(s);
-    if (failure.isPresent()) {
-      return Optional.of(run.abandoned(s.self() + ": " + failure.get()));
+    if (run.keepsSpare(s.self())) {
+      return isAt(s, run, Stage.HELD)
+          ? Optional.of(run.withKind(upgrade.readyOn(s.self())))
+          : failure.map(why -> run.abandoned("the spare " + s.self() + " failed: " + why));
     }
-    if (stopping) {
-      return isAt(s, run, Stage.HELD) ? advance(s, run) : Optional.empty();
-    }
-    if (run.phase() == Phase.CONVERTING) {
-      return Optional.of(run.readyOn(s.self()))
-          .filter(any -> !run.isAtTarget() && UpgradeStanding.isAtTarget(s, run));
-    }
-    Restore restore = run.restore().orElseThrow();
     return UpgradeStanding.mark(s)
-        .filter(any -> isAt(s, run, Stage.CONVERTED))
-        .map(mark -> new Restore(restore.point(), mark.systemId().substring(Restore.COPY.length())))
-        .map(done -> run.withRestore(Optional.of(done)).withPhase(Phase.COMMITTED));
+            .equals(Optional.of(new UpgradeMark(run.id(), Stage.CONVERTED, run.newSystemId())))
+        ? Optional.of(run.withKind(upgrade.readyOn(s.self())))
+        : failure.map(why -> run.withKind(upgrade.failedOn(s.self(), why)));
   }
 
-  private static Optional<UpgradeRun> advance(Situation s, UpgradeRun run) {
-    ResourceReport report = s.report().orElseThrow();
-    if (report.running().alive()) {
-      return Optional.of(run.abandoned(s.self() + " was started meanwhile"))
-          .filter(any -> run.phase() != Phase.STOPPING);
-    }
+  private static Optional<UpgradeRun> restore(Situation s, UpgradeRun run, Restore restore) {
+    return switch (run.phase()) {
+      case STOPPING ->
+          isAt(s, run, Stage.HELD) ? stopped(s, run, Phase.REPLAYING) : Optional.empty();
+      case REPLAYING ->
+          Optional.of(run.withKind(restore.at(restore.point(), true)))
+              .filter(any -> !restore.reached() && UpgradeStanding.isAtTarget(s, run));
+      default ->
+          UpgradeStanding.mark(s)
+              .filter(any -> isAt(s, run, Stage.CONVERTED))
+              .flatMap(RunCodec::branch)
+              .map(start -> run.withKind(restore.branched(start)).withPhase(Phase.COMMITTED));
+    };
+  }
+
+  private static Optional<UpgradeRun> stopped(Situation s, UpgradeRun run, Phase next) {
+    return s.report()
+        .filter(report -> !report.running().alive())
+        .map(
+            report ->
+                report
+                    .position()
+                    .filter(any -> report.cleanShutdown() && report.role() == Role.PRIMARY)
+                    .map(end -> run.withEnd(end).withPhase(next))
+                    .orElseGet(() -> run.abandoned(s.self() + " did not stop cleanly")));
+  }
+
+  private static Optional<UpgradeRun> upgrade(Situation s, UpgradeRun run, Upgrade upgrade) {
     if (run.phase() == Phase.STOPPING) {
-      return Optional.of(
-          report
-              .position()
-              .filter(any -> report.cleanShutdown() && report.role() == Role.PRIMARY)
-              .map(end -> run.withEnd(end).withPhase(Phase.CONVERTING))
-              .orElseGet(() -> run.abandoned(s.self() + " did not stop cleanly")));
+      return stopped(s, run, Phase.CONVERTING);
+    }
+    if (s.report().orElseThrow().running().alive()) {
+      return Optional.of(run.abandoned(s.self() + " was started meanwhile"));
     }
     if (!isAt(s, run, Stage.CONVERTED)) {
       return Optional.of(run.abandoned(s.self() + " has lost its new copy"))
@@ -154,28 +151,29 @@ public final class UpgradeWriter implements WritePlanner {
     }
     if (run.phase() == Phase.CONVERTING) {
       return Optional.of(
-          run.withNewSystemId(UpgradeStanding.mark(s).orElseThrow().systemId())
+          run.withKind(upgrade.withNewSystemId(UpgradeStanding.mark(s).orElseThrow().systemId()))
               .withPhase(Phase.LINKING));
     }
-    return run.awaited().isEmpty() || UpgradeStanding.hasLasted(s, run.patience())
-        ? Optional.of(commit(s, run))
+    return upgrade.awaited().isEmpty() || UpgradeStanding.hasLasted(s, upgrade.patience())
+        ? Optional.of(commit(s, run, upgrade))
         : Optional.empty();
   }
 
-  private static UpgradeRun commit(Situation s, UpgradeRun linked) {
+  private static UpgradeRun commit(Situation s, UpgradeRun linking, Upgrade linked) {
     String silent = "did not report within " + linked.patience().toSeconds() + " s";
-    UpgradeRun run = linked;
+    Upgrade upgrade = linked;
     for (NodeName late : linked.awaited()) {
-      if (run.keepsSpare(late)) {
-        return run.abandoned("the spare " + late + " " + silent);
+      if (linking.keepsSpare(late)) {
+        return linking.withKind(upgrade).abandoned("the spare " + late + " " + silent);
       }
-      run = run.failedOn(late, silent);
+      upgrade = upgrade.failedOn(late, silent);
     }
+    UpgradeRun run = linking.withKind(upgrade);
     SynchronousReplication wanted = s.state().config().synchronous();
     Optional<String> home = s.member(s.self()).flatMap(MemberRecord::site);
     List<NodeName> standbys =
-        run.replicas().stream()
-            .filter(run::hasConverted)
+        upgrade.replicas().stream()
+            .filter(upgrade::hasNewCopy)
             .flatMap(name -> s.member(name).stream())
             .filter(UpgradeRequest::mayConfirm)
             .sorted(
@@ -189,19 +187,19 @@ public final class UpgradeWriter implements WritePlanner {
             .map(MemberRecord::name)
             .toList();
     String reasons =
-        run.failed().entrySet().stream()
+        upgrade.failed().entrySet().stream()
             .map(each -> "; " + each.getKey() + ": " + each.getValue())
             .collect(Collectors.joining());
-    if (standbys.isEmpty() && run.needsStandby(s.state().config())) {
+    if (standbys.isEmpty() && upgrade.needsStandby(s.state().config())) {
       return run.abandoned("no synchronous standby was upgraded" + reasons);
     }
-    if (!run.allowNoReplica()
-        && !run.replicas().isEmpty()
-        && run.replicas().stream().noneMatch(run::hasConverted)) {
+    if (!upgrade.allowNoReplica()
+        && !upgrade.replicas().isEmpty()
+        && upgrade.replicas().stream().noneMatch(upgrade::hasNewCopy)) {
       return run.abandoned(
           "no replica was upgraded, and --allow-no-replica was not given" + reasons);
     }
-    return run.withSynchronous(standbys).withPhase(Phase.COMMITTED);
+    return run.withKind(upgrade.withSynchronous(standbys)).withPhase(Phase.COMMITTED);
   }
 
   /**
@@ -227,7 +225,7 @@ public final class UpgradeWriter implements WritePlanner {
    */
   public static Optional<LeaderBeacon> toPublish(Situation s, LeaderBeacon before) {
     return UpgradeStanding.run(s)
-        .filter(run -> run.phase() == Phase.CONVERTING || run.phase() == Phase.LINKING)
+        .filter(run -> run.phase() != Phase.STOPPING && run.phase().isBeforeCommit())
         .filter(
             run ->
                 run.primary().equals(s.self())
@@ -289,7 +287,7 @@ public final class UpgradeWriter implements WritePlanner {
   /** It has no epoch, since new copies have no names yet. The leader adds one once it runs. */
   private static Optional<Sync> firstSync(Situation s, UpgradeRun run) {
     List<String> standbys =
-        run.synchronous().stream()
+        run.upgrade().map(Upgrade::synchronous).orElse(List.of()).stream()
             .filter(name -> run.isNewInForce() && !name.equals(s.self()))
             .map(NodeName::value)
             .sorted()

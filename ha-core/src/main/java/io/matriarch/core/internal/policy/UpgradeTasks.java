@@ -21,12 +21,14 @@ import io.matriarch.core.resource.UpgradableResource;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.resource.UpgradeMark.Stage;
 import io.matriarch.core.upgrade.Restore;
+import io.matriarch.core.upgrade.RunCodec;
+import io.matriarch.core.upgrade.Upgrade;
 import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.upgrade.UpgradeRun.Phase;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Decides what a major upgrade needs of this node's data and lease. */
+/** Decides what a major upgrade or a restore needs of this node's data and lease. */
 public final class UpgradeTasks {
 
   private static final Duration TIDY_AGAIN = Duration.ofMinutes(5);
@@ -70,14 +72,17 @@ public final class UpgradeTasks {
     if (UpgradeStanding.failure(s).isPresent()) {
       return hold("reporting a failure");
     }
-    if (run.restore().isPresent()) {
-      return restore(run);
-    }
+    return run.kind() instanceof Upgrade upgrade ? upgrade(run, upgrade) : restore(run);
+  }
+
+  private Plan upgrade(UpgradeRun run, Upgrade upgrade) {
     if (run.leader().equals(s.self())) {
-      return s.lease().isPresent() ? lead(run) : hold("giving up, since I do not hold the lock");
+      return s.lease().isPresent()
+          ? lead(run, upgrade)
+          : hold("giving up, since I do not hold the lock");
     }
     if (run.phase() == Phase.STOPPING
-        || !run.awaited().contains(s.self())
+        || !upgrade.awaited().contains(s.self())
         || isAt(s, run, Stage.CONVERTED)) {
       return hold("waiting for " + run.leader());
     }
@@ -119,7 +124,7 @@ public final class UpgradeTasks {
         || isAt(s, run, Stage.CONVERTED)) {
       return hold("waiting for its commit");
     }
-    if (run.phase() == Phase.LINKING) {
+    if (run.phase() == Phase.PROMOTING) {
       return work(Work.PROMOTE);
     }
     return UpgradeStanding.isAtTarget(s, run) ? hold("paused at the target") : work(Work.REPLAY);
@@ -162,10 +167,10 @@ public final class UpgradeTasks {
         : Optional.empty();
   }
 
-  private Plan lead(UpgradeRun run) {
+  private Plan lead(UpgradeRun run, Upgrade upgrade) {
     if (run.phase() == Phase.STOPPING && mayRun()) {
       return task(
-          new TaskSpec.Stop(StopMode.GRACEFUL, false, Optional.empty(), run.awaited()),
+          new TaskSpec.Stop(StopMode.GRACEFUL, false, Optional.empty(), upgrade.awaited()),
           "stopping the primary");
     }
     return run.phase() == Phase.CONVERTING && !isAt(s, run, Stage.CONVERTED)
@@ -175,7 +180,7 @@ public final class UpgradeTasks {
 
   private boolean isToActivate(UpgradeRun run) {
     return run.isNewInForce()
-        && run.hasConverted(s.self())
+        && run.kind().hasNewCopy(s.self())
         && isAt(s, run, Stage.CONVERTED)
         && !isRebuildOrdered();
   }
@@ -193,23 +198,18 @@ public final class UpgradeTasks {
     if (mayRun()) {
       return stop();
     }
+    String data = run.kind().data(run.isNewInForce());
     if (!UpgradeStanding.maySettle(s, run)) {
-      return s.lease().isPresent() ? release() : hold("waiting for a leader on " + inForce(run));
+      return s.lease().isPresent() ? release() : hold("waiting for a leader on " + data);
     }
     return s.lease().isEmpty() && s.view().isPresent() && s.otherLeader().isEmpty()
         ? Plan.hold(LeaseGoal.CLAIM, prefix() + "claiming the leader lock")
-        : hold("the leader rewrites the store for " + inForce(run));
-  }
-
-  private static String inForce(UpgradeRun run) {
-    return run.restore()
-        .map(any -> run.isNewInForce() ? "the restored data" : "the former data")
-        .orElse("version " + run.versionInForce());
+        : hold("the leader rewrites the store for " + data);
   }
 
   private String prefix() {
     return stored.flatMap(UpgradeRun::restore).isPresent()
-            || mark.filter(Restore::owns).isPresent()
+            || mark.filter(RunCodec::isOfRestore).isPresent()
             || UpgradeStanding.isRolledBack(s)
         ? "restore: "
         : "major upgrade: ";
@@ -252,12 +252,7 @@ public final class UpgradeTasks {
     return hold(
         stored
             .filter(run -> run.keepsSpare(s.self()))
-            .map(
-                run ->
-                    (run.restore().isPresent()
-                            ? "I keep the former data"
-                            : "I keep version " + run.from())
-                        + " as the way back")
+            .map(run -> "I keep " + run.kind().data(false) + " as the way back")
             .orElse(
                 "the store does not know the upgrade that my data is part of; put the store's keys back, or reinitialize me"));
   }
@@ -306,8 +301,9 @@ public final class UpgradeTasks {
         work == Work.ACTIVATE || stored.isEmpty() ? mark.orElseThrow().run() : stored.get().id();
     Optional<SyncStandbys> standbys =
         stored
-            .filter(run -> run.leader().equals(s.self()) && !run.synchronous().isEmpty())
-            .map(run -> run.synchronous().stream().map(NodeName::value).toList())
+            .flatMap(UpgradeRun::upgrade)
+            .filter(it -> it.primary().equals(s.self()) && !it.synchronous().isEmpty())
+            .map(it -> it.synchronous().stream().map(NodeName::value).toList())
             .map(
                 names ->
                     new SyncStandbys(
@@ -319,7 +315,7 @@ public final class UpgradeTasks {
         new TaskSpec.Upgrade(
             work,
             new UpgradableResource.Order(
-                id, stored.map(UpgradeRun::to).orElse(0), s.state().config().text()),
+                id, stored.map(run -> run.kind().version()).orElse(0), s.state().config().text()),
             new Lsn(stored.map(run -> run.end().offset()).orElse(0L)),
             stored.filter(any -> work == Work.RECEIVE).flatMap(run -> s.member(run.leader())),
             standbys,

@@ -178,14 +178,20 @@ final class TaskRunner implements AutoCloseable {
       case CONVERT -> steps.convert(spec.order(), spec.end(), task);
       case RECEIVE -> receive(steps, spec, task);
       case ACTIVATE -> steps.activate(spec.order(), spec.standbys(), task);
-      case HOLD -> ((RestoreSteps) steps).hold(spec.order(), task);
-      case REPLAY -> ((RestoreSteps) steps).restore(spec.order(), spec.point().orElseThrow(), task);
-      case PROMOTE ->
-          ((RestoreSteps) steps).promote(spec.order(), spec.point().orElseThrow(), task);
+      case HOLD -> restoring(steps).hold(spec.order(), task);
+      case REPLAY -> restoring(steps).restore(spec.order(), spec.point().orElseThrow(), task);
+      case PROMOTE -> restoring(steps).promote(spec.order(), spec.point().orElseThrow(), task);
       case UNDO -> steps.undo(task);
       case GO_BACK -> steps.goBack(spec.order(), task);
       case FINISH -> steps.finish(task);
     }
+  }
+
+  private static RestoreSteps restoring(UpgradableResource.Steps steps) throws ResourceException {
+    if (steps instanceof RestoreSteps restoring) {
+      return restoring;
+    }
+    throw new ResourceException("the resource cannot be restored", null, false);
   }
 
   private void receive(UpgradableResource.Steps steps, TaskSpec.Upgrade spec, TaskContext task)

@@ -2,13 +2,14 @@ package io.matriarch.postgres.tasks.upgrade;
 
 import io.matriarch.core.backup.BackupTool;
 import io.matriarch.core.backup.RestorePoint;
+import io.matriarch.core.model.Position;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
 import io.matriarch.core.resource.UpgradableResource.Order;
 import io.matriarch.core.resource.UpgradeMark.Stage;
-import io.matriarch.core.upgrade.Restore;
+import io.matriarch.core.upgrade.RunCodec;
 import io.matriarch.postgres.backup.Repository;
 import io.matriarch.postgres.backup.RestoredCopy;
 import io.matriarch.postgres.control.Disk;
@@ -70,8 +71,8 @@ final class InPlaceRestore {
   void promoteAt(Order order, RestorePoint point, TaskContext task, Runnable working)
       throws IOException, SQLException, ResourceException, TaskCancelled, InterruptedException {
     if (!marks.isAt(order.run(), Stage.CONVERTED)) {
-      String branch = takeData(order, task).branchAt(point, working, line -> progress = line);
-      marks.write(order.run(), Stage.CONVERTED, Restore.COPY + branch);
+      Position branch = takeData(order, task).branchAt(point, working, line -> progress = line);
+      marks.write(RunCodec.copyMark(order.run(), Optional.of(branch)));
     }
   }
 
@@ -88,7 +89,7 @@ final class InPlaceRestore {
       }
       stop.run(StopMode.FAST, task);
       copy.remove();
-      marks.write(order.run(), Stage.HELD, Restore.COPY);
+      marks.write(RunCodec.copyMark(order.run(), Optional.empty()));
     }
     beforeExchange.run();
     instance.epochs().replacing(true);

@@ -4,8 +4,8 @@ import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.resource.UpgradeMark.Stage;
-import io.matriarch.core.upgrade.Restore;
 import io.matriarch.core.upgrade.RestoreSteps;
+import io.matriarch.core.upgrade.RunCodec;
 import io.matriarch.postgres.control.DataPlace;
 import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.instance.Instance;
@@ -90,7 +90,7 @@ public final class MarkFile {
   }
 
   private static boolean isRestoring(UpgradeMark mark) {
-    return mark.systemId().startsWith(Restore.COPY) && mark.stage() != Stage.ACTIVE;
+    return RunCodec.isOfCopy(mark) && mark.stage() != Stage.ACTIVE;
   }
 
   /** A server or a rewind on the old copy would change the tables that the new one shares. */
@@ -134,9 +134,11 @@ public final class MarkFile {
     }
   }
 
-  synchronized void write(long run, Stage stage, String systemId)
-      throws IOException, ResourceException {
-    UpgradeMark next = new UpgradeMark(run, stage, systemId);
+  void write(long run, Stage stage, String systemId) throws IOException, ResourceException {
+    write(new UpgradeMark(run, stage, systemId));
+  }
+
+  synchronized void write(UpgradeMark next) throws IOException, ResourceException {
     DataPlace.of(new Workspace(instance).data()).prepare();
     instance.data().write(file(), next.text() + "\n");
     mark = Optional.of(next);

@@ -14,8 +14,8 @@ import io.matriarch.core.resource.UpgradableResource.Order;
 import io.matriarch.core.resource.UpgradableResource.Review;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.resource.UpgradeMark.Stage;
-import io.matriarch.core.upgrade.Restore;
 import io.matriarch.core.upgrade.RestoreSteps;
+import io.matriarch.core.upgrade.RunCodec;
 import io.matriarch.postgres.archive.ArchiveCommand;
 import io.matriarch.postgres.backup.Repository;
 import io.matriarch.postgres.control.ControlFile;
@@ -142,7 +142,7 @@ public final class UpgradeSteps implements RestoreSteps {
 
   @Override
   public void hold(Order order, TaskContext task) throws ResourceException, TaskCancelled {
-    locked(workspaceLock, work -> marks.write(order.run(), Stage.HELD, Restore.SPARE));
+    locked(workspaceLock, work -> marks.write(RunCodec.spareMark(order.run())));
   }
 
   @Override
@@ -496,7 +496,7 @@ public final class UpgradeSteps implements RestoreSteps {
     locked(
         workspaceLock,
         work -> {
-          if (marks.read().filter(Restore::owns).isPresent()) {
+          if (marks.read().filter(RunCodec::isOfRestore).isPresent()) {
             // A promotion makes this history the archive's newest again.
             instance.data().createStandbySignal();
           }

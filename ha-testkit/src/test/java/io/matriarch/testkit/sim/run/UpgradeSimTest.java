@@ -53,7 +53,8 @@ class UpgradeSimTest {
       reached.addAll(trial.phases());
     }
     assertThat(complaints).isEmpty();
-    assertThat(reached).containsExactly(Phase.values());
+    assertThat(reached)
+        .isEqualTo(EnumSet.complementOf(EnumSet.of(Phase.REPLAYING, Phase.PROMOTING)));
   }
 
   @Test

@@ -59,7 +59,13 @@ final class UpgradeTrial implements Checker {
   private static final Duration LONGEST_FAULT = Duration.ofSeconds(60);
   private static final Duration LONGEST_WAIT = Duration.ofMinutes(10);
   private static final List<Phase> AIMED =
-      List.copyOf(EnumSet.range(Phase.STOPPING, Phase.RETURNING));
+      List.of(
+          Phase.STOPPING,
+          Phase.CONVERTING,
+          Phase.LINKING,
+          Phase.COMMITTED,
+          Phase.OPEN,
+          Phase.RETURNING);
   private static final List<Fault> FAULTS =
       List.of(
           Fault.NODE_CRASH,
@@ -303,11 +309,12 @@ final class UpgradeTrial implements Checker {
           "the run went backwards");
       require(
           allowsNoReplica()
-              || run.filter(
+              || run.filter(UpgradeRun::isNewInForce)
+                  .flatMap(UpgradeRun::upgrade)
+                  .filter(
                       it ->
-                          it.isNewInForce()
-                              && !it.replicas().isEmpty()
-                              && it.replicas().stream().noneMatch(it::hasConverted))
+                          !it.replicas().isEmpty()
+                              && it.replicas().stream().noneMatch(it::hasNewCopy))
                   .isEmpty(),
           "no replica has followed the committed upgrade");
       run.map(UpgradeRun::phase).filter(phases::add).ifPresent(this::disturb);
@@ -320,7 +327,7 @@ final class UpgradeTrial implements Checker {
   private void disturb(Phase phase) {
     story.add(phase + " at " + world.now().toSeconds() + " s");
     if (losesReplica && phase == Phase.CONVERTING) {
-      for (NodeName name : run.orElseThrow().replicas()) {
+      for (NodeName name : run.flatMap(UpgradeRun::upgrade).orElseThrow().replicas()) {
         int victim = cluster.nodes().indexOf(cluster.node(name).orElseThrow());
         strike(new PlannedFault(LOOK, LONGEST_FAULT, Fault.NODE_CRASH, victim));
       }
@@ -387,7 +394,9 @@ final class UpgradeTrial implements Checker {
       require(cluster.ledger().missingFrom(last) == 0, "an acknowledged commit is lost");
     }
     require(
-        !isUndisturbed() || (phases.contains(Phase.OPEN) && run.orElseThrow().failed().isEmpty()),
+        !isUndisturbed()
+            || (phases.contains(Phase.OPEN)
+                && run.flatMap(UpgradeRun::upgrade).orElseThrow().failed().isEmpty()),
         "it failed without a fault");
   }
 
