@@ -78,8 +78,7 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
     ClusterView view = backups.self().view();
     UpgradeRun open = UpgradeRun.of(view).filter(run -> !run.phase().hasEnded()).orElse(null);
     if (open != null) {
-      if (open.restore().isEmpty()
-          || open.phase() != UpgradeRun.Phase.CONVERTING
+      if (open.phase() != UpgradeRun.Phase.REPLAYING
           || named.filter(name -> !name.equals(open.leader())).isPresent()) {
         throw new ResourceException(open.summary());
       }

@@ -124,6 +124,7 @@ record MajorUpgrades(Route route) {
     Optional<UpgradeRun> stored =
         Json.asObject(json.get("run"))
             .flatMap(UpgradeRun::decode)
+            .filter(run -> run.upgrade().isPresent())
             .filter(run -> id.map(Long.toString(run.id())::equals).orElse(true));
     List<String> notes = new ArrayList<>(lines(rehearsal.get("notes")));
     Optional<Duration> estimate =
@@ -133,12 +134,14 @@ record MajorUpgrades(Route route) {
     if (stored.isPresent()) {
       UpgradeRun run = stored.get();
       if (run.isNewInForce()) {
-        run.failed()
+        run.upgrade()
+            .orElseThrow()
+            .failed()
             .forEach(
                 (name, why) ->
                     notes.add(name + " was not upgraded in place, and is cloned: " + why));
       }
-      notes.addAll(run.notes());
+      notes.addAll(run.upgrade().orElseThrow().notes());
       return Optional.of(
           new MajorUpgrade(
               Long.toString(run.id()),
@@ -187,7 +190,7 @@ record MajorUpgrades(Route route) {
 
   private static State state(UpgradeRun run) {
     return switch (run.phase()) {
-      case OPEN -> run.analyzed() ? State.UPGRADED : State.RUNNING;
+      case OPEN -> run.upgrade().orElseThrow().analyzed() ? State.UPGRADED : State.RUNNING;
       case FINISHED -> State.FINISHED;
       case ABANDONED -> State.ABANDONED;
       case RETURNED -> State.RETURNED;

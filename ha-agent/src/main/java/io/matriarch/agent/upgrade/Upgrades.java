@@ -241,7 +241,10 @@ public final class Upgrades implements Driver.Driven {
   private List<String> objectionsOfSpare(ClusterView view, UpgradeRun run) {
     MemberRecord spare = run.spare().flatMap(view::member).orElseThrow();
     Peers.Request question =
-        Peers.Request.post(REVIEW_ROUTE, Json.compact(Map.of("version", run.from())), MEMBER_CALL);
+        Peers.Request.post(
+            REVIEW_ROUTE,
+            Json.compact(Map.of("version", run.upgrade().orElseThrow().from())),
+            MEMBER_CALL);
     return Json.asArray(peers.call(spare, question).join().document().get("refusals"))
         .orElse(List.of("it gives no review; try again"))
         .stream()
@@ -269,7 +272,9 @@ public final class Upgrades implements Driver.Driven {
               .get()
               .view()
               .flatMap(UpgradeRun::of)
-              .filter(run -> run.keepsSpare(node.status().get().name()) && run.from() == version)
+              .filter(run -> run.keepsSpare(node.status().get().name()))
+              .flatMap(UpgradeRun::upgrade)
+              .filter(upgrade -> upgrade.from() == version)
               .isPresent();
       review =
           hasLeftovers() && !goingBack
@@ -310,7 +315,8 @@ public final class Upgrades implements Driver.Driven {
   /** Writes what a replica needs of this leader. Blocks until all is written. */
   public void send(UpgradeRun run, OutputStream to) throws IOException {
     try {
-      steps().send(order(run.id(), run.to()), to, new SideTask(ticker, WITHOUT_PROGRESS));
+      steps()
+          .send(order(run.id(), run.kind().version()), to, new SideTask(ticker, WITHOUT_PROGRESS));
     } catch (ResourceException | TaskCancelled e) {
       LOG.warn("major upgrade: a replica has not got its files: {}", e.getMessage());
       throw new IOException(e.getMessage(), e);
@@ -353,7 +359,9 @@ public final class Upgrades implements Driver.Driven {
     return status
         .view()
         .flatMap(UpgradeRun::stored)
-        .filter(run -> run.isNewInForce() && !run.analyzed())
+        .filter(UpgradeRun::isNewInForce)
+        .flatMap(UpgradeRun::upgrade)
+        .filter(upgrade -> !upgrade.analyzed())
         .isPresent();
   }
 
@@ -373,7 +381,9 @@ public final class Upgrades implements Driver.Driven {
     List<String> notes = new ArrayList<>();
     try {
       notes.addAll(
-          steps().afterwards(order(run.id(), run.to()), new SideTask(ticker, WITHOUT_PROGRESS)));
+          steps()
+              .afterwards(
+                  order(run.id(), run.kind().version()), new SideTask(ticker, WITHOUT_PROGRESS)));
     } catch (ResourceException | TaskCancelled | RuntimeException e) {
       notes.add(
           "the statistics were not made; run vacuumdb --all --analyze-in-stages: "
@@ -440,7 +450,10 @@ public final class Upgrades implements Driver.Driven {
       String state = "refused";
       try {
         if (passesReview()) {
-          rehearsed = steps().rehearse(order(id, run.to()), new SideTask(ticker, WITHOUT_PROGRESS));
+          rehearsed =
+              steps()
+                  .rehearse(
+                      order(id, run.kind().version()), new SideTask(ticker, WITHOUT_PROGRESS));
           if (request.checkOnly()) {
             state = "passed";
           } else if (passesReview()) {
@@ -487,7 +500,10 @@ public final class Upgrades implements Driver.Driven {
     }
 
     private void reviewAll(ClusterView view) {
-      run = request.plan(view, run.leader(), run.from(), ticker.wallClock()).withId(id);
+      run =
+          request
+              .plan(view, run.leader(), run.upgrade().orElseThrow().from(), ticker.wallClock())
+              .withId(id);
       refusals.addAll(request.refusals(run, view));
       if (!refusals.isEmpty()) {
         return;
@@ -498,7 +514,9 @@ public final class Upgrades implements Driver.Driven {
           .forEach(member -> notes.add(member.name() + " is away, and is cloned when it returns"));
       Peers.Request question =
           Peers.Request.post(
-              REVIEW_ROUTE, Json.compact(Map.of("version", run.to())), REVIEW.plus(MEMBER_CALL));
+              REVIEW_ROUTE,
+              Json.compact(Map.of("version", run.kind().version())),
+              REVIEW.plus(MEMBER_CALL));
       peers.callAll(view.members().values(), question).join().forEach(this::note);
     }
 
@@ -526,7 +544,7 @@ public final class Upgrades implements Driver.Driven {
       prepared = true;
       publish("running");
       SideTask task = new SideTask(ticker, WITHOUT_PROGRESS);
-      steps().prepare(order(id, run.to()), task);
+      steps().prepare(order(id, run.kind().version()), task);
       task.checkCancelled();
     }
 
@@ -538,7 +556,12 @@ public final class Upgrades implements Driver.Driven {
           change(
               view ->
                   UpgradeChange.begin(
-                      view, request, run.withPatience(UpgradeRequest.patience(rehearsed))));
+                      view,
+                      request,
+                      run.withKind(
+                          run.upgrade()
+                              .orElseThrow()
+                              .withPatience(UpgradeRequest.patience(rehearsed)))));
       if (result.outcome() == Outcome.DONE) {
         return "stored";
       }
@@ -549,7 +572,9 @@ public final class Upgrades implements Driver.Driven {
     void publish(String state) {
       Map<String, Object> json = new LinkedHashMap<>(run.encode());
       json.keySet().retainAll(Set.of("id", "from", "to", "spare"));
-      json.put("replicas", run.replicas().stream().map(NodeName::value).toList());
+      json.put(
+          "replicas",
+          run.upgrade().orElseThrow().replicas().stream().map(NodeName::value).toList());
       json.put("state", state);
       json.put("action", request.checkOnly() ? "check" : "start");
       json.put("cancelled", cancelled);

@@ -3,7 +3,10 @@ package io.matriarch.cli.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.config.Json;
+import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Position;
+import io.matriarch.core.upgrade.Upgrade;
 import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.upgrade.UpgradeRun.Phase;
 import java.util.List;
@@ -15,12 +18,14 @@ import org.junit.jupiter.api.Test;
 class UpgradeCommandTest {
   private static final String GET = "GET /ha/upgrade";
   private static final String POST = "POST /ha/upgrade";
-  private static final UpgradeRun OPEN =
-      UpgradeRun.begun(7, 15, 18, NodeName.of("pg0"), "1")
+  private static final Upgrade UPGRADE =
+      Upgrade.of(15, 18, NodeName.of("pg0"))
           .withNewSystemId("2")
           .withSpare(Optional.of(NodeName.of("pg2")))
-          .withPhase(Phase.OPEN)
           .withAnalyzed(true);
+  private static final UpgradeRun OPEN =
+      new UpgradeRun(
+          7, UPGRADE, Phase.OPEN, "1", new Position(0, 0), new Lsn(0), "", "", List.of());
 
   private final RecordedMembers batman = new RecordedMembers();
 
@@ -96,7 +101,7 @@ class UpgradeCommandTest {
     batman
         .api(0)
         .answers(POST, 202, "7")
-        .answers(GET, 200, progress(OPEN.failedOn(NodeName.of("pg1"), "late")));
+        .answers(GET, 200, progress(OPEN.withKind(UPGRADE.failedOn(NodeName.of("pg1"), "late"))));
 
     assertThat(
             run(0, "upgrade", "batman", "--new-version", "18", "--allow-no-replica", "--force")
