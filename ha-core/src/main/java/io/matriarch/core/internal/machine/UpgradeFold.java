@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.machine;
 
+import io.matriarch.core.internal.election.MissedTerm;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.UpgradeStanding;
 import io.matriarch.core.internal.maintenance.UpgradeWriter;
@@ -34,13 +35,21 @@ final class UpgradeFold {
     }
     // A server that is stopped on purpose does not use up primary_start_timeout.
     draft.health = draft.health.withStartFailingSince(Optional.empty());
+    if (UpgradeStanding.run(s).orElseThrow().phase().isBeforeCommit()) {
+      // After an abort, a replica that lacks the primary's last commits must still wait for it.
+      draft.leadership =
+          draft.leadership.withLeaderlessSince(
+              draft.leadership.leaderlessSince().map(any -> draft.now));
+    }
     if (draft.config.paused() && draft.switchover.returning().isEmpty()) {
       // A pause that began meanwhile must not leave the servers stopped.
       draft.switchover =
           draft.switchover.withReturning(
               Optional.of(new Returning(draft.now, Optional.empty(), false)));
     }
+    // A renewal publishes nothing until the new leader has read the store.
     if (!s.runsAsLeader()
+        && !MissedTerm.isUnread(s)
         && draft.lease instanceof LeaseState.Held held
         && UpgradeWriter.toPublish(s, held.published())
             .filter(wanted -> !wanted.equals(held.published()))
