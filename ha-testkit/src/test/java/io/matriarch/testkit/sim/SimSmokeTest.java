@@ -3,6 +3,7 @@ package io.matriarch.testkit.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.internal.machine.HaMachine;
+import io.matriarch.core.upgrade.UpgradeRun.Phase;
 import io.matriarch.testkit.sim.check.Invariant;
 import io.matriarch.testkit.sim.election.ElectionRun;
 import io.matriarch.testkit.sim.run.Campaign;
@@ -16,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A cluster of each of the first seeds, and an election of every fourth; {@code -Dsim.seeds=N} says
- * how many. They are the same on every machine, so that no change fails for a seed that nobody had
- * run before.
+ * A cluster of each of the first seeds, and an election and a restore of every fourth; {@code
+ * -Dsim.seeds=N} says how many. They are the same on every machine, so that no change fails for a
+ * seed that nobody had run before.
  */
 class SimSmokeTest {
   private static final Logger LOG = LoggerFactory.getLogger(SimSmokeTest.class);
@@ -49,6 +50,8 @@ class SimSmokeTest {
                 Invariant.L6))
         .allMatch(invariant -> report.counts().armedSeconds(invariant) > 0);
     assertThat(report.elections().elections()).isPositive();
+    assertThat(List.of(Phase.FINISHED, Phase.RETURNED, Phase.ABANDONED))
+        .allMatch(end -> report.clusters().restores(end) > 0);
   }
 
   @Test

@@ -66,6 +66,12 @@ public interface Checker {
   /** The store's documents were replaced by those of an older snapshot. */
   default void storeRestored() {}
 
+  /** An operator wants the cluster restored to the end of that log. */
+  default void restoreTargeted(Wal wanted) {}
+
+  /** A restore is committed or taken back, and the cluster goes on from that log. */
+  default void historyReplaced(Wal base) {}
+
   /** An operator has changed the dynamic configuration. */
   default void configured() {}
 

@@ -66,6 +66,14 @@ public final class LossChecker implements Checker {
     }
   }
 
+  /** What was published speaks of the other history. */
+  @Override
+  public void historyReplaced(Wal base) {
+    publishedAtClaim.clear();
+    last.replaceAll((name, published) -> 0L);
+    excesses.clear();
+  }
+
   private Map<Long, Long> claimsOf(SimNode node) {
     return publishedWhenSent.computeIfAbsent(node.session().orElseThrow(), any -> new TreeMap<>());
   }

@@ -2,10 +2,13 @@ package io.matriarch.testkit.sim.check;
 
 import io.matriarch.core.api.Command;
 import io.matriarch.core.internal.effect.TaskEffect;
+import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.UpgradeStanding;
 import io.matriarch.core.internal.event.CommandEvent;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.event.TaskEvent;
 import io.matriarch.core.internal.machine.Step;
+import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.MonoTime;
@@ -23,6 +26,9 @@ final class OperatorRequests {
 
   /** The server was stopped by request and is to come back. */
   private boolean comingBack;
+
+  /** A restore has stood still during this pause, so the server is to follow its outcome. */
+  private boolean stoodStill;
 
   private long task;
   private boolean copiesAsOrdered;
@@ -44,6 +50,15 @@ final class OperatorRequests {
     }
   }
 
+  /** Takes in where the node stands after this step. */
+  void see(Step step) {
+    boolean paused = step.next().config().paused();
+    boolean stands =
+        paused && UpgradeStanding.standsStill(new Situation(step.next(), step.next().now()));
+    stoodStill = paused && (stoodStill || stands);
+    comingBack |= stands;
+  }
+
   private void asked(Command command, MonoTime now) {
     if (command instanceof Command.Restart restart) {
       boolean later = restart.scheduledAt().isPresent();
@@ -63,8 +78,14 @@ final class OperatorRequests {
     boolean handsOver = spec instanceof TaskSpec.Stop stop && stop.handingOver();
     boolean ordered = spec instanceof TaskSpec.Reinitialize copy && copy.ordered();
     copiesAsOrdered = ordered;
+    // An operator has ordered the restore, and its end brings the servers back.
+    boolean restores =
+        step.next().decision().filter(made -> made.facts().has(Fact.UPGRADING)).isPresent()
+            || (stoodStill
+                && UpgradeStanding.isRolledBack(new Situation(step.next(), step.next().now())));
     leavesItStopped =
         handsOver
+            || restores
             || spec instanceof TaskSpec.Reinitialize
             || spec instanceof TaskSpec.Rewind && comingBack;
     restarts = spec instanceof TaskSpec.Restart;
@@ -77,7 +98,8 @@ final class OperatorRequests {
       return named.equals(Optional.of(step.next().self()));
     }
     boolean another = named.filter(name -> !name.equals(step.next().self())).isPresent();
-    return spec instanceof TaskSpec.Follow
+    return restores
+        || spec instanceof TaskSpec.Follow
         || (named.isPresent()
             && (spec instanceof TaskSpec.Detach || spec instanceof TaskSpec.Fetch))
         || (handsOver || stops && PauseChecker.failsOverByHand(step)) && another

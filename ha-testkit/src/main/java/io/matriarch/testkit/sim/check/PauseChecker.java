@@ -71,6 +71,7 @@ public final class PauseChecker implements Checker {
   public void stepped(SimNode node, Event event, Step step) {
     OperatorRequests wanted = wishes.computeIfAbsent(node.index(), any -> new OperatorRequests());
     wanted.hear(event, step.next().now());
+    wanted.see(step);
     boolean unwanted = false;
     for (TaskEffect.Start start : Orders.of(step, TaskEffect.Start.class)) {
       unwanted |= !wanted.include(start, step);

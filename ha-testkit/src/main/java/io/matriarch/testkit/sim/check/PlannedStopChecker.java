@@ -137,6 +137,12 @@ public final class PlannedStopChecker implements Checker {
   }
 
   @Override
+  public void historyReplaced(Wal base) {
+    stop = Optional.empty();
+    lastCommits.values().removeIf(commit -> !commit.isPrefixOf(base));
+  }
+
+  @Override
   public void storeRestored() {
     stop = stop.map(made -> made.excused(Exemption.STOP_NOT_RECORDED, true));
   }

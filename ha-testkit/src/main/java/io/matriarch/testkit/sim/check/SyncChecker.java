@@ -8,6 +8,7 @@ import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.Wal;
 import io.matriarch.testkit.store.StoreImage;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,6 +29,10 @@ public final class SyncChecker implements Checker {
 
   private final Claims claims;
   private final List<Wal> promised = new ArrayList<>();
+
+  /** Those that were promised before a restore in place, which can still be taken back. */
+  private final List<Wal> setAside = new ArrayList<>();
+
   private final List<Restore> restores = new ArrayList<>();
 
   /** By node, what it lacked when it won the lock because a restore had gone unnoticed. */
@@ -117,9 +122,23 @@ public final class SyncChecker implements Checker {
     if (!facts.synchronous()) {
       inForce = false;
       overruled.clear();
+      setAside.clear();
       promised.clear();
       lastCancelled = Optional.empty();
     }
+  }
+
+  /** The operator gives up the commits that this log lacks. */
+  @Override
+  public void historyReplaced(Wal base) {
+    setAside.addAll(promised);
+    promised.clear();
+    setAside.stream()
+        .filter(commit -> commit.isPrefixOf(base))
+        .sorted(Comparator.comparingLong(Wal::end))
+        .forEach(promised::add);
+    setAside.removeIf(commit -> commit.isPrefixOf(base));
+    lastCancelled = Optional.empty();
   }
 
   @Override

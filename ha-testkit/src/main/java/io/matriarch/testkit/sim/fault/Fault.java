@@ -378,7 +378,17 @@ public enum Fault {
           field.configure(
               "synchronous_cross_site",
               Optional.of("\"" + CrossSite.values()[1 + node.index()].text() + "\"")),
-      (field, node) -> field.configure("synchronous_cross_site", Optional.empty()));
+      (field, node) -> field.configure("synchronous_cross_site", Optional.empty())),
+  /**
+   * An operator begins a restore in place. This and the following are repeated until they are
+   * taken.
+   */
+  RESTORE(RestoreOrder.BEGIN),
+  /** An operator gives the restore another target. */
+  RESTORE_RETARGETED(RestoreOrder.RETARGET),
+  RESTORE_PROMOTED(RestoreOrder.PROMOTE),
+  RESTORE_ABORTED(RestoreOrder.ABORT),
+  RESTORE_FINISHED(RestoreOrder.FINISH);
 
   private final Duration least;
   private final Duration most;
@@ -404,6 +414,14 @@ public enum Fault {
         (field, node) -> node.tag(tag, Optional.empty()));
   }
 
+  Fault(RestoreOrder order) {
+    this(
+        1,
+        120,
+        (field, node) -> field.want(order, true),
+        (field, node) -> field.want(order, false));
+  }
+
   /** The faults that set a tag, and those. */
   public static Set<Fault> tagsAnd(Fault... others) {
     Set<Fault> all = EnumSet.range(NOSYNC, NOLOADBALANCE);
@@ -422,13 +440,18 @@ public enum Fault {
         || this == REMOTE_CUT;
   }
 
+  /** Whether it is an order of a restore, so that the cluster needs backups. */
+  public boolean ofRestore() {
+    return compareTo(RESTORE) >= 0;
+  }
+
   /** Whether only runs with fast failover have it. */
   boolean ofFastFailover() {
     return (compareTo(CUT_OFF) >= 0 && compareTo(PATRONI_MEMBER) <= 0)
         || (compareTo(DEAF) >= 0 && !ofOperations());
   }
 
-  /** Whether only {@link OperationsPlanner} deals it. */
+  /** Whether only {@link OperationsPlanner} or {@link RestorePlanner} deals it. */
   boolean ofOperations() {
     return compareTo(ROLLING_RESTART) >= 0;
   }

@@ -35,6 +35,9 @@ public interface FaultTargets {
   /** Asks the node's agent to begin a rolling restart. */
   void beginRollingRestart(SimNode node);
 
+  /** An operator repeats this order until it is taken, or ceases to. */
+  void want(RestoreOrder order, boolean begin);
+
   /** Takes the leader key away from whoever has it. */
   void stealLease();
 

@@ -55,6 +55,9 @@ public record Swarm(
     Duration disturbance,
     List<PlannedFault> faults,
     Sites sites) {
+  /** The seeds from this one on draw restores in place. No search begins that high by itself. */
+  public static final long RESTORES = 1_000_000_000_000L;
+
   private static final double USUAL_DRIFT = 0.0002;
   private static final double WORST_DRIFT = 0.019;
 
@@ -114,6 +117,10 @@ public record Swarm(
   }
 
   public static Swarm of(long seed) {
+    if (seed >= RESTORES) {
+      // Heartbeats take most of a seed's time.
+      return RestorePlanner.deal(seed, of(seed, WITH_FAST_FAILOVER / 2));
+    }
     Swarm drawn = of(seed, WITH_FAST_FAILOVER);
     if (Dice.of(seed, "swarm", "sites").chance(WITH_SITES)) {
       return drawn.losingSites(seed);
@@ -272,6 +279,11 @@ public record Swarm(
         otherDisturbance,
         List.copyOf(otherFaults),
         sites);
+  }
+
+  /** Whether an operator gives orders of a restore. */
+  public boolean restores() {
+    return faults.stream().anyMatch(planned -> planned.fault().ofRestore());
   }
 
   /** Changes after which fewer things are out of the ordinary. */

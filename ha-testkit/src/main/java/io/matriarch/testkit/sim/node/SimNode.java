@@ -395,6 +395,7 @@ public final class SimNode {
       agent.get().process().kill();
       agent = Optional.empty();
       client = Optional.empty();
+      server.upgrade().forgetPause();
       around.observer().asleep(this);
     }
   }

@@ -30,6 +30,8 @@ public record PlantedBug(
     SITES,
     /** Two sites that begin a timeline at one LSN. */
     TWINS,
+    /** Restores in place. */
+    RESTORES,
     /** Elections without data. */
     ELECTION
   }
@@ -58,6 +60,10 @@ public record PlantedBug(
 
   static PlantedBug amongTwins(String title, Supplier<HaMachine> machine, String... invariants) {
     return new PlantedBug(title, Arena.TWINS, Set.of(invariants), machine);
+  }
+
+  static PlantedBug inRestores(String title, Supplier<HaMachine> machine, String... invariants) {
+    return new PlantedBug(title, Arena.RESTORES, Set.of(invariants), machine);
   }
 
   static PlantedBug inElection(String title, Supplier<HaMachine> machine, String... invariants) {

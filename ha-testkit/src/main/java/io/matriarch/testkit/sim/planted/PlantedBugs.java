@@ -20,6 +20,7 @@ public final class PlantedBugs {
             ResourceBugs.all(),
             ForecastBugs.all(),
             RollingBugs.all(),
+            RestoreBugs.all(),
             StatelessBugs.all())
         .flatMap(List::stream)
         .toList();

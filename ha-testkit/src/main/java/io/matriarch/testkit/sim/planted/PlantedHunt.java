@@ -68,6 +68,7 @@ public final class PlantedHunt {
                 switch (bug.arena()) {
                   case OPERATIONS -> Swarm.ofOperations(plan);
                   case SITES -> Swarm.ofSites(plan);
+                  case RESTORES -> Swarm.of(Swarm.RESTORES + plan);
                   case TWINS -> Swarm.ofTwins();
                   default -> Swarm.withoutFastFailover(plan);
                 },

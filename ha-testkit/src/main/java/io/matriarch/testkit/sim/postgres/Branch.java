@@ -26,7 +26,11 @@ public final class Branch {
 
   /** What a promotion at the end of that log begins. */
   static Branch after(Wal wal, String stamp) {
-    return new Branch(wal.branch().timeline + 1, Optional.of(wal.branch()), wal.end(), stamp);
+    return after(wal, wal.branch().timeline + 1, stamp);
+  }
+
+  static Branch after(Wal wal, int timeline, String stamp) {
+    return new Branch(timeline, Optional.of(wal.branch()), wal.end(), stamp);
   }
 
   /** What a restored primary writes: other records than before, under the same number. */

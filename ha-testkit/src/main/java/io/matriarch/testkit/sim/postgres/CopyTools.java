@@ -73,7 +73,7 @@ public final class CopyTools {
   }
 
   /** A new copy keeps the epoch that the former one had closed. */
-  private static Epochs bequest(SimPostgres server) {
+  static Epochs bequest(SimPostgres server) {
     return new Epochs("", 0, server.epochs().closed(), Optional.empty());
   }
 

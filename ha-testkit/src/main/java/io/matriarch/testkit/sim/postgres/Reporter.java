@@ -34,6 +34,14 @@ public final class Reporter {
     if (!server.accessible()) {
       return server.alive() && known ? unseen() : inaccessible();
     }
+    if (server.upgrade().isRestoring()) {
+      return bare(
+          DataState.PRESENT,
+          RunPhase.STOPPED,
+          Role.REPLICA,
+          "the data are being restored",
+          server.upgrade().attributes());
+    }
     DataFolder data = server.data();
     boolean replica = data.standby();
     Optional<Wal> wal = data.wal();
@@ -99,9 +107,14 @@ public final class Reporter {
   }
 
   private static ResourceReport bare(DataState state, RunPhase phase, Role role) {
+    return bare(state, phase, role, "the volume is gone", Map.of());
+  }
+
+  private static ResourceReport bare(
+      DataState state, RunPhase phase, Role role, String problem, Map<String, Object> attributes) {
     return new ResourceReport(
         state,
-        Optional.of("the volume is gone"),
+        Optional.of(problem),
         Optional.empty(),
         phase,
         role,
@@ -120,7 +133,7 @@ public final class Reporter {
         new TreeMap<>(),
         OptionalInt.empty(),
         Optional.empty(),
-        Map.of());
+        attributes);
   }
 
   private static RunPhase phase(ServerPhase phase) {

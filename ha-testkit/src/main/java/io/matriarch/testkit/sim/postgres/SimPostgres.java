@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.postgres;
 
+import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.SyncStandbys;
@@ -23,7 +24,8 @@ public final class SimPostgres {
   private static final Duration STALL = Duration.ofSeconds(10);
   private static final Duration SHIPPING = Duration.ofMillis(20);
   private static final int SHIPPING_TRIES = 250;
-  private static final long PROMOTION_RECORD = 240;
+  private static final Duration ARCHIVING = Duration.ofMillis(500);
+  static final long PROMOTION_RECORD = 240;
 
   private final World world;
   private final int host;
@@ -63,6 +65,7 @@ public final class SimPostgres {
   /** Not every resource keeps stamps, and PostgreSQL drops one now and then. */
   private final boolean stamps;
 
+  private Optional<Backups> backups = Optional.empty();
   private Optional<String> ownSystemId = Optional.empty();
   private Optional<SyncStandbys> standbys = Optional.empty();
   private final List<Commit> waiting = new ArrayList<>();
@@ -110,6 +113,19 @@ public final class SimPostgres {
 
   public UpgradeFolder upgrade() {
     return upgrade;
+  }
+
+  /** The cluster has backups from now on. */
+  public void archiveTo(Backups repository) {
+    backups = Optional.of(repository);
+  }
+
+  Branch branchAfter(Wal wal, String stamp) {
+    return backups.map(it -> it.branchAfter(wal, stamp)).orElseGet(() -> Branch.after(wal, stamp));
+  }
+
+  Wal backupUpTo(RestorePoint point) {
+    return backups.orElseThrow().upTo(point);
   }
 
   public Pace pace() {
@@ -519,7 +535,7 @@ public final class SimPostgres {
     replay.finish();
     data =
         data.standby(false)
-            .with(new Wal(Branch.after(before, stamp), before.end() + PROMOTION_RECORD));
+            .with(new Wal(branchAfter(before, stamp), before.end() + PROMOTION_RECORD));
     checkpointPending = true;
     observer.promoted(this, before);
     List.copyOf(attached).forEach(WalReceiver::wakeUp);
@@ -542,6 +558,7 @@ public final class SimPostgres {
 
   private void open() {
     writable = true;
+    backups.ifPresent(it -> later(ARCHIVING, () -> it.archive(wal().orElseThrow())));
     observer.writable(this);
   }
 
@@ -793,6 +810,7 @@ public final class SimPostgres {
 
   /** Is dead at once; what was flushed stays. */
   public void die() {
+    upgrade.forgetPause();
     if (alive()) {
       stopped(false);
     }

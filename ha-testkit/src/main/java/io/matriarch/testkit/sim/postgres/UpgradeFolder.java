@@ -1,16 +1,28 @@
 package io.matriarch.testkit.sim.postgres;
 
+import io.matriarch.core.backup.RestorePoint;
+import io.matriarch.core.model.Position;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.resource.UpgradeMark.Stage;
+import io.matriarch.core.upgrade.RestoreSteps;
+import io.matriarch.core.upgrade.RunCodec;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
-/** What a major upgrade keeps beside a server's data. Survives any crash. */
+/** What a major upgrade or a restore keeps beside a server's data. Survives any crash. */
 public final class UpgradeFolder {
 
   private final SimPostgres server;
   private Optional<UpgradeMark> mark = Optional.empty();
   private DataFolder converted = DataFolder.EMPTY;
+
+  /**
+   * Only the agent that has brought the restored copy there knows this, and only while that runs.
+   */
+  private Optional<RestorePoint> pausedAt = Optional.empty();
+
+  private String restoredSystemId = "";
 
   UpgradeFolder(SimPostgres server) {
     this.server = server;
@@ -42,17 +54,80 @@ public final class UpgradeFolder {
     reach(run, Stage.CONVERTED);
   }
 
-  public void activate(long run) {
-    reach(run, Stage.ACTIVE);
+  public void hold(long run) {
+    mark = Optional.of(RunCodec.spareMark(run));
+  }
+
+  /** The member's data becomes the material of the restored copy. */
+  public void takeData(long run) {
+    restoredSystemId = server.systemId();
+    mark = Optional.of(RunCodec.copyMark(run, Optional.empty()));
+    server.replaceData(DataFolder.EMPTY.remembering(CopyTools.bequest(server)));
+  }
+
+  public void pauseAt(RestorePoint point) {
+    pausedAt = Optional.of(point);
+  }
+
+  public void forgetPause() {
+    if (pausedAt.isPresent()) {
+      pausedAt = Optional.empty();
+      server.changed();
+    }
+  }
+
+  /** The restored copy begins a timeline without a stamp, archives nothing, and stops. */
+  public void branchAt(long run, RestorePoint point) {
+    Wal replayed = server.backupUpTo(point);
+    Branch branch = server.branchAfter(replayed, "");
+    converted =
+        DataFolder.created(restoredSystemId)
+            .clean(true)
+            .with(new Wal(branch, replayed.end() + SimPostgres.PROMOTION_RECORD))
+            .remembering(CopyTools.bequest(server));
+    mark =
+        Optional.of(
+            RunCodec.copyMark(
+                run, Optional.of(new Position(branch.timeline(), branch.forkedAt()))));
+  }
+
+  /** The log of the new copy, once that is complete. */
+  public Optional<Wal> newWal() {
+    return converted.wal();
+  }
+
+  /** A restore has the data directory's content. */
+  boolean isRestoring() {
+    return mark.filter(RunCodec::isOfCopy).isPresent() && !isAt(Stage.ACTIVE);
+  }
+
+  public void beginActivating() {
+    mark = mark.map(own -> new UpgradeMark(own.run(), Stage.ACTIVATING, own.systemId()));
+  }
+
+  public void activate() {
+    mark = mark.map(own -> new UpgradeMark(own.run(), Stage.ACTIVE, own.systemId()));
     server.replaceData(converted);
   }
 
+  /** The spare of a restore returns by a promotion, which makes its history the newest again. */
+  public void goBack() {
+    if (mark.filter(RunCodec::isOfRestore).isPresent()) {
+      server.replaceData(server.data().standby(true));
+    }
+  }
+
+  /** A member that gives its restored copy up is left without data. */
   public void remove() {
+    pausedAt = Optional.empty();
     mark = Optional.empty();
     converted = DataFolder.EMPTY;
   }
 
   Map<String, Object> attributes() {
-    return mark.isEmpty() ? Map.of() : Map.of(UpgradeMark.ATTRIBUTE, mark.get().text());
+    Map<String, Object> all = new TreeMap<>();
+    mark.ifPresent(own -> all.put(UpgradeMark.ATTRIBUTE, own.text()));
+    pausedAt.ifPresent(point -> all.put(RestoreSteps.PAUSED_AT, point.encode()));
+    return all;
   }
 }

@@ -48,6 +48,11 @@ public record Wal(Branch branch, long end) {
     return new Wal(b, Math.min(offset, end));
   }
 
+  /** The part up to that share of what was written after the cluster's creation. */
+  public Wal share(double share) {
+    return upTo(FIRST_END + (long) ((end - FIRST_END) * share));
+  }
+
   /** What both have in common; empty if they belong to different clusters. */
   Optional<Wal> common(Wal other) {
     long limit = end;

@@ -3,6 +3,7 @@ package io.matriarch.testkit.sim.run;
 import io.matriarch.core.internal.machine.HaMachine;
 import io.matriarch.testkit.sim.check.Exemption;
 import io.matriarch.testkit.sim.election.ElectionRun;
+import io.matriarch.testkit.sim.fault.Swarm;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,11 +19,14 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
- * Runs seeds, a cluster and an election without data of each, in their order, several worlds at a
- * time, until enough of them failed, the seeds end or the time is over. Worlds share nothing.
+ * Runs seeds, a cluster and an election without data of each and a restore of every fourth, in
+ * their order, several worlds at a time, until enough of them failed, the seeds end or the time is
+ * over. Worlds share nothing.
  */
 public final class Campaign {
   private static final Duration PROGRESS = Duration.ofMinutes(5);
+
+  private static final int SEEDS_PER_RESTORE = 4;
 
   private final Supplier<HaMachine> machine;
   private final int threads;
@@ -76,12 +80,23 @@ public final class Campaign {
                   .filter(any -> (seed - firstSeed) % seedsPerElection == 0)
                   .map(any -> ElectionRun.quietly(any, machine.get()));
           long after = ownProcessorTime();
+          Optional<RunResult> restore =
+              Optional.of(seed)
+                  .filter(any -> seed < Swarm.RESTORES && seed % SEEDS_PER_RESTORE == 0)
+                  .map(any -> SeedRun.quietly(Swarm.RESTORES + seed, machine.get()));
+          long last = ownProcessorTime();
+          failures.addAndGet(restore.flatMap(RunResult::violation).isPresent() ? 1 : 0);
           failures.addAndGet(result.violation().isPresent() ? 1 : 0);
           failures.addAndGet(election.flatMap(ElectionRun.Result::violation).isPresent() ? 1 : 0);
           synchronized (clusters) {
             clusters.add(result, Duration.ofNanos(between - before));
             election.ifPresent(e -> held.add(e, Duration.ofNanos(after - between)));
             result.violation().ifPresent(found -> progress.accept("seed " + seed + ": " + found));
+            restore.ifPresent(run -> clusters.addBeside(run, Duration.ofNanos(last - after)));
+            restore
+                .flatMap(RunResult::violation)
+                .ifPresent(
+                    found -> progress.accept("seed " + (Swarm.RESTORES + seed) + ": " + found));
             for (Exemption exemption : Exemption.values()) {
               long runs =
                   result.counts().runsWith(exemption)

@@ -1,11 +1,14 @@
 package io.matriarch.testkit.sim.run;
 
+import io.matriarch.core.upgrade.UpgradeRun.Phase;
 import io.matriarch.testkit.sim.check.CheckCounts;
 import io.matriarch.testkit.sim.fault.Fault;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The sum of all clusters' runs: a campaign of hours cannot keep each of them. Used by one thread
@@ -15,6 +18,7 @@ public final class ClusterTotals {
   private final PairCoverage pairs = new PairCoverage(Fault.values());
   private final CheckCounts counts = new CheckCounts();
   private final List<RunResult> failed = new ArrayList<>();
+  private final Map<Phase, Long> restorePhases = new EnumMap<>(Phase.class);
   private long runs;
   private long faults;
   private Duration simulated = Duration.ZERO;
@@ -27,6 +31,12 @@ public final class ClusterTotals {
 
   void add(RunResult run, Duration took) {
     runs++;
+    addBeside(run, took);
+  }
+
+  /** A second run of a seed. */
+  void addBeside(RunResult run, Duration took) {
+    run.restorePhases().forEach(phase -> restorePhases.merge(phase, 1L, Long::sum));
     faults += run.swarm().faults().size();
     simulated = simulated.plus(run.simulated());
     processor = processor.plus(took);
@@ -47,6 +57,11 @@ public final class ClusterTotals {
 
   public long runs() {
     return runs;
+  }
+
+  /** How many restores reached this phase. */
+  public long restores(Phase phase) {
+    return restorePhases.getOrDefault(phase, 0L);
   }
 
   public long faults() {

@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.run;
 
+import io.matriarch.core.upgrade.UpgradeRun.Phase;
 import io.matriarch.testkit.sim.check.CheckCounts;
 import io.matriarch.testkit.sim.check.Exemption;
 import io.matriarch.testkit.sim.check.RowCoverage;
@@ -80,9 +81,14 @@ public record Report(ClusterTotals clusters, ElectionTotals elections, Duration 
             "  longest overlap of two primaries under an exemption: %.1f s",
             clusters.longestOverlap().toMillis() / 1000.0)
         + line(
-            "  %d acknowledged commits, %d lost in asynchronous mode or under an exemption;"
+            "  %d acknowledged commits, %d lost in asynchronous mode, by a restore or under an exemption;"
                 + " %d timeline numbers used twice, which S5 allows",
             clusters.acknowledged(), clusters.lost(), clusters.twinTimelines())
+        + line(
+            "  restores in place: %d finished, %d taken back, %d abandoned before their commit",
+            clusters.restores(Phase.FINISHED),
+            clusters.restores(Phase.RETURNED),
+            clusters.restores(Phase.ABANDONED))
         + line(
             "  the runs without data: %d elections, %.1f simulated hours, %d participants; %.2f"
                 + " hours for each second of processor time; %d events",

@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.run;
 
+import io.matriarch.core.upgrade.UpgradeRun.Phase;
 import io.matriarch.testkit.sim.check.CheckCounts;
 import io.matriarch.testkit.sim.check.Tally;
 import io.matriarch.testkit.sim.check.Violation;
@@ -26,6 +27,7 @@ import java.util.Optional;
  * @param twinTimelines timelines created twice because nobody could know of the first
  * @param acknowledged commits that were acknowledged
  * @param lost those that the final primary does not have
+ * @param restorePhases the phases that its restores went through
  * @param trace the last lines, if the run was aloud
  */
 public record RunResult(
@@ -42,6 +44,7 @@ public record RunResult(
     int twinTimelines,
     long acknowledged,
     long lost,
+    List<Phase> restorePhases,
     List<TraceLine> trace)
     implements TracedRun {
 

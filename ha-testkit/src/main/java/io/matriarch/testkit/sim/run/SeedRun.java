@@ -23,6 +23,7 @@ import io.matriarch.testkit.sim.check.PlannedStopChecker;
 import io.matriarch.testkit.sim.check.ProofChecker;
 import io.matriarch.testkit.sim.check.RecentFaults;
 import io.matriarch.testkit.sim.check.ReplicaDataChecker;
+import io.matriarch.testkit.sim.check.RestoreChecker;
 import io.matriarch.testkit.sim.check.RollingChecker;
 import io.matriarch.testkit.sim.check.RowCoverage;
 import io.matriarch.testkit.sim.check.SingleWriterChecker;
@@ -67,6 +68,7 @@ public final class SeedRun {
   private final Stalemates stalemates;
   private final SuccessionChecker succession;
   private final SiteChecker sites;
+  private final RestoreChecker restores;
 
   private SeedRun(
       long seed, Swarm swarm, StartupScenario beginning, HaMachine machine, boolean aloud) {
@@ -96,6 +98,10 @@ public final class SeedRun {
     Forecaster check = machine instanceof Forecaster planted ? planted : new Forecaster() {};
     this.succession = new SuccessionChecker(findings, facts, unrest, check);
     this.sites = new SiteChecker(findings, facts, unrest, check);
+    this.restores = new RestoreChecker(findings, facts, claims, cluster::historyReplaced);
+    if (swarm.restores()) {
+      cluster.check(restores);
+    }
     List.of(
             facts,
             claims,
@@ -184,6 +190,7 @@ public final class SeedRun {
     if (!world.halted()) {
       faults.healAll();
       awaitRollingRestart();
+      awaitRestore();
       converge(cluster.longestRecovery(), "the cluster did not become whole");
     }
     return result(world.now().minus(healedAt));
@@ -196,6 +203,17 @@ public final class SeedRun {
       world.runUntil(world.now().plus(LOOK));
       if (world.now().compareTo(end) > 0) {
         findings.violated(Invariant.L7, "the rolling restart does not end");
+      }
+    }
+  }
+
+  /** L1: a restore that is still open can be promoted and finished. */
+  private void awaitRestore() {
+    Duration end = world.now().plus(cluster.longestRecovery());
+    while (!world.halted() && cluster.endsRestore()) {
+      world.runUntil(world.now().plus(LOOK));
+      if (world.now().compareTo(end) > 0) {
+        findings.violated(Invariant.L1, "the restore does not end");
       }
     }
   }
@@ -253,6 +271,7 @@ public final class SeedRun {
         timelines.twins(),
         cluster.ledger().acknowledged(),
         lost.orElse(0L),
+        restores.phases(),
         world.trace().lines());
   }
 }

@@ -26,6 +26,7 @@ import io.matriarch.testkit.sim.client.WriterClient;
 import io.matriarch.testkit.sim.fault.Fault;
 import io.matriarch.testkit.sim.fault.FaultTargets;
 import io.matriarch.testkit.sim.fault.PlannedFault;
+import io.matriarch.testkit.sim.fault.RestoreOrder;
 import io.matriarch.testkit.sim.fault.Swarm;
 import io.matriarch.testkit.sim.net.Latency;
 import io.matriarch.testkit.sim.net.SimNetwork;
@@ -33,6 +34,7 @@ import io.matriarch.testkit.sim.node.RollingRestarts;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.RemoteSite;
 import io.matriarch.testkit.sim.postgres.SimPostgres;
+import io.matriarch.testkit.sim.postgres.Wal;
 import io.matriarch.testkit.sim.store.SimStore;
 import io.matriarch.testkit.sim.world.Dice;
 import io.matriarch.testkit.sim.world.SimClock;
@@ -64,6 +66,7 @@ public final class SimCluster implements FaultTargets {
   private final List<SimNode> nodes = new ArrayList<>();
   private final AckLedger ledger;
   private final RollingRestarts rolling;
+  private final Optional<RestoreOperator> restores;
   private final WriterClient writer;
   private final List<Checker> checkers = new ArrayList<>();
   private final Map<String, Object> configured = new TreeMap<>();
@@ -103,6 +106,12 @@ public final class SimCluster implements FaultTargets {
       followOtherClusters();
     }
     this.rolling = new RollingRestarts(around, nodes, this::rolled);
+    this.restores =
+        swarm.restores()
+            ? Optional.of(
+                new RestoreOperator(
+                    this, wanted -> checkers.forEach(checker -> checker.restoreTargeted(wanted))))
+            : Optional.empty();
     this.writer =
         new WriterClient(
             world,
@@ -166,6 +175,7 @@ public final class SimCluster implements FaultTargets {
 
   private void tick() {
     checkers.forEach(Checker::secondPassed);
+    restores.ifPresent(RestoreOperator::repeat);
     world.after(Duration.ofSeconds(1), this::tick);
   }
 
@@ -230,6 +240,20 @@ public final class SimCluster implements FaultTargets {
   private void rolled(Run run) {
     store.keepReadsCurrent(run.state() == Run.State.RUNNING);
     checkers.forEach(checker -> checker.rolled(run));
+  }
+
+  @Override
+  public void want(RestoreOrder order, boolean begin) {
+    restores.orElseThrow().want(order, begin);
+  }
+
+  /** The operator leads an open restore to its end. False if there is none. */
+  boolean endsRestore() {
+    return restores.filter(RestoreOperator::endsOne).isPresent();
+  }
+
+  void historyReplaced(Wal base) {
+    checkers.forEach(checker -> checker.historyReplaced(base));
   }
 
   boolean rolls() {

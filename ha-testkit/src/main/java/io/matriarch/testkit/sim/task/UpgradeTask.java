@@ -1,7 +1,11 @@
 package io.matriarch.testkit.sim.task;
 
+import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.SynchronousReplication;
+import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.resource.UpgradeMark.Stage;
 import io.matriarch.testkit.sim.postgres.SimPostgres;
 import io.matriarch.testkit.sim.postgres.UpgradeFolder;
@@ -9,7 +13,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/** One step of a major upgrade. Each takes a while, and may fail halfway. */
+/** One step of a major upgrade or a restore. Each takes a while, and may fail halfway. */
 final class UpgradeTask extends SimTask {
 
   private static final Duration CONVERSION = Duration.ofSeconds(4);
@@ -39,16 +43,53 @@ final class UpgradeTask extends SimTask {
       }
       case RECEIVE ->
           complete(() -> sender().isPresent(), () -> folder.receive(run, sender().orElseThrow()));
-      case HOLD, REPLAY, PROMOTE -> failed("the simulator has no backups");
+      case HOLD -> complete(() -> true, () -> folder.hold(run));
+      case REPLAY -> restore(() -> folder.pauseAt(spec.point().orElseThrow()));
+      case PROMOTE -> restore(() -> folder.branchAt(run, spec.point().orElseThrow()));
       case ACTIVATE -> {
-        folder.reach(run, Stage.ACTIVATING);
-        server.waitFor(spec.standbys());
-        complete(() -> !server.alive(), () -> folder.activate(run));
+        folder.beginActivating();
+        server.waitFor(spec.standbys().or(this::strictPlaceholder));
+        complete(() -> !server.alive(), folder::activate);
       }
-      case UNDO, GO_BACK ->
-          complete(
-              () -> !folder.isAt(Stage.ACTIVATING) && !folder.isAt(Stage.ACTIVE), folder::remove);
+      case UNDO -> undo();
+      case GO_BACK -> {
+        folder.goBack();
+        undo();
+      }
       case FINISH -> complete(() -> true, folder::remove);
+    }
+  }
+
+  /** In strict mode a server waits for a standby from its start on. */
+  private Optional<SyncStandbys> strictPlaceholder() {
+    SynchronousReplication wanted = ClusterConfig.parse(spec.order().clusterConfig()).synchronous();
+    return Optional.of(new SyncStandbys(wanted.mode() == Mode.QUORUM, 1, SyncStandbys.NONE.names()))
+        .filter(any -> wanted.mode() != Mode.OFF && wanted.strict());
+  }
+
+  private void undo() {
+    complete(() -> !folder.isAt(Stage.ACTIVATING) && !folder.isAt(Stage.ACTIVE), folder::remove);
+  }
+
+  /** The first such step stops the replica and takes its data. */
+  private void restore(Runnable reached) {
+    Runnable replay = () -> later(pace.realigning(), () -> complete(() -> true, reached));
+    folder.forgetPause();
+    if (folder.isAt(Stage.CONVERTED)) {
+      soon(this::done);
+    } else if (folder.isAt(Stage.HELD)) {
+      replay.run();
+    } else if (!server.hasData() || server.broken()) {
+      soon(() -> failed("it is being cloned; try again when it streams"));
+    } else {
+      soon(
+          () ->
+              StopTask.stopFast(
+                  this,
+                  () -> {
+                    folder.takeData(run);
+                    replay.run();
+                  }));
     }
   }
 

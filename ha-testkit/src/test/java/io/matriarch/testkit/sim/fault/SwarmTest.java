@@ -20,7 +20,8 @@ class SwarmTest {
   @Test
   void theFirstSeedsKnowEveryKindOfFaultAndStore() {
     Set<Fault> faults =
-        LongStream.range(1, 400)
+        LongStream.concat(
+                LongStream.range(1, 400), LongStream.range(Swarm.RESTORES, Swarm.RESTORES + 20))
             .mapToObj(Swarm::of)
             .flatMap(swarm -> swarm.faults().stream())
             .map(PlannedFault::fault)

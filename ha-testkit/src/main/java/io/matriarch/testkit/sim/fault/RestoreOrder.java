@@ -1,0 +1,10 @@
+package io.matriarch.testkit.sim.fault;
+
+/** What an operator can ask of a restore in place. */
+public enum RestoreOrder {
+  BEGIN,
+  RETARGET,
+  PROMOTE,
+  ABORT,
+  FINISH
+}
