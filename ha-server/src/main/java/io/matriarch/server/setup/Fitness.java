@@ -28,6 +28,7 @@ import java.util.stream.Stream;
 
 /** Refuses a machine on which a node would fail later. No method changes the machine. */
 final class Fitness {
+  private static final String WRONG_PASSWORD = "28P01";
   private static final Duration CLOCK_SKEW = Duration.ofHours(1);
   private static final Pattern PORT = Pattern.compile("(?m)^\\s*port[\\s=']+(\\d+)");
   private static final String LOCALES =
@@ -155,6 +156,11 @@ final class Fitness {
         }
       }
     } catch (SQLException e) {
+      if (WRONG_PASSWORD.equals(e.getSQLState())) {
+        throw new Refusal(
+            "PostgreSQL at %s refuses the superuser's password in its node's matriarch.yml; make the file and the role agree, and repeat this command"
+                .formatted(address));
+      }
       Console.say(
           "PostgreSQL at %s cannot be asked (SQLSTATE %s), so it is not known whether this machine has its locales and libraries, and room for it."
               .formatted(address, e.getSQLState()));

@@ -85,7 +85,10 @@ final class Init implements Callable<Integer> {
     } else {
       requireSame(machine.node(), true);
       machine.sayUnchanged(machine.node());
-      invite(machine.node());
+      // A token in the log of each later run would serve nobody.
+      if (Survey.attempt(machine.node().store()).filter(it -> it.nodes().size() > 2).isEmpty()) {
+        invite(machine.node());
+      }
       return 0;
     }
     LocalNode node = machine.node();
