@@ -53,6 +53,8 @@ final class OwnStoreWatch {
     return Stream.of(
             store.hostsFile(),
             store.keys().path(Keys.CERTIFICATE),
+            store.keys().path(Keys.KEY),
+            store.keys().path(Keys.CA),
             store.keys().path(Keys.STORE_CA),
             store.keys().path(Keys.STORE_IDENTITY))
         .map(file -> file.toFile().lastModified())

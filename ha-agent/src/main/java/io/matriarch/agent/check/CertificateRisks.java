@@ -1,5 +1,8 @@
 package io.matriarch.agent.check;
 
+import java.util.stream.Stream;
+import java.util.Map;
+import java.util.List;
 import static io.matriarch.agent.client.Assessment.Status.CRITICAL;
 import static io.matriarch.agent.client.Assessment.Status.UNKNOWN;
 import static io.matriarch.agent.client.Assessment.Status.WARNING;
@@ -40,6 +43,14 @@ final class CertificateRisks extends Risks {
         (end, on) -> "The certificate in %s on %s.".formatted(end, Words.names(on, "and")),
         RENEW);
     each(
+        "certificate-lacks-name",
+        WARNING,
+        this::missingNames,
+        (name, on) ->
+            "Other members' certificates have the name %s, and that of %s does not, so clients that verify it would fail there."
+                .formatted(name, Words.names(on, "and")),
+        "Add it to own_store.certificate_names on that node, or to its own certificate.");
+    each(
         "certificate-unreadable",
         UNKNOWN,
         m -> m.unreadableCertificates().stream(),
@@ -47,6 +58,16 @@ final class CertificateRisks extends Risks {
             "The certificate in %s cannot be read on %s."
                 .formatted(setting, Words.names(on, "and")),
         "Name a PEM file that the agent's user can read.");
+  }
+
+  /** A name that two members have is a shared one, such as that of a load balancer. */
+  private Stream<String> missingNames(MemberFacts member) {
+    List<String> own = member.serverNames();
+    return grouped(other -> other.serverNames().stream()).entrySet().stream()
+        .filter(name -> name.getValue().size() > 1 && member.mayLead() && !own.isEmpty())
+        .map(Map.Entry::getKey)
+        .filter(name -> !name.matches("localhost.*|127\\..*|[0:]+1"))
+        .filter(name -> !own.contains(name) && !own.contains(name.replaceFirst("^[^.]+", "*")));
   }
 
   private boolean expired(Validity certificate) {

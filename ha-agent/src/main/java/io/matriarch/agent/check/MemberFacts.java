@@ -319,6 +319,16 @@ public record MemberFacts(
     return read;
   }
 
+  /** The names in PostgreSQL's certificate; none if the member does not tell them. */
+  List<String> serverNames() {
+    return Json.asArray(object(object(facts.get("certificates")).get("ssl_cert_file")).get("names"))
+        .orElse(List.of())
+        .stream()
+        .map(String::valueOf)
+        .distinct()
+        .toList();
+  }
+
   List<String> unreadableCertificates() {
     return object(facts.get("certificates")).entrySet().stream()
         .filter(certificate -> object(certificate.getValue()).isEmpty())

@@ -1,5 +1,7 @@
 package io.matriarch.agent.rest;
 
+import java.security.cert.CertificateParsingException;
+import java.util.Collection;
 import io.matriarch.agent.check.Machine;
 import io.matriarch.agent.check.MemberFacts;
 import io.matriarch.agent.check.Observations;
@@ -287,7 +289,21 @@ final class CheckRoutes implements AutoCloseable {
         Collections.min(chain, Comparator.comparing(X509Certificate::getNotAfter));
     return Map.of(
         "from", first.getNotBefore().toInstant().toEpochMilli(),
-        "until", first.getNotAfter().toInstant().toEpochMilli());
+        "until", first.getNotAfter().toInstant().toEpochMilli(),
+        "names", names(chain.get(0)));
+  }
+
+  private static List<String> names(X509Certificate certificate) {
+    try {
+      return Stream.ofNullable(certificate.getSubjectAlternativeNames())
+          .flatMap(Collection::stream)
+          .map(entry -> entry.get(1))
+          .filter(String.class::isInstance)
+          .map(String::valueOf)
+          .toList();
+    } catch (CertificateParsingException unreadable) {
+      return List.of();
+    }
   }
 
   /** The store is read first, as in an election: no member then seems behind what it publishes. */

@@ -183,6 +183,20 @@ class CheckTest {
         row("", c -> c.b.certificate(Duration.ofDays(334), Duration.ofDays(31))),
         row("", c -> c.b.certificate(Duration.ofHours(16), Duration.ofHours(8))),
         row(
+            "WARNING certificate-lacks-name [b]",
+            c -> {
+              c.a.certificate("a", "db.example.com");
+              c.b.certificate("b");
+              c.c.certificate("c", "db.example.com");
+            }),
+        row(
+            "",
+            c -> {
+              c.a.certificate("a", "db.example.com");
+              c.b.certificate("*.example.com");
+              c.c.certificate("c", "db.example.com");
+            }),
+        row(
             "UNKNOWN certificate-unreadable [b]",
             c -> c.b.facts.put("certificates", Map.of("ssl_cert_file", Map.of()))),
         row("WARNING versions-differ [a, b, c]", c -> c.b.facts.put("version", "0.2.0")),

@@ -119,6 +119,11 @@ final class CheckedCluster {
       slots.add(slot);
     }
 
+    void certificate(String... names) {
+      Map<String, Object> told = Map.of("from", 0, "until", Long.MAX_VALUE, "names", List.of(names));
+      facts.put("certificates", Map.of("ssl_cert_file", told));
+    }
+
     void certificate(Duration age, Duration left) {
       Map<String, Long> times =
           Map.of("from", NOW.minus(age).toEpochMilli(), "until", NOW.plus(left).toEpochMilli());

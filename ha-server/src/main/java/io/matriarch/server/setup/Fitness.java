@@ -1,5 +1,8 @@
 package io.matriarch.server.setup;
 
+import java.util.Optional;
+import java.util.HashMap;
+import java.util.Map;
 import io.matriarch.core.settings.Section;
 import io.matriarch.server.store.Disk;
 import io.matriarch.server.store.Keys;
@@ -39,6 +42,9 @@ final class Fitness {
   private static final String LIBRARIES =
       "SELECT regexp_split_to_table(current_setting('shared_preload_libraries'), ',')"
           + " WHERE current_setting('dynamic_library_path') = '$libdir'";
+  private static final String ALTERED =
+      "SELECT lower(name) || '=' || setting FROM pg_file_settings"
+          + " WHERE name IS NOT NULL AND sourcefile LIKE '%/postgresql.auto.conf'";
   private static final String MEGABYTES =
       """
       SELECT div(sum(pg_tablespace_size(oid)), 1048576) FROM pg_tablespace
@@ -148,6 +154,15 @@ final class Fitness {
             column(statement, LOCALES),
             Programs.run("sh", "-c", "locale -a 2>/dev/null || :").lines().toList());
         requireLibraries(column(statement, LIBRARIES), programs);
+        Map<String, Object> altered = new HashMap<>();
+        column(statement, ALTERED)
+            .forEach(row -> altered.put(row.split("=", 2)[0], row.split("=", 2)[1]));
+        Optional<String> tooLarge = sizes.below(altered).keySet().stream().findFirst();
+ if (tooLarge.isPresent()) {
+          throw new Refusal(
+              "%1$s is too large for this machine, and ALTER SYSTEM has set it, which a copy inherits; set it with matriarchctl edit-config, and run ALTER SYSTEM RESET %1$s on every node"
+                  .formatted(tooLarge.get()));
+        }
         long needed = Long.parseLong(column(statement, MEGABYTES).get(0));
         if (needed > sizes.room()) {
           throw new Refusal(

@@ -206,9 +206,15 @@ final class Join implements Callable<Integer> {
    * Whether the store of the token's cluster has this node, and no longer the one that it replaces.
    * The node asks with its own keys, so the token may have expired.
    */
-  private boolean isListed(LocalNode node) throws IOException {
+  private boolean isListed(LocalNode node) throws IOException, GeneralSecurityException {
     OwnStore store = node.store();
     Optional<Long> number = new StoreData(store).number(token().fingerprint());
+    if (number.isEmpty()
+        && Files.exists(store.keys().path(Keys.STORE_IDENTITY))
+        && StoreStatus.of(contact(), store.keys()).isPresent()) {
+      // The token is from before replace-keys.
+      number = new StoreData(store).number(store.keys().fingerprint());
+    }
     if (number.isEmpty()
         || Files.exists(store.removalMark())
         || Files.notExists(store.keys().path(Keys.STORE_CA_KEY))) {

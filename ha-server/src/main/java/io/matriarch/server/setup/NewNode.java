@@ -227,7 +227,7 @@ final class NewNode {
           there
               + ": user "
               + Disk.OWNER.name()
-              + " cannot write there; give it that owner, or choose another directory");
+              + " cannot write there; name a data directory inside a folder that it owns, such as /srv/postgresql/data");
     }
   }
 

@@ -91,6 +91,9 @@ final class Recover implements Callable<Integer> {
   /** Voters that answer without serving may be in an election. */
   private static Optional<Survey> requireNoMajority(OwnStore store) throws IOException {
     Optional<Survey> survey = Survey.attempt(store);
+    if (survey.flatMap(Survey::shutOut).isPresent()) {
+      throw new Refusal(survey.get().shutOut().get());
+    }
     if (survey
         .filter(
             it ->

@@ -1,5 +1,6 @@
 package io.matriarch.server.setup;
 
+import java.nio.file.StandardCopyOption;
 import io.matriarch.agent.config.HostPort;
 import io.matriarch.postgres.tasks.data.Directories;
 import io.matriarch.server.store.Disk;
@@ -130,8 +131,8 @@ final class Reset implements Callable<Integer> {
     boolean harmless = gone || !new StoreData(store).hasLog();
     if (file.isPresent()) {
       LocalNode node = file.get();
-      Optional<StoreStatus> view =
-          Survey.attempt(store).map(Survey::view).filter(StoreStatus::serves);
+      Optional<Survey> survey = Survey.attempt(store);
+      Optional<StoreStatus> view = survey.map(Survey::view).filter(StoreStatus::serves);
       if (view.isPresent()) {
         List<Membership.Node> all = view.get().membership().nodes();
         if (!isAmong(node, all)) {
@@ -153,7 +154,7 @@ final class Reset implements Callable<Integer> {
           Files.exists(machine.unfinished("init"))
               || (Files.exists(machine.unfinished("join"))
                   && (node.isWitness() || Disk.names(node.database()).isEmpty()));
-      harmless = gone || view.isPresent() || (harmless && unfinished);
+      harmless = gone || view.isPresent() || survey.flatMap(Survey::shutOut).isPresent() || (harmless && unfinished);
     }
     if (!harmless) {
       throw new Refusal(
@@ -222,6 +223,13 @@ final class Reset implements Callable<Integer> {
       deleteKeys(store, CERTIFICATES);
     } else {
       Console.say(certificate + " is not the cluster's, and stays with its key.");
+      Path authorities = store.keys().path(Keys.CA);
+      if (Files.exists(authorities)) {
+        // It may hold the operator's authority, and init would take it for another cluster's.
+        Path former = authorities.resolveSibling(Keys.CA + ".former");
+        Files.move(authorities, former, StandardCopyOption.REPLACE_EXISTING);
+        Console.say("Its authority is in " + former + "; add it to the next cluster's ca.crt.");
+      }
     }
   }
 

@@ -34,7 +34,7 @@ final class Store implements Callable<Integer> {
   public Integer call() throws IOException {
     Survey survey = Survey.of(machine.node().store());
     Console.say(survey.table() + "\n" + survey.verdict());
-    return survey.isWhole() ? 0 : 1;
+    return survey.isWhole() && !survey.replacesKeys() ? 0 : 1;
   }
 
   /** {@code --dir} may stand before or after the second word. */

@@ -1,5 +1,6 @@
 package io.matriarch.server.setup;
 
+import io.matriarch.server.store.AdminPort;
 import io.matriarch.server.store.Keys;
 import io.matriarch.server.store.Links;
 import io.matriarch.server.store.Membership;
@@ -20,8 +21,9 @@ import java.util.stream.IntStream;
  *
  * @param view of a server that serves, if there is one
  * @param links their answers, and which ports they reach
+ * @param shutOut why this node reaches no majority, if another has new keys
  */
-public record Survey(StoreStatus view, Links links) {
+public record Survey(StoreStatus view, Links links, Optional<String> shutOut) {
   /** The facts for {@code check}; empty if no server answers. Blocks. */
   public static Optional<Map<String, Object>> facts(OwnStore store) {
     try {
@@ -75,14 +77,29 @@ public record Survey(StoreStatus view, Links links) {
 
   private static Survey around(StoreStatus first, Keys keys) {
     Links links = Links.among(first.membership().nodes(), keys);
-    return new Survey(
+    StoreStatus view =
         links.answers().values().stream()
             .max(
                 Comparator.comparing(StoreStatus::serves)
                     .thenComparing(StoreStatus::version)
                     .thenComparing(status -> status.membership().next()))
-            .orElse(first),
-        links);
+            .orElse(first);
+    return new Survey(
+        view,
+        links,
+        view.membership().nodes().stream()
+            .filter(node -> !view.serves() && !links.answers().containsKey(node.number()))
+            .filter(node -> AdminPort.hasOtherKeys(node.listen(), keys))
+            .findFirst()
+            .map(
+                node ->
+                    node.name()
+                        + " has new keys, so the store goes on without this node; stop the service matriarch and run matriarch reset, or run matriarch join to come back"));
+  }
+
+  /** A replacement of the keys was interrupted. */
+  boolean replacesKeys() {
+    return answers().values().stream().anyMatch(own -> own.replacesKeys().orElse(false));
   }
 
   /** By the servers' numbers. */
@@ -151,7 +168,7 @@ public record Survey(StoreStatus view, Links links) {
         + links.closed().stream()
             .map(link -> "\n" + link.text() + ". Open the firewall for that.")
             .collect(Collectors.joining())
-        + (answers().values().stream().anyMatch(own -> own.replacesKeys().orElse(false))
+        + (replacesKeys()
             ? "\nThe old keys still work, and no node can join. Repeat matriarch store replace-keys."
             : "")
         + (links.untried().isEmpty()
@@ -161,6 +178,9 @@ public record Survey(StoreStatus view, Links links) {
   }
 
   private String votes() {
+    if (shutOut.isPresent()) {
+      return shutOut.get() + ".";
+    }
     if (!view.serves()) {
       return "The store has no majority. Bring its voters back. If they are lost for good, run matriarch recover-store on one node that is left.";
     }

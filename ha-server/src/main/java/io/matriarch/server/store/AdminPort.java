@@ -149,6 +149,19 @@ public final class AdminPort {
     }
   }
 
+  /** Whether a server answers there under an authority that these keys do not know. Blocks. */
+  public static boolean hasOtherKeys(HostPort server, Keys keys) {
+    try (Socket plain = new Socket()) {
+      Certificate shown =
+          connect(plain, server, TlsContexts.unverifying(Optional.empty()), TO_ASK)
+              .getSession()
+              .getPeerCertificates()[0];
+      return keys.trusted().stream().noneMatch(one -> Certificates.isSigned(shown, one));
+    } catch (IOException silent) {
+      return false;
+    }
+  }
+
   private static SSLSocket connect(Socket plain, HostPort server, SSLContext tls, Duration within)
       throws IOException {
     CompletableFuture<Void> unused = closeAfter(plain, within);

@@ -1,5 +1,8 @@
 package io.matriarch.system.agent;
 
+import io.matriarch.system.cluster.Wait;
+import java.time.Duration;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -54,9 +57,9 @@ class BuiltInStoreEndToEnd {
       NodeSpec third = three.nodes.get(2);
       String cluster = "--cluster=" + DemoCluster.SCOPE;
       String said = store.run(first, "init", cluster, "--set=synchronous_mode=true");
-      assertThat(said).contains("nothing was changed");
+      assertThat(said).contains("nothing was changed").doesNotContain("--token");
       assertThat(first.configuration()).content().doesNotContain("shared_buffers");
-      String[] join = said.substring(said.lastIndexOf("join ")).split(" ");
+      String[] join = invitation(store, first);
       String expired = join[3].substring(0, 64) + "00000001";
       assertThat(store.run(second, "join", join[1], "--token", expired, "--no-start"))
           .contains("nothing was changed");
@@ -87,6 +90,32 @@ class BuiltInStoreEndToEnd {
       store.run(first, "reset", "--force", "--cluster-is-gone");
       assertThat(database.resolve("PG_VERSION")).exists();
       assertThat(first.home().resolve("keys")).isEmptyDirectory();
+    }
+  }
+
+  private static String[] invitation(BuiltInStore store, NodeSpec node) throws Exception {
+    String said = store.run(node, "token");
+    return said.substring(said.lastIndexOf("join ")).split(" ", -1);
+  }
+
+  @Test
+  void newKeysLeaveAnOldJoinHarmlessAndTellANodeThatWasAway() throws Exception {
+    try (ThreeServers three = new ThreeServers()) {
+      BuiltInStore store = three.store;
+      NodeSpec first = three.nodes.get(0);
+      NodeSpec third = three.nodes.get(2);
+      String[] join = invitation(store, first);
+      store.kill(third);
+      store.run(first, "store", "remove", "node3");
+      store.run(first, "store", "replace-keys");
+
+      assertThat(store.run(three.nodes.get(1), "join", join[1], "--token", join[3], "--no-start"))
+          .contains("nothing was changed");
+      store.start(third);
+      Wait.until(
+          "the advice",
+          Duration.ofMinutes(1),
+          () -> String.valueOf(catchThrowable(() -> store.run(third, "store"))).contains("new keys"));
     }
   }
 
