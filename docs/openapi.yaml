@@ -479,10 +479,10 @@ paths:
       tags: [control]
       summary: This member's last backup, drill and copy; it does not read the repository
       responses:
-        "200": {description: "The jobs backup, drill and beside, each with id, member, message and a state: running, done, failed or cancelled. Also the copy's address, and failure, late and last_backup.", content: &object {application/json: {schema: {type: object}}}}
+        "200": {description: "The jobs backup, drill and beside, each with id, member, message and a state: running, done, failed or cancelled. Also the copy's address, and failure, late, damage, unproven and last_backup.", content: &object {application/json: {schema: {type: object}}}}
     post:
       tags: [control]
-      summary: List the backups, or remove this member's copy; on the leader also begin a backup, a drill or a copy
+      summary: List the backups, begin a copy, or remove this member's; on the leader also begin a backup or a drill
       security: *secured
       requestBody:
         required: true
@@ -495,7 +495,8 @@ paths:
               properties:
                 action: {type: string, enum: [list, backup, drill, beside, remove]}
                 full: {type: boolean, description: Take a full backup.}
-                to: {type: string, description: A time with its zone.}
+                to: {type: string, description: "A time with its zone, an LSN, a backup's label, name:RESTORE_POINT or latest."}
+                backup: {type: string, description: The label of the backup to begin with.}
                 timeline: {type: integer, description: By default the primary's.}
                 member: {type: string, description: Who restores.}
       responses:
@@ -529,7 +530,8 @@ paths:
               required: [action]
               properties:
                 action: {type: string, enum: [plan, start, promote, finish, abort]}
-                to: {type: string, description: A time with its zone.}
+                to: {type: string, description: "A time with its zone, an LSN, a backup's label, name:RESTORE_POINT or latest."}
+                backup: {type: string, description: The label of the backup to begin with.}
                 timeline: {type: integer, description: By default the primary's.}
                 member: {type: string, description: The replica that restores.}
       responses:

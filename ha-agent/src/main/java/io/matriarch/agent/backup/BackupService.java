@@ -8,6 +8,7 @@ import io.matriarch.agent.peers.Peers;
 import io.matriarch.agent.status.StatusJson;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.backup.BackupSchedule;
+import io.matriarch.core.backup.BackupTool;
 import io.matriarch.core.backup.BackupTool.Use;
 import io.matriarch.core.backup.Catalog;
 import io.matriarch.core.backup.Job;
@@ -27,8 +28,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,6 +52,9 @@ public final class BackupService implements Driver.Driven {
   private final Ticker ticker;
   private volatile List<String> warnings = List.of();
 
+  /** Of two commands that write to the repository, pgBackRest would refuse the second. */
+  private final ReentrantLock writing = new ReentrantLock();
+
   // Written under this object's lock.
   private volatile Memory memory = Memory.NONE;
   private JobThread acting = JobThread.NONE;
@@ -58,7 +64,7 @@ public final class BackupService implements Driver.Driven {
     this.ticker = ticker;
     this.self = new LocalMember(node, driver, peers);
     this.copies = new Copies(self, ticker);
-    this.orders = new CopyOrders(self, driver, ticker);
+    this.orders = new CopyOrders(self, copies, driver, ticker);
   }
 
   LocalMember self() {
@@ -120,7 +126,7 @@ public final class BackupService implements Driver.Driven {
         copies.drillBeganAsLeader(),
         anywhere,
         orders.canDrill(),
-        orders.lastDrill(),
+        self.lastDrill(),
         ticker.now(),
         ticker.wallClock());
   }
@@ -130,7 +136,8 @@ public final class BackupService implements Driver.Driven {
         schedule,
         self.leads(),
         self.attribute(StatusJson.POSTMASTER_START_TIME),
-        self.attribute(GAP));
+        self.attribute(GAP),
+        self.known());
   }
 
   private void perform(Action action) {
@@ -159,12 +166,32 @@ public final class BackupService implements Driver.Driven {
 
   private void readAll() throws ResourceException, TaskCancelled {
     copies.tidy();
-    if (self.leads()) {
-      Optional<UpgradeRun> last = self.status().view().flatMap(UpgradeRun::of);
-      self.tool().prepare(id -> last.filter(run -> run.knows(id)).isPresent());
-    }
     orders.gather();
+    if (self.leads() && writing.tryLock()) {
+      try {
+        prepare();
+      } finally {
+        writing.unlock();
+      }
+    }
     refresh();
+  }
+
+  private void prepare() throws ResourceException, TaskCancelled {
+    Optional<UpgradeRun> last = self.status().view().flatMap(UpgradeRun::of);
+    self.tool().prepare(self.known(), id -> last.filter(run -> run.knows(id)).isPresent());
+    remember();
+  }
+
+  /** On the leader, once it has written to the repositories: they are the cluster's. */
+  private void remember() throws ResourceException, TaskCancelled {
+    Set<String> marks = self.tool().check(BackupTool.Known.NOTHING).repositories();
+    OwnRepositories before = self.jobs().repositories();
+    if (!marks.isEmpty() && !marks.equals(before.marks())) {
+      long now = Math.max(before.since() + 1, ticker.wallClock().toEpochMilli());
+      self.jobs().learn(new OwnRepositories(now, marks));
+      self.tell(name -> !name.equals(self.status().name()));
+    }
   }
 
   /**
@@ -172,7 +199,7 @@ public final class BackupService implements Driver.Driven {
    */
   private Optional<Catalog> refresh() throws ResourceException, TaskCancelled {
     try {
-      warnings = self.tool().check();
+      warnings = self.tool().check(self.known()).warnings();
       Optional<Catalog> read = self.leads() ? Optional.of(self.catalog()) : Optional.empty();
       note(known -> known.read(read));
       return read;
@@ -185,14 +212,23 @@ public final class BackupService implements Driver.Driven {
   /** The {@link #document}, with the repository's content and all members' drills and copies. */
   public Map<String, Object> list() throws ResourceException, TaskCancelled {
     self.requireSchedule();
-    Optional<Catalog> read = refresh();
     List<Job> found = orders.gather();
+    Optional<Catalog> read = Optional.empty();
+    try {
+      read = refresh();
+    } catch (ResourceException toldAsFailure) {
+      LOG.debug("listing what can be read: {}", toldAsFailure.getMessage());
+    }
     Map<String, Object> json = document();
     json.put("copies", found.stream().map(Job::encode).toList());
     json.compute(
         Job.DRILL,
-        (key, own) -> orders.runningDrill().or(orders::lastDrill).map(Job::encode).orElse(null));
-    describe(read.isPresent() ? read.get() : self.tool().catalog(self.timeline(), 0), json);
+        (key, own) -> orders.runningDrill().or(self::lastDrill).map(Job::encode).orElse(null));
+    describe(
+        read.isPresent()
+            ? read.get()
+            : self.tool().catalog(self.known(), self.leads() ? self.timeline() : 0, 0),
+        json);
     return json;
   }
 
@@ -212,12 +248,21 @@ public final class BackupService implements Driver.Driven {
                         "stop",
                         backup.stop(),
                         "bytes",
-                        backup.bytes()))
+                        backup.bytes(),
+                        "repository",
+                        backup.repository(),
+                        "damaged",
+                        backup.damaged(),
+                        "drill",
+                        backup.hasFailed()
+                            ? "failed"
+                            : backup.drill() == Catalog.Drill.PASSED ? "passed" : "untried"))
             .toList());
     json.put(
         "spans",
         read.spans().stream().map(span -> Map.of("from", span.from(), "to", span.to())).toList());
     json.put("gaps", read.gaps());
+    json.put("damage", read.damage());
   }
 
   /** This member's jobs and {@link #health}. */
@@ -246,6 +291,10 @@ public final class BackupService implements Driver.Driven {
                   .catalog()
                   .ifPresent(
                       catalog -> {
+                        json.put("damage", catalog.damage());
+                        catalog
+                            .unproven()
+                            .ifPresent(backup -> json.put("unproven", backup.label()));
                         json.put("late", schedule.isLate(catalog, ticker.wallClock(), underWay));
                         json.put(
                             "last_backup",
@@ -253,8 +302,7 @@ public final class BackupService implements Driver.Driven {
                                 .newest()
                                 .map(backup -> backup.stop().getEpochSecond())
                                 .orElse(0L));
-                        orders
-                            .lastDrill()
+                        self.lastDrill()
                             .filter(job -> job.state() == Job.State.FAILED)
                             .ifPresent(job -> json.put("drill_failure", job.message()));
                       });
@@ -271,26 +319,49 @@ public final class BackupService implements Driver.Driven {
             Job.BACKUP,
             ticker.wallClock(),
             self.status().name(),
+            Optional.empty(),
             progress -> takeBackup(schedule, full, progress));
   }
 
   private String takeBackup(BackupSchedule schedule, boolean full, Consumer<String> progress)
       throws ResourceException, TaskCancelled {
+    Optional<Object> gap = self.attribute(GAP);
+    List<String> said;
+    Catalog after;
     try {
-      Optional<Object> gap = self.attribute(GAP);
-      self.tool().backUp(full || schedule.isFullDue(self.catalog(), ticker.wallClock()), progress);
-      Catalog after = self.catalog();
-      Catalog.Backup made =
-          after
-              .newest()
-              .orElseThrow(
-                  () -> new ResourceException("the archive lacks the WAL of the new backup"));
+      writing.lockInterruptibly();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new TaskCancelled("interrupted");
+    }
+    try {
+      orders.gather();
+      prepare();
+      said =
+          self.tool()
+              .backUp(full || schedule.isFullDue(self.catalog(), ticker.wallClock()), progress);
+      remember();
+      after = self.catalog();
+      if (after.newest().isEmpty()) {
+        throw new ResourceException("the archive lacks the WAL of the new backup");
+      }
       note(known -> known.backedUp(after, gap));
-      return "the backup " + made.label() + " is complete";
     } catch (ResourceException e) {
       note(known -> known.backupFailed(e.getMessage()));
       throw e;
+    } finally {
+      writing.unlock();
     }
+    String warned =
+        said.stream().map(line -> "\n" + Job.WARNING + line).collect(Collectors.joining());
+    // Another backup would copy the same pages, so the schedule does not count this as a failure.
+    if (!after.damage().isEmpty()) {
+      throw new ResourceException(
+          after.damage().get(0)
+              + ", so all older backups are kept; see matriarchctl check"
+              + warned);
+    }
+    return "the backup " + after.newest().orElseThrow().label() + " is complete" + warned;
   }
 
   public void cancelJobs(String why) {

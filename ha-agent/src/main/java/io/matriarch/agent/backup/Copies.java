@@ -1,6 +1,7 @@
 package io.matriarch.agent.backup;
 
 import io.matriarch.core.backup.BackupTool.Use;
+import io.matriarch.core.backup.DrillResult;
 import io.matriarch.core.backup.Job;
 import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.model.Ticker;
@@ -51,6 +52,8 @@ public final class Copies {
             kind(use),
             ticker.wallClock(),
             self.status().name(),
+            Optional.of(new DrillResult(point.backup(), DrillResult.PASSED))
+                .filter(any -> use == Use.DRILL),
             progress -> {
               if (use == Use.DRILL) {
                 return self.tool().drill(point, progress);
@@ -59,8 +62,12 @@ public final class Copies {
                 self.jobs().cancel(Job.DRILL, BackupPlanner.GAVE_WAY);
                 self.jobs().awaitEnd(Job.DRILL);
               }
-              self.tool().restoreBeside(point, progress);
-              return "a read-only copy shows the data as of " + RestorePoint.text(point.time());
+              String where = self.tool().restoreBeside(point, progress);
+              return ("a read-only copy shows the data as of "
+                      + point.target().words()
+                      + "\n"
+                      + where)
+                  .strip();
             });
   }
 

@@ -2,6 +2,7 @@ package io.matriarch.agent.backup;
 
 import io.matriarch.agent.operations.Driver;
 import io.matriarch.agent.status.SyncMembership;
+import io.matriarch.core.backup.BackupSchedule;
 import io.matriarch.core.backup.BackupTool.Use;
 import io.matriarch.core.backup.Catalog;
 import io.matriarch.core.backup.Job;
@@ -19,7 +20,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,15 +30,17 @@ import org.slf4j.LoggerFactory;
  */
 public final class CopyOrders {
   private static final Logger LOG = LoggerFactory.getLogger(CopyOrders.class);
-  private static final String LAST_DRILL = "last_drill";
+  private static final String LAST_DRILL = LocalMember.LAST_DRILL;
 
   private final LocalMember self;
+  private final Copies own;
   private final Driver driver;
   private final Ticker ticker;
   private volatile Optional<Job> runningDrill = Optional.empty();
   private volatile boolean copyRuns;
 
-  CopyOrders(LocalMember self, Driver driver, Ticker ticker) {
+  CopyOrders(LocalMember self, Copies own, Driver driver, Ticker ticker) {
+    this.own = own;
     this.self = self;
     this.driver = driver;
     this.ticker = ticker;
@@ -46,11 +48,6 @@ public final class CopyOrders {
 
   Optional<Job> runningDrill() {
     return runningDrill;
-  }
-
-  /** The last drill that came to a result. */
-  Optional<Job> lastDrill() {
-    return self.loaded().flatMap(jobs -> jobs.get(LAST_DRILL));
   }
 
   /** Some member was restoring a copy at the last {@link #gather}. */
@@ -63,21 +60,31 @@ public final class CopyOrders {
         && self.status().view().filter(view -> !candidates(view, Use.DRILL).isEmpty()).isPresent();
   }
 
-  /** Nobody waits for the answer, so a drill that cannot begin counts as a failed one. */
+  /**
+   * Nobody waits for the answer, so a drill that cannot begin counts as a failed one. Where the
+   * schedule has no drills, the backup only stays untried.
+   */
   void drillOnSchedule() throws ResourceException, TaskCancelled {
     long id = ticker.wallClock().toEpochMilli();
     try {
       drill(Optional.empty());
     } catch (ResourceException e) {
+      if (self.schedule().flatMap(BackupSchedule::drill).isEmpty()) {
+        LOG.info("the backup stays untried: {}", e.getMessage());
+        return;
+      }
       LOG.warn("drill failed: {}", e.getMessage());
       Job failed = new Job(id, self.status().name().value(), Job.State.FAILED, e.getMessage());
       self.jobs().put(LAST_DRILL, Optional.of(failed));
     }
   }
 
-  /** Notes the newest drill of any member, and returns the copies. */
+  /** Notes the newest drill and repositories of any member, and returns the copies. */
   public synchronized List<Job> gather() throws ResourceException {
     List<Map<String, Object>> answers = self.askAll();
+    for (Map<String, Object> answer : answers) {
+      self.jobs().learn(OwnRepositories.in(answer));
+    }
     List<Job> drills =
         Stream.concat(
                 self.jobs().get(LAST_DRILL).stream(),
@@ -104,7 +111,7 @@ public final class CopyOrders {
     return copies;
   }
 
-  /** On the leader: has a member restore the newest backup up to now. */
+  /** On the leader: has a member restore an unproven backup, or else the newest, up to now. */
   public Job drill(Optional<NodeName> member) throws ResourceException, TaskCancelled {
     self.requireLeader();
     gather();
@@ -113,55 +120,74 @@ public final class CopyOrders {
       return running.get();
     }
     // The backup is chosen first, so that it has ended before the target.
+    Catalog catalog = self.catalog();
     Catalog.Backup newest =
-        self.catalog()
-            .newest()
+        catalog
+            .unproven()
+            .or(catalog::newest)
             .orElseThrow(
                 () ->
                     new ResourceException(
                         "there is no backup to restore; see matriarchctl backups"));
     RestorePoint point =
         new RestorePoint(ticker.wallClock(), self.timeline(), newest.label(), newest.bytes());
+    MemberRecord chosen = choose(point, Use.DRILL, member);
     self.tool().seal();
-    Job job = order(choose(point, Use.DRILL, member), Job.DRILL, point);
+    Job job = order(chosen, Job.DRILL, point);
     gather();
     return job;
   }
 
-  /** On the leader: has a member restore a read-only copy; by default the one that has a copy. */
-  public Job beside(Instant time, OptionalLong timeline, Optional<NodeName> member)
-      throws ResourceException, TaskCancelled {
-    RestorePoint point = locate(time, timeline, ticker.wallClock());
+  /** Has a member restore a read-only copy; by default the one that has a copy. */
+  public Job beside(RestoreOrder order) throws ResourceException, TaskCancelled {
+    self.requireSchedule();
     Optional<NodeName> holder = gather().stream().map(job -> NodeName.of(job.member())).findFirst();
-    return order(choose(point, Use.BESIDE, member.or(() -> holder)), Job.BESIDE, point);
+    Instant now = ticker.wallClock();
+    long archived = 0;
+    try {
+      archived = self.leads() ? self.tool().seal() : 0;
+    } catch (ResourceException e) {
+      LOG.warn("the copy can have only what is archived already: {}", e.getMessage());
+    }
+    RestorePoint point = locate(order, archived, now);
+    return self.status().view().isEmpty()
+            && order.member().orElse(self.status().name()).equals(self.status().name())
+        ? own.begin(Use.BESIDE, point)
+        : order(choose(point, Use.BESIDE, order.member().or(() -> holder)), Job.BESIDE, point);
   }
 
-  /** On the leader: archives all commits until now, and finds the point among them. */
-  RestorePoint locate(Instant time, OptionalLong timeline, Instant now)
+  /**
+   * Finds the point in the repository.
+   *
+   * @param archived where the primary has sealed the archive after {@code now}; 0 if none has
+   */
+  RestorePoint locate(RestoreOrder order, long archived, Instant now)
       throws ResourceException, TaskCancelled {
-    self.requireLeader();
-    long own = self.timeline();
-    long archived = self.tool().seal();
-    return timeline.orElse(own) == own
-        ? self.tool().catalog(own, archived).pointAt(time, Optional.of(now))
-        : self.tool().catalog(timeline.getAsLong(), 0).pointAt(time, Optional.empty());
+    long present = self.leads() ? self.timeline() : 0;
+    long timeline = order.timeline().orElse(present);
+    boolean sealed = archived > 0 && timeline == present;
+    return self.tool()
+        .catalog(self.known(), timeline, sealed ? archived : 0)
+        .pointAt(order.target(), order.backup(), Optional.of(now).filter(any -> sealed));
   }
 
   /** The members that could restore, the one that is missed least first. */
   private List<MemberRecord> candidates(ClusterView view, Use use) {
-    NodeName own = self.status().name();
-    Optional<String> home = view.member(own).flatMap(MemberRecord::site);
+    NodeName me = self.status().name();
+    Optional<String> home = view.member(me).flatMap(MemberRecord::site);
     String drilling = runningDrill.map(Job::member).orElse("");
     return view.members().values().stream()
-        .filter(member -> member.native_() && member.state() == RunState.RUNNING)
+        .filter(
+            member -> member.native_() && (member.state() == RunState.RUNNING || use == Use.BESIDE))
         .filter(
             member ->
                 use == Use.IN_PLACE
-                    ? !member.name().equals(own) && !member.tags().nofailover()
-                    : !member.name().equals(own) || view.members().size() == 1)
+                    ? !member.name().equals(me) && !member.tags().nofailover()
+                    : !member.name().equals(me) || view.members().size() == 1 || !self.leads())
         .sorted(
             Comparator.comparing(
                     (MemberRecord member) -> use == Use.IN_PLACE && !member.site().equals(home))
+                .thenComparing(member -> member.state() != RunState.RUNNING)
                 .thenComparing(member -> member.name().value().equals(drilling))
                 .thenComparing(
                     member ->

@@ -3,6 +3,7 @@ package io.matriarch.agent.backup;
 import io.matriarch.agent.operations.Driver;
 import io.matriarch.agent.operations.JobThread;
 import io.matriarch.core.backup.BackupTool;
+import io.matriarch.core.backup.DrillResult;
 import io.matriarch.core.backup.Job;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.NodeName;
@@ -19,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The last job of each kind on this member, each on a thread of its own. They are kept on its disk.
- * Thread safe.
+ * The last job of each kind on this member, each on a thread of its own. They are kept on its disk,
+ * with the cluster's repositories. Thread safe.
  */
 final class Jobs {
   private static final Logger LOG = LoggerFactory.getLogger(Jobs.class);
@@ -35,6 +36,7 @@ final class Jobs {
   private final Map<String, JobThread> threads = new ConcurrentHashMap<>();
   private final Map<String, String> cancelled = new ConcurrentHashMap<>();
   private final BackupTool tool;
+  private volatile OwnRepositories repositories;
   private final Driver driver;
 
   /** Gets the kind of each job that has ended. */
@@ -44,18 +46,18 @@ final class Jobs {
     this.driver = driver;
     this.ended = ended;
     this.tool = tool;
-    Json.object(tool.kept())
-        .orElse(Map.of())
-        .forEach(
-            (kind, json) ->
-                Job.decode(json)
-                    .ifPresent(
-                        job ->
-                            last.put(
-                                kind,
-                                job.state() == Job.State.RUNNING
-                                    ? job.with(Job.State.FAILED, "the agent was restarted")
-                                    : job)));
+    Map<String, Object> kept = Json.object(tool.kept()).orElse(Map.of());
+    repositories = OwnRepositories.in(kept);
+    kept.forEach(
+        (kind, json) ->
+            Job.decode(json)
+                .ifPresent(
+                    job ->
+                        last.put(
+                            kind,
+                            job.state() == Job.State.RUNNING
+                                ? job.with(Job.State.FAILED, "the agent was restarted")
+                                : job)));
   }
 
   Optional<Job> get(String kind) {
@@ -76,7 +78,20 @@ final class Jobs {
   Map<String, Object> encode() {
     Map<String, Object> json = new TreeMap<>();
     last.forEach((kind, job) -> json.put(kind, job.encode()));
+    repositories.addTo(json);
     return json;
+  }
+
+  OwnRepositories repositories() {
+    return repositories;
+  }
+
+  /** The newest knowledge stays. */
+  synchronized void learn(OwnRepositories told) {
+    if (told.since() > repositories.since()) {
+      repositories = told;
+      tool.keep(Json.compact(encode()));
+    }
   }
 
   synchronized void put(String kind, Optional<Job> job) {
@@ -86,8 +101,13 @@ final class Jobs {
     }
   }
 
-  /** Returns the job of this kind that runs already, if there is one. */
-  synchronized Job start(String kind, Instant now, NodeName member, Work work) {
+  /**
+   * Returns the job of this kind that runs already, if there is one.
+   *
+   * @param ifDone what the success of a drill shows
+   */
+  synchronized Job start(
+      String kind, Instant now, NodeName member, Optional<DrillResult> ifDone, Work work) {
     if (runs(kind)) {
       return last.get(kind);
     }
@@ -95,32 +115,35 @@ final class Jobs {
     cancelled.remove(kind);
     threads.remove(kind);
     put(kind, Optional.of(job));
-    threads.put(kind, driver.startJob("backup-" + kind, () -> run(kind, job, work)));
+    threads.put(kind, driver.startJob("backup-" + kind, () -> run(kind, job, ifDone, work)));
     driver.wake();
     return job;
   }
 
-  private void run(String kind, Job job, Work work) {
+  private void run(String kind, Job job, Optional<DrillResult> ifDone, Work work) {
     Job end = job.with(Job.State.FAILED, "it failed unexpectedly; see the agent's log");
     try {
       end =
           job.with(
-              Job.State.DONE,
-              work.run(
-                  line ->
-                      last.computeIfPresent(
-                          kind,
-                          (same, now) ->
-                              now.state() == Job.State.RUNNING
-                                  ? now.with(now.state(), line)
-                                  : now)));
+                  Job.State.DONE,
+                  work.run(
+                      line ->
+                          last.computeIfPresent(
+                              kind,
+                              (same, now) ->
+                                  now.state() == Job.State.RUNNING
+                                      ? now.with(now.state(), line)
+                                      : now)))
+              .showing(ifDone);
       LOG.info("{}: {}", kind, end.message());
     } catch (ResourceException | TaskCancelled e) {
       if (cancelled.containsKey(kind)) {
         end = job.with(Job.State.CANCELLED, cancelled.get(kind));
         LOG.info("{} ended: {}", kind, end.message());
       } else {
-        end = job.with(Job.State.FAILED, String.valueOf(e.getMessage()));
+        end =
+            job.with(Job.State.FAILED, String.valueOf(e.getMessage()))
+                .showing(e instanceof BackupTool.BadBackup bad ? bad.result() : Optional.empty());
         LOG.warn("{} failed: {}", kind, end.message());
       }
     } catch (RuntimeException e) {

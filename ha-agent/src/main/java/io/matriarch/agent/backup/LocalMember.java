@@ -12,7 +12,9 @@ import io.matriarch.core.backup.Catalog;
 import io.matriarch.core.backup.Job;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
@@ -25,11 +27,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * This member's state, jobs and calls to others, as backups and restores need them. Thread safe.
  */
 final class LocalMember {
+  static final String LAST_DRILL = "last_drill";
   private static final Duration MEMBER_CALL = Duration.ofSeconds(3);
   private static final Duration REVIEW = Duration.ofMinutes(2);
 
@@ -123,9 +128,22 @@ final class LocalMember {
     return loaded.filter(jobs -> jobs.runs(kind)).isPresent();
   }
 
+  /** The last drill that came to a result. */
+  Optional<Job> lastDrill() {
+    return loaded.flatMap(jobs -> jobs.get(LAST_DRILL));
+  }
+
+  BackupTool.Known known() {
+    return new BackupTool.Known(
+        loaded.map(jobs -> jobs.repositories().marks()).orElse(Set.of()),
+        lastDrill().flatMap(Job::result));
+  }
+
+  /** On the primary. */
   Catalog catalog() throws ResourceException, TaskCancelled {
     return tool()
         .catalog(
+            known(),
             timeline(),
             status()
                 .report()
@@ -139,18 +157,21 @@ final class LocalMember {
   }
 
   /** A leader that misses this call learns of the drill's end with its next read. */
-  @SuppressWarnings("FutureReturnValueIgnored")
   private void tellLeader(String kind) {
-    status()
-        .view()
-        .filter(any -> kind.equals(Job.DRILL))
-        .flatMap(view -> view.leader().flatMap(lock -> view.member(lock.holder())))
-        .ifPresent(
-            leader ->
-                peers.call(
-                    leader,
-                    Peers.Request.post(
-                        Copies.ROUTE, Json.compact(Map.of("action", "ended")), REVIEW)));
+    Optional<NodeName> leader =
+        status().view().flatMap(ClusterView::leader).map(LeaderRecord::holder);
+    tell(name -> kind.equals(Job.DRILL) && leader.equals(Optional.of(name)));
+  }
+
+  /** Has these members gather what the others know, and does not wait for that. */
+  @SuppressWarnings("FutureReturnValueIgnored")
+  void tell(Predicate<NodeName> members) {
+    peers.callAll(
+        status().view().stream()
+            .flatMap(view -> view.members().values().stream())
+            .filter(member -> members.test(member.name()))
+            .toList(),
+        Peers.Request.post(Copies.ROUTE, Json.compact(Map.of("action", "ended")), REVIEW));
   }
 
   /** The {@link BackupService#document} of each member; empty for one that does not answer. */

@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Function;
 
@@ -72,9 +71,9 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
    *
    * @param planOnly nothing is stored, and the text tells what would happen
    */
-  public CommandResult start(
-      Instant time, OptionalLong timeline, Optional<NodeName> named, boolean planOnly)
+  public CommandResult start(RestoreOrder order, boolean planOnly)
       throws ResourceException, TaskCancelled {
+    Optional<NodeName> named = order.member();
     ClusterView view = backups.self().view();
     UpgradeRun open = UpgradeRun.of(view).filter(run -> !run.phase().hasEnded()).orElse(null);
     if (open != null) {
@@ -82,12 +81,14 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
           || named.filter(name -> !name.equals(open.leader())).isPresent()) {
         throw new ResourceException(open.summary());
       }
-      return retarget(open, time, timeline, planOnly);
+      return retarget(open, order, planOnly);
     }
     Instant now = ticker.wallClock();
     long id =
         Math.max(now.toEpochMilli(), UpgradeRun.stored(view).map(last -> last.id() + 1).orElse(1L));
-    RestorePoint point = backups.orders().locate(time, timeline, now);
+    backups.self().requireLeader();
+    backups.orders().gather();
+    RestorePoint point = backups.orders().locate(order, backups.self().tool().seal(), now);
     for (MemberRecord member : view.members().values()) {
       // A member that does not know of restores would elect the old data.
       backups.self().call(member, Map.of("action", "ping"));
@@ -111,24 +112,24 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
         : runs.change(begin);
   }
 
-  private CommandResult retarget(
-      UpgradeRun run, Instant time, OptionalLong timeline, boolean planOnly)
+  private CommandResult retarget(UpgradeRun run, RestoreOrder order, boolean planOnly)
       throws ResourceException, TaskCancelled {
-    long wanted = timeline.orElse(run.end().epoch());
+    long wanted = order.timeline().orElse(run.end().epoch());
     // The primary has archived a commit after the time that the run's id stands for.
     RestorePoint point =
         backups
             .self()
             .tool()
-            .catalog(wanted, 0)
+            .catalog(backups.self().known(), wanted, 0)
             .pointAt(
-                time,
+                order.target(),
+                order.backup(),
                 Optional.of(Instant.ofEpochMilli(run.id()))
                     .filter(any -> wanted == run.end().epoch()));
     return planOnly
         ? CommandResult.done(
             "%s goes to %s instead, and pauses again."
-                .formatted(run.leader(), RestorePoint.text(time)))
+                .formatted(run.leader(), point.target().words()))
         : change(now -> RestoreChange.retarget(now, point));
   }
 
@@ -137,9 +138,10 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
     Duration lost = Duration.between(point.time(), now);
     List<String> lines = new ArrayList<>();
     lines.add(
-        "Every commit after %s is lost: those of the last %s h %s min %s s."
+        "Every commit after %s is lost: %s of the last %s h %s min %s s."
             .formatted(
-                RestorePoint.text(point.time()),
+                point.target().words(),
+                point.isTime() ? "those" : "at most those",
                 lost.toHours(),
                 lost.toMinutesPart(),
                 lost.toSecondsPart()));

@@ -1,8 +1,5 @@
 package io.matriarch.agent.check;
 
-import java.util.stream.Stream;
-import java.util.Map;
-import java.util.List;
 import static io.matriarch.agent.client.Assessment.Status.CRITICAL;
 import static io.matriarch.agent.client.Assessment.Status.UNKNOWN;
 import static io.matriarch.agent.client.Assessment.Status.WARNING;
@@ -10,6 +7,9 @@ import static io.matriarch.agent.client.Assessment.Status.WARNING;
 import io.matriarch.agent.check.MemberFacts.Validity;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 
 /** The findings about certificates. */
 final class CertificateRisks extends Risks {

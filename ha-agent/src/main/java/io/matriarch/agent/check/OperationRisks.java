@@ -44,6 +44,12 @@ final class OperationRisks extends Risks {
         "A backup of %s is overdue.",
         "Run matriarchctl backups, which shows whether one is under way.");
     each(
+        "backup-damaged",
+        WARNING,
+        m -> m.backups("damage"),
+        (why, on) -> "The data of %s are damaged: %s.".formatted(Words.names(on, "and"), why),
+        "Run pg_amcheck on a replica, switch over to it, and reinitialize the former primary. No backup expires until a new one is whole.");
+    each(
         "drill-failed",
         WARNING,
         m -> m.backups("drill_failure"),

@@ -2,6 +2,7 @@ package io.matriarch.agent.client;
 
 import io.matriarch.agent.client.LongOperations.AfterUnknown;
 import io.matriarch.core.backup.Job;
+import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Values;
 import io.matriarch.core.model.NodeName;
@@ -37,8 +38,32 @@ public final class Backups {
    * @param start when it began
    * @param stop the earliest time that it restores
    * @param bytes its size when restored
+   * @param repository its number in pgBackRest's file
+   * @param passedDrill empty while it is untried; no restore begins with one that has failed
+   * @param damaged it has pages with a wrong checksum
    */
-  public record Backup(String label, String type, Instant start, Instant stop, long bytes) {}
+  public record Backup(
+      String label,
+      String type,
+      Instant start,
+      Instant stop,
+      long bytes,
+      int repository,
+      Optional<Boolean> passedDrill,
+      boolean damaged) {
+    /**
+     * An untried backup in the first repository.
+     *
+     * @param label as in the record
+     * @param type as in the record
+     * @param start as in the record
+     * @param stop as in the record
+     * @param bytes as in the record
+     */
+    public Backup(String label, String type, Instant start, Instant stop, long bytes) {
+      this(label, type, start, stop, bytes, 1, Optional.empty(), false);
+    }
+  }
 
   /**
    * Times that can be restored.
@@ -97,22 +122,46 @@ public final class Backups {
   /**
    * What to restore.
    *
-   * @param time commits after it are left out
+   * @param to a time with its zone, an LSN, a backup's label, {@code name:} and the name of a
+   *     restore point, or {@code latest}. Later commits are left out
    * @param timeline whose history is followed; by default the primary's
    * @param member who restores; by default the leader chooses a replica
+   * @param backup the label of the one to begin with; by default the newest good one
    */
-  public record Target(Instant time, OptionalLong timeline, Optional<NodeName> member) {
+  public record Target(
+      String to, OptionalLong timeline, Optional<NodeName> member, Optional<String> backup) {
+    /**
+     * A time, from the backup that the agents choose.
+     *
+     * @param time commits after it are left out
+     * @param timeline as in the record
+     * @param member as in the record
+     */
+    public Target(Instant time, OptionalLong timeline, Optional<NodeName> member) {
+      this(time.toString(), timeline, member, Optional.empty());
+    }
+
+    /**
+     * {@return the time in {@link #to}}
+     *
+     * @throws IllegalArgumentException it is another kind of target
+     */
+    public Instant time() {
+      return to.matches(".*T.*Z") ? Instant.parse(to) : RestorePoint.parse(to);
+    }
+
     /**
      * {@return a target with the defaults}
      *
-     * @param time as in the record
+     * @param time commits after it are left out
      */
     public static Target at(Instant time) {
       return new Target(time, OptionalLong.empty(), Optional.empty());
     }
 
     private Map<String, Object> body(String action) {
-      Map<String, Object> body = new HashMap<>(Map.of("action", action, "to", time.toString()));
+      Map<String, Object> body = new HashMap<>(Map.of("action", action, "to", to));
+      backup.ifPresent(label -> body.put("backup", label));
       timeline.ifPresent(number -> body.put("timeline", number));
       member.ifPresent(name -> body.put("member", name.value()));
       return body;
@@ -133,8 +182,14 @@ public final class Backups {
   public Listing list() throws ClusterException {
     Map<String, Object> json = document(send(BACKUPS, Map.of("action", "list")));
     List<String> problems = new ArrayList<>(lines(json.get("warnings")));
-    Optional.ofNullable(json.get("failure"))
-        .ifPresent(why -> problems.add("the last backup has failed: " + why));
+    Optional.ofNullable(json.get("failure")).ifPresent(why -> problems.add("backups fail: " + why));
+    problems.addAll(lines(json.get("damage")));
+    Job.decode(json.get(Job.BACKUP)).stream()
+        .flatMap(last -> last.message().lines())
+        .filter(line -> line.startsWith(Job.WARNING))
+        .forEach(
+            line ->
+                problems.add(line.replace(Job.WARNING, "pgBackRest said at the last backup: ")));
     if (Boolean.TRUE.equals(json.get("late"))) {
       problems.add("a backup is overdue");
     }
@@ -147,7 +202,12 @@ public final class Backups {
                         String.valueOf(it.get("type")),
                         time(it.get("start")),
                         time(it.get("stop")),
-                        Values.integer(it.get("bytes"), "").orElse(0)))
+                        Values.integer(it.get("bytes"), "").orElse(0),
+                        (int) Values.integer(it.get("repository"), "").orElse(1),
+                        Optional.ofNullable(it.get("drill"))
+                            .filter(drill -> !drill.equals("untried"))
+                            .map("passed"::equals),
+                        Boolean.TRUE.equals(it.get("damaged"))))
             .toList(),
         objects(json.get("spans"))
             .map(it -> new Span(time(it.get("from")), time(it.get("to"))))

@@ -2,15 +2,16 @@ package io.matriarch.agent.rest;
 
 import io.matriarch.agent.backup.BackupService;
 import io.matriarch.agent.backup.Copies;
+import io.matriarch.agent.backup.RestoreOrder;
 import io.matriarch.agent.backup.Restores;
 import io.matriarch.core.backup.BackupTool.Use;
 import io.matriarch.core.backup.RestorePoint;
+import io.matriarch.core.backup.RestoreTarget;
 import io.matriarch.core.config.UnknownSettings;
 import io.matriarch.core.config.Values;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -45,11 +46,12 @@ final class BackupRoutes {
         Route.get(BackupService.ROUTE, request -> Answer.json(backups.document())),
         post(
             BackupService.ROUTE,
-            Set.of("action", "full", "to", "timeline", "member"),
+            Set.of("action", "full", "to", "timeline", "backup", "member"),
             this::backups),
         post(Copies.ROUTE, Set.of("action", "use", "point"), this::work),
         Route.get(Restores.ROUTE, request -> Answer.json(restores.progress())),
-        post(Restores.ROUTE, Set.of("action", "to", "timeline", "member"), this::restore));
+        post(
+            Restores.ROUTE, Set.of("action", "to", "timeline", "backup", "member"), this::restore));
   }
 
   private Route post(String path, Set<String> keys, Action action) {
@@ -84,8 +86,7 @@ final class BackupRoutes {
           case "list" -> backups.list();
           case "backup" -> backups.backUp(UpgradeRoutes.flag(body, "full")).encode();
           case "drill" -> backups.orders().drill(member(body)).encode();
-          case "beside" ->
-              backups.orders().beside(time(body), timeline(body), member(body)).encode();
+          case "beside" -> backups.orders().beside(order(body)).encode();
           case "remove" -> Map.<String, Object>of("removed", backups.copies().removeCopy());
           default -> throw refused("action: write list, backup, drill, beside or remove");
         });
@@ -109,8 +110,7 @@ final class BackupRoutes {
       throws ResourceException, TaskCancelled {
     return UpgradeRoutes.answer(
         switch (action) {
-          case "plan", "start" ->
-              restores.start(time(body), timeline(body), member(body), action.equals("plan"));
+          case "plan", "start" -> restores.start(order(body), action.equals("plan"));
           case "promote" -> restores.promote();
           case "finish" -> restores.finish();
           case "abort" -> restores.abort();
@@ -118,9 +118,14 @@ final class BackupRoutes {
         });
   }
 
-  private static Instant time(Map<String, Object> body) {
+  private static RestoreOrder order(Map<String, Object> body) {
+    Optional<String> backup = Optional.ofNullable(body.get("backup")).map(String::valueOf);
+    if (backup.filter(RestoreTarget.LABEL.asMatchPredicate().negate()).isPresent()) {
+      throw refused("backup: write a label that matriarchctl backups lists");
+    }
     try {
-      return RestorePoint.parse(Objects.toString(body.get("to"), ""));
+      RestoreTarget target = RestoreTarget.parse(Objects.toString(body.get("to"), ""));
+      return new RestoreOrder(target, timeline(body), backup, member(body));
     } catch (IllegalArgumentException e) {
       throw refused("to: " + e.getMessage());
     }

@@ -1,7 +1,5 @@
 package io.matriarch.agent.rest;
 
-import java.security.cert.CertificateParsingException;
-import java.util.Collection;
 import io.matriarch.agent.check.Machine;
 import io.matriarch.agent.check.MemberFacts;
 import io.matriarch.agent.check.Observations;
@@ -32,8 +30,10 @@ import io.matriarch.core.wire.Trial.Need;
 import io.matriarch.core.wire.Trial.Outcome;
 import io.matriarch.core.wire.Versions;
 import java.nio.file.Path;
+import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;

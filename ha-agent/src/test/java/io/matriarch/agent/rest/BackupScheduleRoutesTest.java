@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -72,7 +73,7 @@ class BackupScheduleRoutesTest {
   private Object repository(String method, Object[] arguments) throws TaskCancelled {
     return switch (method) {
       case "kept" -> "";
-      case "check" -> List.of();
+      case "check" -> new BackupTool.Reached(Set.of(), List.of());
       case "catalog" ->
           new Catalog(3, List.of(), Optional.empty(), List.of(), List.of(), false, false);
       case "backUp" -> backUp((Boolean) arguments[0]);

@@ -120,7 +120,8 @@ final class CheckedCluster {
     }
 
     void certificate(String... names) {
-      Map<String, Object> told = Map.of("from", 0, "until", Long.MAX_VALUE, "names", List.of(names));
+      Map<String, Object> told =
+          Map.of("from", 0, "until", Long.MAX_VALUE, "names", List.of(names));
       facts.put("certificates", Map.of("ssl_cert_file", told));
     }
 

@@ -4,9 +4,11 @@ import io.matriarch.agent.client.Backups;
 import io.matriarch.agent.client.ClusterException;
 import io.matriarch.cli.CtlException;
 import io.matriarch.cli.cluster.Cluster;
+import io.matriarch.core.backup.Job;
 import io.matriarch.core.model.NodeName;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import picocli.CommandLine.Mixin;
@@ -63,7 +65,10 @@ abstract class BackupWork implements Runnable {
     if (end.state() != Backups.State.DONE) {
       throw new CtlException(end.member() + ": " + end.message());
     }
-    say("Success: On " + end.member() + ", " + end.message() + ".");
+    List<String> lines = end.message().lines().toList();
+    boolean warned = lines.stream().anyMatch(line -> line.startsWith(Job.WARNING));
+    say((warned ? "On " : "Success: On ") + end.member() + ", " + lines.get(0) + ".");
+    lines.stream().skip(1).forEach(this::say);
   }
 
   void say(String line) {

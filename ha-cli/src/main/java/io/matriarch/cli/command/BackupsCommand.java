@@ -20,16 +20,23 @@ final class BackupsCommand extends BackupWork {
   @Override
   void run(Cluster cluster, Backups backups) throws ClusterException {
     Backups.Listing all = backups.list();
+    boolean several = all.backups().stream().anyMatch(backup -> backup.repository() != 1);
     all.backups()
         .forEach(
             backup ->
                 say(
-                    "Backup: %s  %s  %s MB  %s"
+                    "Backup: %s  %s  %s MB  %s  %s%s%s"
                         .formatted(
                             text(backup.stop()),
                             backup.type(),
                             backup.bytes() >> 20,
-                            backup.label())));
+                            backup.label(),
+                            several ? "repo" + backup.repository() + "  " : "",
+                            backup
+                                .passedDrill()
+                                .map(passed -> passed ? "drilled" : "FAILED its drill")
+                                .orElse("untried"),
+                            backup.damaged() ? ", has DAMAGED pages" : "")));
     all.running().ifPresent(backup -> say("Backup under way: " + text(backup)));
     if (all.spans().isEmpty()) {
       say("Restorable: nothing");
@@ -52,7 +59,7 @@ final class BackupsCommand extends BackupWork {
             text(work.began()),
             work.member(),
             work.state().name().toLowerCase(Locale.ROOT),
-            work.message());
+            work.message().lines().findFirst().orElse(""));
   }
 
   private static String text(Instant time) {

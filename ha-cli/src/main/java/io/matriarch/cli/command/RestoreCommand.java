@@ -5,7 +5,7 @@ import io.matriarch.agent.client.ClusterException;
 import io.matriarch.agent.client.Outcome;
 import io.matriarch.cli.CtlException;
 import io.matriarch.cli.cluster.Cluster;
-import io.matriarch.core.backup.RestorePoint;
+import io.matriarch.core.backup.RestoreTarget;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
@@ -25,10 +25,15 @@ import picocli.CommandLine.Option;
 final class RestoreCommand extends BackupWork {
   private static final Duration START = Duration.ofMinutes(2);
 
+  /** The options of pg_dump for a table. Its -t alone leaves out partitions and heirs. */
+  private static final String WITH_CHILDREN =
+      "WITH RECURSIVE t(id) AS (SELECT 'TABLE'::regclass UNION SELECT inhrelid FROM pg_inherits, t WHERE inhparent = id) SELECT '--table=' || id FROM t";
+
   @Option(
       names = "--to",
-      paramLabel = "TIME",
-      description = "With its zone, such as '2027-01-31 12:00+00'. Later commits are left out.")
+      paramLabel = "TARGET",
+      description =
+          "A time with its zone, such as '2027-01-31 12:00+00'; an LSN; a backup's label; name:RESTORE_POINT; or latest. Later commits are left out.")
   private Optional<String> to = Optional.empty();
 
   @Option(
@@ -36,6 +41,12 @@ final class RestoreCommand extends BackupWork {
       paramLabel = "N",
       description = "For a time that an earlier restore has undone.")
   private Optional<Long> timeline = Optional.empty();
+
+  @Option(
+      names = "--backup",
+      paramLabel = "LABEL",
+      description = "Begin with this backup, instead of the newest good one.")
+  private Optional<String> backup = Optional.empty();
 
   @Option(names = "--member", paramLabel = "MEMBER", description = "Who restores.")
   private Optional<String> member = Optional.empty();
@@ -68,11 +79,12 @@ final class RestoreCommand extends BackupWork {
         > 1) {
       throw new CtlException("give only one of --to, --remove, --promote, --finish and --abort");
     }
-    if (to.isEmpty() && (beside != remove || timeline.isPresent() || member.isPresent())) {
+    if (to.isEmpty()
+        && (beside != remove || timeline.isPresent() || member.isPresent() || backup.isPresent())) {
       throw new CtlException(
           remove && !beside
               ? "--remove needs --beside"
-              : "--beside, --timeline and --member need --to TIME");
+              : "--beside, --timeline, --backup and --member need --to TIME");
     }
     if (remove) {
       List<NodeName> members = backups.removeCopies();
@@ -132,9 +144,10 @@ final class RestoreCommand extends BackupWork {
   private Backups.Target target(Cluster cluster) {
     try {
       return new Backups.Target(
-          RestorePoint.parse(to.orElseThrow()),
+          RestoreTarget.parse(to.orElseThrow()).toString(),
           timeline.map(OptionalLong::of).orElse(OptionalLong.empty()),
-          member(cluster, member));
+          member(cluster, member),
+          backup);
     } catch (IllegalArgumentException e) {
       throw new CtlException("--to: " + e.getMessage());
     }
@@ -156,8 +169,9 @@ final class RestoreCommand extends BackupWork {
             + copy.member()
             + ", as root or PostgreSQL's user:");
     say(
-        "  pg_dump %s -t TABLE DATABASE | psql %s%s -q1 -v ON_ERROR_STOP=1 -f - DATABASE"
-            .formatted(address, primary, address.substring(address.lastIndexOf(" -U "))));
+        "  (set -o pipefail; psql %1$s -XAtc \"%2$s\" DATABASE | xargs -rd '\\n' pg_dump %1$s -d DATABASE | psql %3$s%4$s -q1 -v ON_ERROR_STOP=1 -f - DATABASE)"
+            .formatted(
+                address, WITH_CHILDREN, primary, address.substring(address.lastIndexOf(" -U "))));
     say(
         "psql may ask for the superuser's password, which is in the agent's file. Views and foreign keys that were dropped with the table are not fetched.");
     say("To remove the copy:");

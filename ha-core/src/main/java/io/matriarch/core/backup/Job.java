@@ -14,11 +14,16 @@ import java.util.stream.Stream;
  *
  * @param id when it began, in milliseconds since 1970
  * @param message its progress, its result or its failure
+ * @param result what a drill has shown about its backup
  */
-public record Job(long id, String member, State state, String message) {
+public record Job(
+    long id, String member, State state, String message, Optional<DrillResult> result) {
   public static final String BACKUP = "backup";
   public static final String DRILL = "drill";
   public static final String BESIDE = "beside";
+
+  /** Begins each further line of a message that repeats a warning of the tool. */
+  public static final String WARNING = "Warning: ";
 
   public enum State {
     RUNNING,
@@ -26,6 +31,10 @@ public record Job(long id, String member, State state, String message) {
     FAILED,
     /** The agent has ended it, which says nothing about the backups. */
     CANCELLED
+  }
+
+  public Job(long id, String member, State state, String message) {
+    this(id, member, state, message, Optional.empty());
   }
 
   /** It has ended without its result. */
@@ -41,17 +50,24 @@ public record Job(long id, String member, State state, String message) {
     return new Job(id, member, next, text);
   }
 
+  public Job showing(Optional<DrillResult> shown) {
+    return new Job(id, member, state, message, shown);
+  }
+
   public Map<String, Object> encode() {
-    return new TreeMap<>(
-        Map.of(
-            "id",
-            id,
-            "member",
-            member,
-            "state",
-            state.name().toLowerCase(Locale.ROOT),
-            "message",
-            message));
+    Map<String, Object> json =
+        new TreeMap<>(
+            Map.of(
+                "id",
+                id,
+                "member",
+                member,
+                "state",
+                state.name().toLowerCase(Locale.ROOT),
+                "message",
+                message));
+    result.ifPresent(shown -> json.put("result", shown.encode()));
+    return json;
   }
 
   public static Optional<Job> decode(Object field) {
@@ -65,6 +81,7 @@ public record Job(long id, String member, State state, String message) {
                     Values.integer(json.get("id"), "").orElse(0),
                     String.valueOf(json.get("member")),
                     state,
-                    String.valueOf(json.get("message"))));
+                    String.valueOf(json.get("message")),
+                    DrillResult.decode(json.get("result"))));
   }
 }

@@ -15,11 +15,13 @@ import java.util.Optional;
 /**
  * Where a restore ends, and the backup that it begins with.
  *
- * @param time commits after it are left out
+ * @param time commits after it are left out; for another kind of target, a time shortly before that
  * @param timeline whose history is followed
  * @param bytes the size of the restored backup
+ * @param archiveEnd the archive may end before the target, but not before this LSN; 0 if it may not
  */
-public record RestorePoint(Instant time, long timeline, String backup, long bytes) {
+public record RestorePoint(
+    Instant time, long timeline, String backup, long bytes, RestoreTarget target, long archiveEnd) {
   private static final DateTimeFormatter TEXT =
       new DateTimeFormatterBuilder()
           .append(DateTimeFormatter.ISO_LOCAL_DATE)
@@ -29,6 +31,11 @@ public record RestorePoint(Instant time, long timeline, String backup, long byte
           .appendOffset("+HH", "+00")
           .toFormatter(Locale.ROOT)
           .withResolverStyle(ResolverStyle.STRICT);
+
+  /** A time after which a commit is known to be in the archive. */
+  public RestorePoint(Instant time, long timeline, String backup, long bytes) {
+    this(time, timeline, backup, bytes, RestoreTarget.at(time), 0);
+  }
 
   /** As PostgreSQL prints a time in UTC. */
   public static String text(Instant time) {
@@ -57,27 +64,50 @@ public record RestorePoint(Instant time, long timeline, String backup, long byte
     }
   }
 
-  /** Replay that has reached this point can go on to the other. */
-  public boolean leadsTo(RestorePoint other) {
-    return backup.equals(other.backup) && timeline == other.timeline && !time.isAfter(other.time);
+  public boolean isTime() {
+    return target.kind() == RestoreTarget.Kind.TIME;
   }
 
+  /** Replay that has reached this point can go on to the other. */
+  public boolean leadsTo(RestorePoint other) {
+    return backup.equals(other.backup)
+        && timeline == other.timeline
+        && (isTime() && other.isTime() ? !time.isAfter(other.time) : target.equals(other.target));
+  }
+
+  /**
+   * An agent that knows only times reads four words. It takes the rest of a point for part of the
+   * backup's label, so it heeds the run, and fails if it is to restore.
+   */
   public String encode() {
-    return time + " " + timeline + " " + backup + " " + bytes;
+    String rest = target.toString().replace("%", "%25").replace(" ", "%20");
+    return "%s %s %s %s"
+        .formatted(
+            time,
+            timeline,
+            isTime() && archiveEnd == 0 ? backup : backup + "," + archiveEnd + "," + rest,
+            bytes);
   }
 
   public static Optional<RestorePoint> decode(Object text) {
     String[] words = String.valueOf(text).strip().split(" ", -1);
+    if (words.length != 4) {
+      return Optional.empty();
+    }
     try {
-      return words.length != 4
-          ? Optional.empty()
-          : Optional.of(
-              new RestorePoint(
-                  Instant.parse(words[0]),
-                  Long.parseLong(words[1]),
-                  words[2],
-                  Long.parseLong(words[3])));
-    } catch (DateTimeParseException | NumberFormatException unreadable) {
+      Instant time = Instant.parse(words[0]);
+      String[] backup = words[2].split(",", 3);
+      return Optional.of(
+          new RestorePoint(
+              time,
+              Long.parseLong(words[1]),
+              backup[0],
+              Long.parseLong(words[3]),
+              backup.length < 3
+                  ? RestoreTarget.at(time)
+                  : RestoreTarget.parse(backup[2].replace("%20", " ").replace("%25", "%")),
+              backup.length < 3 ? 0 : Long.parseLong(backup[1])));
+    } catch (DateTimeParseException | IllegalArgumentException unreadable) {
       return Optional.empty();
     }
   }

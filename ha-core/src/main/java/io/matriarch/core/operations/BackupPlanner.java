@@ -1,6 +1,7 @@
 package io.matriarch.core.operations;
 
 import io.matriarch.core.backup.BackupSchedule;
+import io.matriarch.core.backup.BackupTool;
 import io.matriarch.core.backup.Catalog;
 import io.matriarch.core.backup.Job;
 import io.matriarch.core.model.MonoTime;
@@ -40,9 +41,14 @@ public final class BackupPlanner {
    * @param primary the server is the primary, and this member leads
    * @param startedAt of the postmaster
    * @param gap the WAL that the server knows the archive to lack
+   * @param told what the members know of the repository
    */
   public record Server(
-      BackupSchedule schedule, boolean primary, Optional<Object> startedAt, Optional<Object> gap) {}
+      BackupSchedule schedule,
+      boolean primary,
+      Optional<Object> startedAt,
+      Optional<Object> gap,
+      BackupTool.Known told) {}
 
   /**
    * The facts for one decision.
@@ -188,7 +194,7 @@ public final class BackupPlanner {
     Server server = in.server().get();
     Known known = memory.known();
     MonoTime backupAt = server.primary() ? backupAt(server, known) : MonoTime.MAX;
-    MonoTime drillAt = server.primary() ? drillAt(server.schedule()) : MonoTime.MAX;
+    MonoTime drillAt = server.primary() ? drillAt(server.schedule(), known) : MonoTime.MAX;
     boolean informed =
         known.unreadable().isEmpty() && (known.catalog().isPresent() || !server.primary());
     MonoTime dueAt = informed ? MonoTime.earlier(backupAt, drillAt) : MonoTime.MIN;
@@ -211,20 +217,31 @@ public final class BackupPlanner {
         : at(known.catalog().map(server.schedule()::dueAt).orElse(Instant.MAX));
   }
 
-  private MonoTime drillAt(BackupSchedule schedule) {
-    if (schedule.drill().isEmpty()
-        || !in.canDrill()
+  private MonoTime drillAt(BackupSchedule schedule, Known known) {
+    if (!in.canDrill()
         || in.anywhere().stream()
             .anyMatch(other -> Operation.SCHEDULED_DRILL.refusalBeside(other).isPresent())) {
       return MonoTime.MAX;
     }
+    Optional<Catalog.Backup> unproven = known.catalog().flatMap(Catalog::unproven);
     Job last = in.lastDrill().orElse(null);
-    if (last == null) {
+    if (schedule.drill().isEmpty() && unproven.isEmpty()) {
+      return MonoTime.MAX;
+    }
+    if (last == null
+        || unproven.filter(it -> it.start().isAfter(last.began()) || isPass(last)).isPresent()) {
       return MonoTime.MIN;
     }
     return MonoTime.earlier(
         at(schedule.next(last.began(), schedule.drill())),
-        last.state() == Job.State.FAILED ? at(last.began().plus(DRILL_AGAIN)) : MonoTime.MAX);
+        last.state() == Job.State.FAILED || unproven.isPresent()
+            ? at(last.began().plus(DRILL_AGAIN))
+            : MonoTime.MAX);
+  }
+
+  /** The catalog heeds such a drill, so a backup that is still unproven is another. */
+  private static boolean isPass(Job drill) {
+    return drill.state() == Job.State.DONE && drill.result().isPresent();
   }
 
   /** A time beyond the next read needs no deadline yet. */

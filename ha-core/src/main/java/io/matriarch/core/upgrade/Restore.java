@@ -84,7 +84,7 @@ public record Restore(
 
   @Override
   public String title() {
-    return "The restore to " + RestorePoint.text(point.time());
+    return "The restore to " + point.target().words();
   }
 
   @Override

@@ -28,7 +28,8 @@ class BackupScheduleTest {
     Catalog catalog =
         new Catalog(
             1,
-            List.of(new Catalog.Backup("a", "full", NOON, NOON, 0)),
+            List.of(
+                new Catalog.Backup("a", "full", NOON, NOON, 0, 0, 1, Catalog.Drill.UNTRIED, false)),
             Optional.of(NOON),
             List.of(),
             List.of(),

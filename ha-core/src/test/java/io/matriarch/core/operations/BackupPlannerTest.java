@@ -7,8 +7,11 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.backup.BackupSchedule;
+import io.matriarch.core.backup.BackupTool;
 import io.matriarch.core.backup.Catalog;
 import io.matriarch.core.backup.Catalog.Backup;
+import io.matriarch.core.backup.Catalog.Drill;
+import io.matriarch.core.backup.DrillResult;
 import io.matriarch.core.backup.Job;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.operations.BackupPlanner.Action;
@@ -66,7 +69,9 @@ class BackupPlannerTest {
   private boolean reachable = true;
   private boolean writable = true;
   private boolean damaged;
+  private boolean blamed;
   private boolean paused;
+  private BackupSchedule schedule = SCHEDULE;
 
   @Test
   void aQuietMonthHasEachBackupAndDrillAtItsHour() {
@@ -224,6 +229,28 @@ class BackupPlannerTest {
     assertThat(drills).hasSize(1);
   }
 
+  @Test
+  void withoutScheduledDrillsOnlyTheFirstBackupIsDrilled() {
+    schedule = BackupSchedule.of("{\"backup\": {\"full\": \"weekly\"}}").orElseThrow();
+    pass(ofDays(30));
+
+    assertThat(drills).hasSize(1);
+    assertThat(backups.get(0).drill()).isEqualTo(Drill.PASSED);
+  }
+
+  @Test
+  void aBackupThatFailsItsDrillIsReplacedAtOnceButNotWithoutEnd() {
+    damaged = true;
+    blamed = true;
+    pass(ofHours(5));
+    assertThat(backups).extracting(Backup::drill).containsExactly(Drill.FAILED, Drill.FAILED);
+    assertThat(fulls()).hasSize(2);
+
+    damaged = false;
+    pass(ofDays(1));
+    assertThat(backups).extracting(Backup::drill).contains(Drill.PASSED);
+  }
+
   private void failOver() {
     leader = after(leader);
   }
@@ -298,7 +325,15 @@ class BackupPlannerTest {
       MonoTime mono = new MonoTime(Duration.between(START, now).toNanos());
       BackupPlanner.Server server =
           new BackupPlanner.Server(
-              SCHEDULE, leads, Optional.of(postmaster), gap.filter(any -> leads));
+              schedule,
+              leads,
+              Optional.of(postmaster),
+              gap.filter(any -> leads),
+              new BackupTool.Known(
+                  Set.of(),
+                  drills.stream()
+                      .flatMap(job -> job.result().stream())
+                      .reduce((older, newer) -> newer)));
       BackupPlanner.Turn turn =
           BackupPlanner.next(
               memory,
@@ -379,7 +414,7 @@ class BackupPlannerTest {
       Instant start = now;
       Optional<Object> told = gap;
       boolean missing = walMissing;
-      String type = SCHEDULE.isFullDue(catalog(), now) ? "full" : "incr";
+      String type = SCHEDULE.isFullDue(catalog(), now) || newest().hasFailed() ? "full" : "incr";
       later(
           writable ? BACKUP : ofSeconds(1),
           known -> {
@@ -390,7 +425,17 @@ class BackupPlannerTest {
               memory = memory.knowing(known.backupFailed("no room"));
               return;
             }
-            backups.add(new Backup("", type, start, now, 0));
+            backups.add(
+                new Backup(
+                    start.toString(),
+                    type,
+                    start,
+                    now,
+                    0,
+                    0,
+                    1,
+                    backups.isEmpty() ? Drill.FIRST : Drill.UNTRIED,
+                    false));
             walMissing &= !missing;
             memory = memory.knowing(known.backedUp(catalog(), told));
             // The server goes on telling of the gap for a moment.
@@ -407,13 +452,31 @@ class BackupPlannerTest {
       assertThat(agents).noneMatch(agent -> agent.here.contains(Operation.DRILL));
       here.add(Operation.DRILL);
       int number = ++drill;
+      Backup tried = newest();
       Instant start = now;
       later(
           DRILL,
           known -> {
             if (number == drill && here.remove(Operation.DRILL)) {
               Job.State end = reachable && !damaged ? Job.State.DONE : Job.State.FAILED;
-              drills.add(new Job(start.toEpochMilli(), "", end, ""));
+              Job job = new Job(start.toEpochMilli(), "", end, "");
+              if (end == Job.State.DONE || (reachable && blamed)) {
+                Drill shown = end == Job.State.DONE ? Drill.PASSED : Drill.FAILED;
+                backups.set(
+                    backups.indexOf(tried),
+                    new Backup(
+                        tried.label(),
+                        tried.type(),
+                        tried.start(),
+                        tried.stop(),
+                        0,
+                        0,
+                        1,
+                        shown,
+                        false));
+                job = job.showing(Optional.of(new DrillResult(tried.label(), shown.name())));
+              }
+              drills.add(job);
               leader.decide();
             }
           });

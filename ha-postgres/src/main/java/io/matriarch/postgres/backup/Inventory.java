@@ -1,7 +1,6 @@
 package io.matriarch.postgres.backup;
 
 import io.matriarch.core.backup.Catalog;
-import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.resource.ResourceException;
@@ -14,17 +13,41 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 
 /** Finds what backups and archived segments can restore on one lineage. One thread at a time. */
 final class Inventory {
   private static final Pattern ROLLBACK =
       Pattern.compile("restored to (\\d\\S+Z) from timeline (\\d{1,10})");
 
-  /** A backup with the LSNs of its start and its end. */
-  record Entry(Catalog.Backup backup, long timeline, long start, long stop) {}
+  /**
+   * A backup with the LSN of its start.
+   *
+   * @param unreadable the WAL segment at which its drill has failed
+   */
+  record Entry(Catalog.Backup backup, String lastSegment, long start, Optional<String> unreadable) {
+    long timeline() {
+      return Segments.timeline(lastSegment);
+    }
+
+    /** The size that gives its last segment that name; PostgreSQL's default if several do. */
+    long segmentBytes() {
+      return LongStream.concat(LongStream.of(24), LongStream.rangeClosed(20, 30))
+          .map(bits -> 1L << bits)
+          .filter(
+              bytes ->
+                  new Segments("", bytes)
+                      .name(timeline(), backup.stopLsn() - 1)
+                      .equals(lastSegment))
+          .findFirst()
+          .orElse(1L << 24);
+    }
+  }
 
   interface Times {
     Optional<Instant> archivedAt(String file)
@@ -46,14 +69,14 @@ final class Inventory {
    * The history file of a restored timeline. PostgreSQL names the timeline that recovery headed for
    * as the parent, even if it stopped before that one began.
    */
-  static String history(TimelineHistory written, RestorePoint point) {
+  static String history(TimelineHistory written, Instant time, long timeline) {
     Lsn fork = written.branches().get(written.branches().size() - 1).end();
     StringBuilder text = new StringBuilder();
     for (TimelineHistory.Branch branch : written.branches()) {
       if (branch.end().compareTo(fork) >= 0) {
         text.append(
             "%s\t%s\trestored to %s from timeline %s\n"
-                .formatted(branch.timeline(), fork, point.time(), point.timeline()));
+                .formatted(branch.timeline(), fork, time, timeline));
         break;
       }
       text.append(branch.stamp().isEmpty() ? "" : TimelineHistory.STAMP + branch.stamp() + "\n");
@@ -78,54 +101,81 @@ final class Inventory {
     return timelines.get(i).timeline();
   }
 
+  /** The lineage's segment that begins at this LSN. */
+  String name(long segment) {
+    return segments.name(timelineOf(segment), segment);
+  }
+
+  static boolean isRollback(TimelineHistory.Branch branch) {
+    return ROLLBACK.matcher(branch.reason()).matches();
+  }
+
   private int index(long lsn) {
     return Math.toIntExact(lsn / segments.bytes());
   }
 
   /**
+   * @param entries of all repositories, the oldest first
+   * @param repositories how many of those there are
    * @param archived WAL before this LSN should be there
    */
-  Catalog catalog(List<Entry> entries, long archived, Times times)
+  Catalog catalog(List<Entry> entries, int repositories, long archived, Times times)
       throws IOException, ResourceException, InterruptedException {
+    List<Entry> whole =
+        entries.stream()
+            .filter(entry -> isOnLineage(entry) && end(entry) >= entry.backup().stopLsn())
+            .toList();
+    int length = present.length();
+    whole.forEach(
+        entry -> entry.unreadable().ifPresent(name -> present.clear(index(segments.start(name)))));
     List<Catalog.Backup> backups = new ArrayList<>();
     List<Catalog.Span> spans = new ArrayList<>();
     long reached = 0;
-    for (Entry entry : entries) {
-      long end = present.nextClearBit(index(entry.start())) * segments.bytes();
-      if (end < entry.stop() || !isOnLineage(entry)) {
+    for (Entry entry : whole) {
+      long end = end(entry);
+      boolean usable = !entry.backup().hasFailed();
+      if (usable && end < entry.backup().stopLsn()) {
         continue;
       }
       backups.add(entry.backup());
-      if (end != reached) {
+      if (usable && end != reached) {
         long last = end - segments.bytes();
         Instant from = entry.backup().stop();
         spans.add(
             new Catalog.Span(
-                from,
-                times
-                    .archivedAt(segments.name(timelineOf(last), last))
-                    .filter(from::isBefore)
-                    .orElse(from)));
+                from, times.archivedAt(name(last)).filter(from::isBefore).orElse(from), last, end));
         reached = end;
       }
     }
+    Map<Integer, Catalog.Backup> newest = new TreeMap<>();
+    entries.forEach(entry -> newest.put(entry.backup().repository(), entry.backup()));
+    // The catalog itself decides when a backup that has failed is replaced.
+    boolean failed = newest.values().stream().anyMatch(Catalog.Backup::hasFailed);
     return new Catalog(
         lineage.timeline(),
         backups,
         entries.stream()
             .map(Entry::backup)
             .filter(backup -> backup.type().equals("full"))
-            .map(Catalog.Backup::start)
-            .max(Comparator.naturalOrder()),
+            .min(
+                Comparator.comparing(Catalog.Backup::repository)
+                    .thenComparing(Catalog.Backup::start, Comparator.reverseOrder()))
+            .map(Catalog.Backup::start),
         spans,
         spans.isEmpty() ? List.of() : rollbacks(spans.get(0).from(), times),
-        archived > 0 ? reached < segments.start(archived) : index(reached) < present.length(),
-        !entries.isEmpty() && !backups.contains(entries.get(entries.size() - 1).backup()));
+        !(failed && spans.isEmpty())
+            && (archived > 0 ? reached < segments.start(archived) : index(reached) < length),
+        newest.size() < repositories || !backups.containsAll(newest.values()));
+  }
+
+  /** Where the WAL ends that follows the backup's start without a gap. */
+  private long end(Entry entry) {
+    return present.nextClearBit(index(entry.start())) * segments.bytes();
   }
 
   private boolean isOnLineage(Entry entry) {
     return entry.timeline() == lineage.timeline()
-        || lineage.continues(new Position(entry.timeline(), entry.stop()));
+        || lineage.continues(new Position(entry.timeline(), entry.backup().stopLsn()));
   }
 
   private List<Catalog.Rollback> rollbacks(Instant since, Times times)
@@ -141,8 +191,7 @@ final class Inventory {
                 at ->
                     found.add(
                         new Catalog.Rollback(
-                            new Catalog.Span(Instant.parse(reason.group(1)), at),
-                            Long.parseLong(reason.group(2)))));
+                            Instant.parse(reason.group(1)), at, Long.parseLong(reason.group(2)))));
       }
     }
     return found;

@@ -1,6 +1,7 @@
 package io.matriarch.postgres.backup;
 
 import io.matriarch.core.backup.Catalog;
+import io.matriarch.core.backup.DrillResult;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MonoTime;
@@ -33,25 +34,26 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/**
- * Calls pgBackRest for one stanza. Its own file names the repositories, of which the first counts.
- * Blocks.
- */
+/** Calls pgBackRest for one stanza. Its own file names the repositories. Blocks. */
 record PgBackRest(Instance instance, String stanza, Duration patience) {
   private static final Duration ASKING = Duration.ofSeconds(90);
   private static final Pattern SHARE =
       Pattern.compile("(?:backup|restore) file .*, (\\d+)(?:\\.\\d+)?%\\)");
   private static final int NOT_FOUND = 127;
+  private static final int MOST_WARNINGS = 5;
 
   /**
    * The statuses of a repository that works: with backups, without a stanza, and without backups.
@@ -59,61 +61,183 @@ record PgBackRest(Instance instance, String stanza, Duration patience) {
   private static final Set<Long> READABLE = Set.of(0L, 1L, 2L, 3L);
 
   /**
-   * The stanza for its present system.
-   *
-   * @param systemId empty if the stanza does not exist
-   * @param archive the repository's folder with that system's WAL
+   * The annotation by which the members know a repository again: the stanza and its first label.
    */
-  record Info(String systemId, String archive, List<Inventory.Entry> backups) {}
+  static final String MARK = "matriarch-repository";
+
+  /** The annotation with the result of a {@link DrillResult}. */
+  static final String DRILL = "matriarch-drill";
+
+  private static final Pattern WARNING = Pattern.compile("WARN: (.*)");
+
+  /** The warnings of pgBackRest that tell of nothing wrong. */
+  private static final Pattern ORDINARY =
+      Pattern.compile(
+          "no prior backup exists|timeline switch|enabling delta checksum|resumable backup|cannot be resumed|cannot alter|option 'repo\\d+-retention-diff'");
+
+  /**
+   * The stanza in one repository, for its present system.
+   *
+   * @param problem why the repository cannot be read
+   * @param systemId empty if the stanza does not exist
+   * @param version PostgreSQL's major version
+   * @param archive the repository's folder with that system's WAL
+   * @param annotations of all backups by their labels, also those of earlier systems
+   */
+  record Info(
+      int repository,
+      Optional<String> problem,
+      String systemId,
+      String version,
+      String archive,
+      List<Inventory.Entry> backups,
+      SortedMap<String, Map<String, Object>> annotations) {
+
+    Optional<String> mark() {
+      return annotations.values().stream()
+          .flatMap(each -> Optional.ofNullable(each.get(MARK)).stream())
+          .map(String::valueOf)
+          .findFirst();
+    }
+
+    String option() {
+      return "--repo=" + repository;
+    }
+
+    List<Catalog.Backup> listed() {
+      return backups.stream().map(Inventory.Entry::backup).toList();
+    }
+  }
 
   PgBackRest(Instance instance, String stanza) {
     this(instance, stanza, ASKING);
   }
 
-  Info info() throws IOException, ResourceException, InterruptedException {
+  /**
+   * One for each repository.
+   *
+   * @param lastDrill takes the place of that backup's annotation
+   */
+  List<Info> info(Optional<DrillResult> lastDrill)
+      throws IOException, ResourceException, InterruptedException {
     Map<String, Object> json = document(List.of());
-    Map<String, Object> repository = objects(json.get("repo")).findFirst().orElse(json);
-    if (!READABLE.contains(number(at(repository, "status", "code")))) {
-      throw new ResourceException(
-          "pgBackRest cannot read its repository: "
-              + firstLine(String.valueOf(at(repository, "status", "message"))));
-    }
+    List<Map<String, Object>> repositories = objects(json.get("repo")).toList();
+    return (repositories.isEmpty() ? List.of(json) : repositories)
+        .stream().map(repository -> info(json, repository, lastDrill)).toList();
+  }
+
+  private Info info(
+      Map<String, Object> json, Map<String, Object> repository, Optional<DrillResult> lastDrill) {
+    int key = (int) Math.max(1, number(repository.get("key")));
+    List<Map<String, Object>> backups =
+        objects(json.get("backup"))
+            .filter(backup -> number(at(backup, "database", "repo-key")) == key)
+            .toList();
+    SortedMap<String, Map<String, Object>> annotations = new TreeMap<>();
+    backups.forEach(
+        backup ->
+            annotations.put(
+                String.valueOf(backup.get("label")),
+                Json.asObject(backup.get("annotation")).orElse(Map.of())));
+    Function<Object, String> result =
+        label ->
+            lastDrill
+                .filter(drill -> drill.backup().equals(label))
+                .map(DrillResult::result)
+                .orElse(
+                    Objects.toString(
+                        annotations.getOrDefault(String.valueOf(label), Map.of()).get(DRILL), ""));
     Map<String, Object> system =
         objects(json.get("db"))
-            .filter(db -> Objects.equals(db.get("repo-key"), repository.get("key")))
+            .filter(db -> number(db.get("repo-key")) == key)
             .max(Comparator.comparingLong(db -> number(db.get("id"))))
-            .orElse(null);
-    if (system == null) {
-      return new Info("", "", List.of());
-    }
+            .orElse(Map.of());
     return new Info(
-        String.valueOf(system.get("system-id")),
+        key,
+        READABLE.contains(number(at(repository, "status", "code")))
+            ? Optional.empty()
+            : Optional.of(firstLine(String.valueOf(at(repository, "status", "message")))),
+        Objects.toString(system.get("system-id"), ""),
+        Objects.toString(system.get("version"), ""),
         "archive/%s/%s-%s".formatted(stanza, system.get("version"), system.get("id")),
-        objects(json.get("backup"))
-            .filter(
-                backup ->
-                    Stream.of("id", "repo-key")
-                        .allMatch(
-                            key -> Objects.equals(at(backup, "database", key), system.get(key))))
+        backups.stream()
+            .filter(backup -> Objects.equals(at(backup, "database", "id"), system.get("id")))
             .filter(
                 backup ->
                     at(backup, "lsn", "stop") != null && at(backup, "archive", "stop") != null)
-            .map(PgBackRest::entry)
-            .toList());
+            .map(backup -> entry(backup, key, result))
+            .toList(),
+        annotations);
   }
 
-  private static Inventory.Entry entry(Map<String, Object> backup) {
+  private Inventory.Entry entry(
+      Map<String, Object> backup, int repository, Function<Object, String> result) {
+    String label = String.valueOf(backup.get("label"));
+    String own = result.apply(label);
+    boolean restsOnAFailure =
+        Json.asArray(backup.get("reference")).orElse(List.of()).stream()
+            .map(result)
+            .anyMatch(DrillResult.FAILED::equals);
+    Catalog.Drill drill =
+        own.equals(DrillResult.PASSED)
+            ? Catalog.Drill.PASSED
+            : !own.isEmpty() || restsOnAFailure
+                ? Catalog.Drill.FAILED
+                : mark(label).equals(at(backup, "annotation", MARK))
+                    ? Catalog.Drill.FIRST
+                    : Catalog.Drill.UNTRIED;
     return new Inventory.Entry(
         new Catalog.Backup(
-            String.valueOf(backup.get("label")),
+            label,
             String.valueOf(backup.get("type")),
             Instant.ofEpochSecond(number(at(backup, "timestamp", "start"))),
             // pgBackRest cuts the fraction off.
             Instant.ofEpochSecond(number(at(backup, "timestamp", "stop")) + 1),
-            number(at(backup, "info", "size"))),
-        Segments.timeline(at(backup, "archive", "stop").toString()),
+            Lsn.parse(at(backup, "lsn", "stop").toString()).bytes(),
+            number(at(backup, "info", "size")),
+            repository,
+            drill,
+            Boolean.TRUE.equals(backup.get("error"))),
+        at(backup, "archive", "stop").toString(),
         Lsn.parse(at(backup, "lsn", "start").toString()).bytes(),
-        Lsn.parse(at(backup, "lsn", "stop").toString()).bytes());
+        Optional.of(own).filter(Segments::isSegment));
+  }
+
+  /** The mark of a repository that began with this backup. */
+  String mark(String label) {
+    return stanza + "/" + label;
+  }
+
+  /** Takes the lock of this machine's backups, so only the leader may call it. */
+  void annotate(Info info, String label, String key, String value)
+      throws IOException, ResourceException, InterruptedException {
+    ask("annotate", info.option(), "--set=" + label, "--annotation=" + key + "=" + value);
+  }
+
+  /** Applies the retention, unless the operator does that. */
+  void expire(Info info) throws IOException, ResourceException, InterruptedException {
+    if (option("backup", "expire-auto").filter(value -> value.matches("n|false")).isEmpty()) {
+      work(List.of("expire", info.option()), Map.of(), () -> {}, share -> {});
+    }
+  }
+
+  /** Backups of a repository with a host of its own must begin there. */
+  boolean hasOwnHost(Info info) throws IOException, InterruptedException {
+    try {
+      ask("expire", "--dry-run", info.option());
+      return false;
+    } catch (ResourceException e) {
+      return e.getMessage().contains("must be run on the repository host");
+    }
+  }
+
+  void push(Path data, Path file) throws IOException, ResourceException, InterruptedException {
+    ask("archive-push", "--no-archive-async", "--pg1-path=" + data, file.toString());
+  }
+
+  void fetch(Path data, String segment, Path to)
+      throws IOException, ResourceException, InterruptedException {
+    ask("archive-get", "--no-archive-async", "--pg1-path=" + data, segment, to.toString());
   }
 
   /** The OIDs of a backup's tablespaces. */
@@ -150,9 +274,9 @@ record PgBackRest(Instance instance, String stanza, Duration patience) {
    * {@code info} does not tell a folder that is not mounted from a repository without this stanza.
    */
   void requireFolder() throws IOException, ResourceException, InterruptedException {
-    if (option("repo-type").orElse("posix").matches("posix|cifs")
-        && option("repo-host").isEmpty()) {
-      String folder = option("repo-path").orElse("/var/lib/pgbackrest");
+    if (option("archive-push", "repo-type").orElse("posix").matches("posix|cifs")
+        && option("archive-push", "repo-host").isEmpty()) {
+      String folder = option("archive-push", "repo-path").orElse("/var/lib/pgbackrest");
       if (!instance
           .runner()
           .run(List.of("test", "-w", folder), Map.of(), instance.in(ASKING))
@@ -164,10 +288,11 @@ record PgBackRest(Instance instance, String stanza, Duration patience) {
     }
   }
 
-  /** The configured value of an option of archiving. */
-  Optional<String> option(String name) throws IOException, ResourceException, InterruptedException {
-    return Pattern.compile("(?m)^current:\\s+(?:repo\\d+: )?(.+)")
-        .matcher(ask("help", "archive-push", name))
+  /** The configured value of a command's option, for the first repository. */
+  Optional<String> option(String command, String name)
+      throws IOException, ResourceException, InterruptedException {
+    return Pattern.compile("(?m)^current:\\s+(?:repo1: )?(?!\\s|repo\\d+: )(.+)")
+        .matcher(ask("help", command, name))
         .results()
         .map(found -> found.group(1))
         .findFirst();
@@ -178,7 +303,7 @@ record PgBackRest(Instance instance, String stanza, Duration patience) {
       throws IOException, ResourceException, InterruptedException {
     Pattern segment = Pattern.compile("/([0-9A-F]{24})-[0-9a-f]{40}(\\.\\w+)?$");
     ask(
-        List.of("repo-ls", "--recurse", info.archive()),
+        List.of("repo-ls", info.option(), "--recurse", info.archive()),
         ASKING.multipliedBy(10),
         line -> segment.matcher(line).results().forEach(found -> names.accept(found.group(1))));
   }
@@ -187,7 +312,8 @@ record PgBackRest(Instance instance, String stanza, Duration patience) {
   Optional<Instant> archivedAt(Info info, String name)
       throws IOException, ResourceException, InterruptedException {
     String folder = info.archive() + (Segments.isSegment(name) ? "/" + name.substring(0, 16) : "");
-    return Json.object(ask("repo-ls", "--output=json", "--filter=^" + name + "(-|$)", folder))
+    return Json.object(
+            ask("repo-ls", info.option(), "--output=json", "--filter=^" + name + "(-|$)", folder))
         .orElse(Map.of())
         .values()
         .stream()
@@ -197,15 +323,27 @@ record PgBackRest(Instance instance, String stanza, Duration patience) {
         .findFirst();
   }
 
-  String history(Info info, long timeline)
-      throws IOException, ResourceException, InterruptedException {
-    return ask("repo-get", info.archive() + "/" + Segments.history(timeline));
+  /** The timelines whose history files are archived. */
+  List<Long> timelines(Info info) throws IOException, ResourceException, InterruptedException {
+    return ask("repo-ls", info.option(), "--filter=^[0-9A-F]{8}[.]history$", info.archive())
+        .lines()
+        .map(Segments::timeline)
+        .toList();
   }
 
-  /** For a private server, which must not share the member's spool. */
+  String history(Info info, long timeline)
+      throws IOException, ResourceException, InterruptedException {
+    return ask("repo-get", info.option(), info.archive() + "/" + Segments.history(timeline));
+  }
+
+  /**
+   * For a private server, which must not share the member's spool. PostgreSQL would take a
+   * repository that fails for the end of the archive, unless the status is above 125.
+   */
   String restoreCommand(Path data) {
     return BackupParameters.program(stanza, data)
-        + " --no-archive-async --log-level-console=warn archive-get %f \"%p\"";
+        + " --no-archive-async --log-level-console=warn archive-get %f \"%p\""
+        + " || exit $(($? == 1 ? 1 : 126))";
   }
 
   /**
@@ -251,8 +389,11 @@ record PgBackRest(Instance instance, String stanza, Duration patience) {
         share -> progress.accept("restoring " + label + ": " + share));
   }
 
-  /** Runs a command that connects to this member's server. Only one runs at a time. */
-  void onServer(List<String> command, Consumer<String> shares)
+  /**
+   * Runs a command that connects to this member's server, and returns its warnings. Only one runs
+   * at a time.
+   */
+  List<String> onServer(List<String> command, Consumer<String> shares)
       throws IOException, ResourceException, TaskCancelled, InterruptedException {
     PostmasterFile server =
         instance
@@ -288,13 +429,13 @@ record PgBackRest(Instance instance, String stanza, Duration patience) {
               new ReplicationSource(
                   instance.config().name(), server.socketDirectory(), server.port()),
               passwords);
-      work(arguments, environment, () -> {}, shares);
+      return work(arguments, environment, () -> {}, shares);
     } finally {
       Files.deleteIfExists(passwords);
     }
   }
 
-  private void work(
+  private List<String> work(
       List<String> arguments,
       Map<String, String> environment,
       Runnable working,
@@ -303,6 +444,7 @@ record PgBackRest(Instance instance, String stanza, Duration patience) {
     ProgressMonitor monitor =
         ProgressMonitor.ofUnknown(instance.settings().copying().patience(), instance.ticker());
     monitor.onWork(working);
+    Set<String> warnings = new CopyOnWriteArraySet<>();
     require(
         arguments,
         instance
@@ -311,12 +453,17 @@ record PgBackRest(Instance instance, String stanza, Duration patience) {
                 command(arguments, "detail", "off"),
                 environment,
                 monitor,
-                line ->
-                    SHARE
-                        .matcher(line)
-                        .results()
-                        .forEach(found -> shares.accept(found.group(1) + " %")),
+                line -> {
+                  SHARE.matcher(line).results().forEach(it -> shares.accept(it.group(1) + " %"));
+                  Matcher warning = WARNING.matcher(line);
+                  if (warning.find()
+                      && !ORDINARY.matcher(line).find()
+                      && warnings.size() < MOST_WARNINGS) {
+                    warnings.add(firstLine(warning.group(1)));
+                  }
+                },
                 MonoTime.MAX));
+    return List.copyOf(warnings);
   }
 
   private String ask(String... arguments)

@@ -3,7 +3,9 @@ package io.matriarch.postgres.backup;
 import io.matriarch.core.backup.BackupSchedule;
 import io.matriarch.core.backup.BackupTool;
 import io.matriarch.core.backup.Catalog;
+import io.matriarch.core.backup.DrillResult;
 import io.matriarch.core.backup.RestorePoint;
+import io.matriarch.core.backup.RestoreTarget;
 import io.matriarch.core.config.ChangeReview;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MemberRecord;
@@ -28,7 +30,6 @@ import io.matriarch.postgres.tasks.data.Replacement;
 import io.matriarch.postgres.wal.Lineage;
 import io.matriarch.postgres.wal.LocalHistory;
 import io.matriarch.postgres.wal.Segments;
-import io.matriarch.postgres.wal.TimelineHistory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.DirectoryStream;
@@ -36,15 +37,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,6 +59,13 @@ public final class Repository implements BackupTool {
   private static final Logger LOG = LoggerFactory.getLogger(Repository.class);
   private static final Duration ASKING = Duration.ofSeconds(15);
   private static final long LARGEST_RESERVE = 8L << 30;
+
+  /**
+   * pgBackRest's codes for a wrong checksum or format and a missing file, and what a server finds.
+   */
+  private static final Pattern DAMAGE =
+      Pattern.compile(
+          "^pgbackrest restore failed: \\[0(26|29|55|95)]|^pg_amcheck failed: (?!pg_amcheck: error: (connection|could not connect))(?!.*(extension|No space))|invalid page|checksum|checkpoint record");
 
   private final Instance instance;
 
@@ -110,9 +123,17 @@ public final class Repository implements BackupTool {
         }
         // A review that comes too late would refuse nothing.
         PgBackRest tool = new PgBackRest(instance, stanza, ChangeReview.WITHIN.dividedBy(2));
-        PgBackRest.Info info = read(tool);
+        Stanza read = Stanza.read(tool, Known.NOTHING);
+        read.requireAll(Set.of());
+        for (PgBackRest.Info info : read.all()) {
+          if (tool.hasOwnHost(info)) {
+            return List.of(
+                "backup: repo%s has a host of its own, where its backups must begin; use a shared folder or an object store, or keep your own schedule"
+                    .formatted(info.repository()));
+          }
+        }
         if (instance.data().holdsData()) {
-          requireOurs(tool, info);
+          read.requireOf(segments().systemId());
         }
       }
       return List.of();
@@ -139,136 +160,187 @@ public final class Repository implements BackupTool {
     return BackupParameters.objection(settings, stanza);
   }
 
-  private static PgBackRest.Info read(PgBackRest tool)
-      throws IOException, ResourceException, InterruptedException {
-    PgBackRest.Info info = tool.info();
-    if (info.systemId().isEmpty()) {
-      tool.requireFolder();
-    }
-    return info;
-  }
-
-  private void requireOurs(PgBackRest tool, PgBackRest.Info info)
-      throws ResourceException, InterruptedException {
-    if (!info.systemId().isEmpty() && !info.systemId().equals(segments().systemId())) {
-      throw new ResourceException(
-          "the stanza %s holds another cluster; set backup.stanza to a new name, or run pgbackrest stanza-upgrade after an upgrade by hand"
-              .formatted(tool.stanza()));
-    }
-  }
-
   private Segments segments() throws ResourceException, InterruptedException {
     return instance.control().segments(instance.in(ASKING));
   }
 
+  private Stanza stanza(Known known) throws IOException, ResourceException, InterruptedException {
+    return Stanza.read(tool(instance), known);
+  }
+
   @Override
-  public List<String> check() throws ResourceException, TaskCancelled {
+  public Reached check(Known known) throws ResourceException, TaskCancelled {
     return call(
         () -> {
-          PgBackRest tool = tool(instance);
-          if (read(tool).systemId().isEmpty()) {
+          Stanza stanza = stanza(known);
+          stanza.requireAll(known.repositories());
+          if (stanza.isMissing()) {
             throw new ResourceException(
                 "its repository lacks the stanza %s, which the leader creates; all members need the same repository"
-                    .formatted(tool.stanza()));
+                    .formatted(stanza.tool().stanza()));
           }
-          return tool
-              .option("archive-push-queue-max")
-              .map(
-                  size ->
-                      "archive-push-queue-max lets pgBackRest drop WAL beyond "
-                          + size
-                          + " and report success")
-              .stream()
-              .toList();
+          return new Reached(
+              stanza.marks(),
+              stanza
+                  .tool()
+                  .option("archive-push", "archive-push-queue-max")
+                  .map(
+                      size ->
+                          "archive-push-queue-max lets pgBackRest drop WAL beyond "
+                              + size
+                              + " and report success")
+                  .stream()
+                  .toList());
         });
   }
 
   @Override
-  public void prepare(Predicate<String> wasOurs) throws ResourceException, TaskCancelled {
-    call(
-        () -> {
-          PgBackRest tool = tool(instance);
-          PgBackRest.Info info = read(tool);
-          if (info.systemId().isEmpty()
-              || (wasOurs.test(info.systemId())
-                  && !info.systemId().equals(segments().systemId()))) {
-            if (!info.systemId().isEmpty()) {
-              // A restored copy has no archive_command, and must leave the stanza to its original.
-              requireArchiving();
-            }
-            tool.onServer(
-                List.of(info.systemId().isEmpty() ? "stanza-create" : "stanza-upgrade"),
-                share -> {});
-            // After three failures the archiver sleeps for a minute.
-            instance.postmaster().signal(Signals.Signal.HUP);
-          }
-          return null;
-        });
-  }
-
-  @Override
-  public Catalog catalog(long timeline, long archived) throws ResourceException, TaskCancelled {
-    return call(
-        () -> {
-          PgBackRest tool = tool(instance);
-          PgBackRest.Info info = read(tool);
-          requireOurs(tool, info);
-          if (info.backups().isEmpty()) {
-            return new Catalog(
-                timeline, List.of(), Optional.empty(), List.of(), List.of(), false, false);
-          }
-          Optional<TimelineHistory> local =
-              new LocalHistory(instance.data().path())
-                  .of(timeline)
-                  .filter(history -> timeline == 1 || !history.branches().isEmpty());
-          if (local.isEmpty() && tool.archivedAt(info, Segments.history(timeline)).isEmpty()) {
-            throw new ResourceException(
-                "the archive has no timeline " + timeline + "; see matriarchctl backups");
-          }
-          Inventory inventory =
-              new Inventory(
-                  segments(),
-                  new Lineage(
-                      timeline,
-                      local.isPresent()
-                          ? local.get()
-                          : TimelineHistory.parse(tool.history(info, timeline))));
-          tool.segments(info, inventory::add);
-          return inventory.catalog(info.backups(), archived, file -> tool.archivedAt(info, file));
-        });
-  }
-
-  @Override
-  public void backUp(boolean full, Consumer<String> progress)
+  public void prepare(Known known, Predicate<String> wasOurs)
       throws ResourceException, TaskCancelled {
     call(
         () -> {
-          requireArchiving();
-          tool(instance)
-              .onServer(
-                  List.of("backup", "--start-fast", full ? "--type=full" : "--type=incr"),
-                  share -> progress.accept("backing up: " + share));
+          Stanza stanza = stanza(Known.NOTHING);
+          stanza.requireAll(stanza.isCreatedAnew() ? Set.of() : known.repositories());
+          String own = segments().systemId();
+          boolean upgraded =
+              stanza.all().stream()
+                  .map(PgBackRest.Info::systemId)
+                  .anyMatch(id -> !id.isEmpty() && !id.equals(own) && wasOurs.test(id));
+          if (upgraded) {
+            // A restored copy has no archive_command, and must leave the stanza to its original.
+            requireArchiving();
+          }
+          if (upgraded || stanza.isMissing()) {
+            stanza
+                .tool()
+                .onServer(List.of(upgraded ? "stanza-upgrade" : "stanza-create"), share -> {});
+            // After three failures the archiver sleeps for a minute.
+            instance.postmaster().signal(Signals.Signal.HUP);
+            stanza = stanza(Known.NOTHING);
+          }
+          if (archivingProblem().isEmpty()) {
+            stanza.requireOf(own);
+            pushHistory(stanza);
+            stanza.mark();
+            if (known.lastDrill().isPresent()) {
+              stanza.note(known.lastDrill().get());
+            }
+          }
           return null;
         });
   }
 
+  /** PostgreSQL archives a history file only if archiving was on when that timeline began. */
+  private void pushHistory(Stanza stanza)
+      throws IOException, SQLException, ResourceException, TaskCancelled, InterruptedException {
+    Path data = instance.data().path().toAbsolutePath().normalize();
+    LocalHistory history = new LocalHistory(data);
+    long newest = Segments.timeline(ask("SELECT pg_walfile_name(pg_current_wal_lsn())"));
+    Set<Long> archived = stanza.timelinesInAll();
+    for (Lineage.Span span : history.lineage(newest).map(Lineage::spans).orElse(List.of())) {
+      Path file = history.file(span.timeline());
+      if (!archived.contains(span.timeline()) && Files.exists(file)) {
+        Path ready = file.resolveSibling("archive_status/" + file.getFileName() + ".ready");
+        // The server's own archiver must not meet a second writer of that file.
+        if (!Poll.until(() -> Files.notExists(ready), instance.in(ASKING), instance.ticker())) {
+          throw new ResourceException(
+              file.getFileName() + " has not reached the archive; see matriarchctl check");
+        }
+        stanza.tool().push(data, file);
+      }
+    }
+  }
+
+  @Override
+  public Catalog catalog(Known known, long timeline, long archived)
+      throws ResourceException, TaskCancelled {
+    return call(
+        () -> {
+          Stanza stanza = stanza(known);
+          Optional<Segments> own = Optional.empty();
+          try {
+            own = Optional.of(segments());
+          } catch (ResourceException broken) {
+            LOG.debug("the repository is read without a control file: {}", broken.getMessage());
+          }
+          if (own.isPresent()) {
+            stanza.requireOf(own.get().systemId());
+          }
+          return stanza.catalog(timeline, archived, own.map(Segments::bytes));
+        });
+  }
+
+  @Override
+  public List<String> backUp(boolean full, Consumer<String> progress)
+      throws ResourceException, TaskCancelled {
+    return call(
+        () -> {
+          requireArchiving();
+          Set<String> warnings = new LinkedHashSet<>();
+          List<PgBackRest.Info> before = stanza(Known.NOTHING).all();
+          for (PgBackRest.Info info : before) {
+            List<Catalog.Backup> listed = info.listed();
+            boolean whole =
+                full
+                    || (!listed.isEmpty() && listed.get(listed.size() - 1).hasFailed())
+                    // This repository has missed a full backup that the first has got.
+                    || lastFull(info).isBefore(lastFull(before.get(0)));
+            warnings.addAll(
+                tool(instance)
+                    .onServer(
+                        List.of(
+                            "backup",
+                            info.option(),
+                            "--start-fast",
+                            "--no-expire-auto",
+                            "--reset-backup-standby",
+                            whole ? "--type=full" : "--type=incr"),
+                        share -> progress.accept("backing up: " + share)));
+            Stanza after = stanza(Known.NOTHING);
+            after.mark();
+            if (after.all().stream()
+                .filter(it -> it.repository() == info.repository())
+                .anyMatch(it -> Catalog.holdsRetention(it.listed()))) {
+              progress.accept("keeping all older backups");
+            } else {
+              after.tool().expire(info);
+            }
+          }
+          return List.copyOf(warnings);
+        });
+  }
+
+  private static Instant lastFull(PgBackRest.Info info) {
+    return info.listed().stream()
+        .filter(backup -> backup.type().equals("full"))
+        .map(Catalog.Backup::start)
+        .reduce(Instant.MIN, (older, newer) -> newer);
+  }
+
   private void requireArchiving() throws SQLException, ResourceException {
+    Optional<String> problem = archivingProblem();
+    if (problem.isPresent()) {
+      throw new ResourceException(problem.get());
+    }
+  }
+
+  private Optional<String> archivingProblem() throws SQLException {
     if (ask("SHOW archive_mode").equals("off")) {
-      throw new ResourceException(
+      return Optional.of(
           "archive_mode is still off; run: matriarchctl restart "
               + instance.config().scope()
               + " --rolling");
     }
-    if (ask("SHOW archive_command").isBlank()) {
-      throw new ResourceException("the server has no archive_command; see matriarchctl list");
-    }
+    return ask("SHOW archive_command").isBlank()
+        ? Optional.of("the server has no archive_command; see matriarchctl list")
+        : Optional.empty();
   }
 
   @Override
   public long seal() throws ResourceException, TaskCancelled {
     return call(
         () -> {
-          read(tool(instance));
+          stanza(Known.NOTHING).requireAll(Set.of());
           requireArchiving();
           ask("SELECT pg_current_xact_id()");
           Segments segments = segments();
@@ -301,9 +373,7 @@ public final class Repository implements BackupTool {
   public void review(RestorePoint point, Use use) throws ResourceException, TaskCancelled {
     call(
         () -> {
-          PgBackRest tool = tool(instance);
-          read(tool);
-          List<String> ofBackup = tool.tablespaces(point.backup());
+          List<String> ofBackup = stanza(Known.NOTHING).tool().tablespaces(point.backup());
           Path data = Replacement.of(instance).directory();
           Map<String, Path> tablespaces = tablespaces(data);
           Path folder = copy(use).folder();
@@ -353,6 +423,9 @@ public final class Repository implements BackupTool {
   /** Where the tablespaces of a data directory are, by OID. */
   static Map<String, Path> tablespaces(Path data) throws IOException {
     Map<String, Path> places = new TreeMap<>();
+    if (Files.notExists(data.resolve("pg_tblspc"))) {
+      return places;
+    }
     try (DirectoryStream<Path> links =
         Files.newDirectoryStream(data.resolve("pg_tblspc"), Files::isSymbolicLink)) {
       for (Path link : links) {
@@ -402,23 +475,39 @@ public final class Repository implements BackupTool {
                     RestorePoint.text(point.time().truncatedTo(ChronoUnit.SECONDS)),
                     ProgressMonitor.text(took),
                     copy.check(roomGuard(copy)));
+          } catch (ResourceException e) {
+            Optional<DrillResult> result = blame(point, e.getMessage(), copy.unreadableSegment());
+            throw result.isPresent() ? new BadBackup(result.get(), e) : e;
           } finally {
             copy.remove();
           }
         });
   }
 
+  /** Empty for a failure that says nothing about the backup, such as a repository that is away. */
+  static Optional<DrillResult> blame(RestorePoint point, String failure, Optional<String> segment) {
+    if (segment.isPresent()) {
+      return Optional.of(new DrillResult(point.backup(), segment.get()));
+    }
+    // A missing file may belong to a backup on which this one rests.
+    Matcher label = RestoreTarget.LABEL.matcher(failure);
+    return DAMAGE.matcher(failure).find()
+        ? Optional.of(
+            new DrillResult(label.find() ? label.group() : point.backup(), DrillResult.FAILED))
+        : Optional.empty();
+  }
+
   @Override
-  public void restoreBeside(RestorePoint point, Consumer<String> progress)
+  public String restoreBeside(RestorePoint point, Consumer<String> progress)
       throws ResourceException, TaskCancelled {
-    call(
+    return call(
         () -> {
           RestoredCopy copy = prepared(Use.BESIDE);
           boolean done = false;
           try {
-            progress.accept(copy.pauseAt(point, roomGuard(copy), progress));
+            String where = copy.pauseAt(point, roomGuard(copy), progress);
             done = true;
-            return null;
+            return where;
           } finally {
             if (!done) {
               copy.remove();

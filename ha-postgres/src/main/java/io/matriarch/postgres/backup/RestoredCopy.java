@@ -1,6 +1,8 @@
 package io.matriarch.postgres.backup;
 
+import io.matriarch.core.backup.BackupTool;
 import io.matriarch.core.backup.RestorePoint;
+import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
@@ -22,7 +24,6 @@ import io.matriarch.postgres.process.Workers;
 import io.matriarch.postgres.tasks.bootstrap.InitialRoles;
 import io.matriarch.postgres.tasks.data.Directories;
 import io.matriarch.postgres.wal.LocalHistory;
-import io.matriarch.postgres.wal.Segments;
 import io.matriarch.postgres.wal.TimelineHistory;
 import java.io.File;
 import java.io.IOException;
@@ -38,9 +39,12 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -64,6 +68,21 @@ public final class RestoredCopy {
   private static final int LOG_BYTES = 32 << 10;
   private static final String PROMOTED = "promoted";
   private static final String SOCKETS = "matriarch-copy";
+
+  /** The file with a point, and the LSN at which its replay stops early. */
+  private static final String EARLIER = "earlier";
+
+  private static final String IMMEDIATE = "immediate";
+  private static final String ENDED_EARLY = "recovery ended before configured recovery target";
+  private static final String RESTORED = "restored log file \"([0-9A-F]{24})\"";
+
+  /** The second column: it is invalid, and no transaction is dropping it. */
+  private static final String DATABASES =
+      """
+      SELECT datname, datconnlimit = -2
+             AND (xmax = '0' OR age(xmax) > age(xid(pg_snapshot_xmin(pg_current_snapshot()))))
+        FROM pg_database WHERE datallowconn
+      """;
 
   /** The parameters of the member that replay, a promotion or a dump may depend on. */
   private static final String INHERITED =
@@ -126,15 +145,130 @@ public final class RestoredCopy {
     if (!isPromotedAt(point)) {
       restore(point, working, progress);
       replay(point, false, working, progress);
+      if (point.isTime() && !isPromotedAt(point) && !closedDatabases(true).isEmpty()) {
+        stopAtLastCommit(point, working, progress);
+      }
       // A DROP that is left out keeps its lock on the very table that is wanted, until recovery
       // ends.
-      if (mayHoldLocks()) {
+      List<String> closed = closedDatabases(false);
+      if (closed.isEmpty() && mayHoldLocks()) {
         promoteAt(point, working, progress);
       }
+      if (!closed.isEmpty()) {
+        throw new ResourceException(
+            "the database %s cannot be opened at that point, as in the middle of DROP DATABASE; choose an earlier one"
+                .formatted(closed.get(0)));
+      }
     }
-    return last("recovery stopping before \\w+ of transaction \\d+, time (.*)", tail())
+    String log = tail();
+    return last("recovery stopping before \\w+ of transaction \\d+, time (.*)", log)
         .map(time -> "The first transaction that is left out ended at " + time + ".")
+        .or(
+            () ->
+                last("recovery stopping at restore point .*, time (.*)", log)
+                    .map(time -> "The restore point was made at " + time + "."))
+        .or(
+            () ->
+                lastCommit(log)
+                    .map(time -> "Its last transaction ended at " + RestorePoint.text(time) + "."))
         .orElse("");
+  }
+
+  private static Optional<Instant> lastCommit(String log) {
+    return last("last completed transaction was at log time (.*)", log).map(RestorePoint::parse);
+  }
+
+  /**
+   * The databases that refuse a session.
+   *
+   * @param all also those that an interrupted DROP had left invalid before the last commit
+   */
+  private List<String> closedDatabases(boolean all) throws ResourceException {
+    List<String> names = new ArrayList<>();
+    try (Connection session = connect();
+        Statement statement = session.createStatement();
+        ResultSet rows = statement.executeQuery(DATABASES)) {
+      while (rows.next()) {
+        if (all || !rows.getBoolean(2)) {
+          names.add(rows.getString(1));
+        }
+      }
+    } catch (SQLException catalogLocked) {
+      return List.of();
+    }
+    Path socket = server().flatMap(PostmasterFile::socket).orElseThrow(this::ended);
+    return names.stream().filter(name -> !opens(socket, name)).toList();
+  }
+
+  private boolean opens(Path socket, String database) {
+    try {
+      instance.connections().privately(socket, database, ASKING).close();
+      return true;
+    } catch (SQLException e) {
+      // Only the server's own refusal counts: a lock on a catalog ends with the promotion.
+      return !String.valueOf(e.getSQLState()).matches("55000|3D000|58...|XX...");
+    }
+  }
+
+  /**
+   * Replay to a time goes on to the next commit, and DROP DATABASE does its harm before that. So
+   * the copy is made again, and stops at the last commit that belongs to the time.
+   */
+  private void stopAtLastCommit(RestorePoint point, Runnable working, Consumer<String> progress)
+      throws IOException, ResourceException, TaskCancelled, InterruptedException {
+    progress.accept("a database was dropped before the next commit; stopping earlier");
+    long replayed;
+    try (Connection session = connect();
+        Statement statement = session.createStatement();
+        ResultSet row = statement.executeQuery("SELECT pg_last_wal_replay_lsn()")) {
+      row.next();
+      replayed = Lsn.parse(row.getString(1)).bytes();
+    } catch (SQLException e) {
+      throw ended();
+    }
+    Path wal = folder.resolve("wal");
+    instance.data().create(wal);
+    OptionalLong commit =
+        Stanza.read(Repository.tool(instance), BackupTool.Known.NOTHING)
+            .lastCommit(point, replayed, control().segmentBytes(), data(), wal, working);
+    Directories.delete(wal);
+    forgetPoint();
+    restore(point, working, progress);
+    instance
+        .data()
+        .write(
+            folder.resolve(EARLIER),
+            point.encode() + "\n" + (commit.isPresent() ? new Lsn(commit.getAsLong()) : IMMEDIATE));
+    replay(point, false, working, progress);
+  }
+
+  /** The parameter that ends replay; none for the end of the archive. */
+  private Map<String, String> target(RestorePoint point) throws IOException {
+    List<String> earlier = DataDirectory.lines(folder.resolve(EARLIER));
+    if (earlier.size() == 2 && earlier.get(0).equals(point.encode())) {
+      return Map.of(
+          earlier.get(1).equals(IMMEDIATE) ? "recovery_target" : "recovery_target_lsn",
+          earlier.get(1));
+    }
+    String value = point.target().value();
+    return switch (point.target().kind()) {
+      case TIME -> Map.of("recovery_target_time", value);
+      // The record at the LSN is left out, as a commit after a time is.
+      case LSN -> Map.of("recovery_target_lsn", value, "recovery_target_inclusive", "off");
+      case NAME -> Map.of("recovery_target_name", value);
+      case BACKUP -> Map.of("recovery_target", IMMEDIATE);
+      case LATEST -> Map.of();
+    };
+  }
+
+  /** The archived segment that has ended the last replay by its content. */
+  Optional<String> unreadableSegment() {
+    String log = tail();
+    return log.matches("(?s).*\\[(Format|Checksum|Crypto)Error].*")
+        ? last("could not restore file \"([0-9A-F]{24})\"", log)
+        : log.contains(ENDED_EARLY) && log.matches("(?s).*LOG: +(invalid|incorrect|record with).*")
+            ? last(RESTORED, log)
+            : Optional.empty();
   }
 
   /** Leaves the server writable on a new timeline, without background workers. */
@@ -147,7 +281,6 @@ public final class RestoredCopy {
     // Crash recovery after half a promotion could replay beyond the point.
     forgetPoint();
     replay(point, true, working, progress);
-    instance.data().write(folder.resolve(PROMOTED), point.encode());
   }
 
   private boolean isPromotedAt(RestorePoint point) throws IOException {
@@ -176,6 +309,7 @@ public final class RestoredCopy {
   public Position branchAt(RestorePoint point, Runnable working, Consumer<String> progress)
       throws IOException, SQLException, ResourceException, TaskCancelled, InterruptedException {
     promoteAt(point, working, progress);
+    Instant reached = point.isTime() ? point.time() : lastCommit(tail()).orElse(point.time());
     try (Connection session = connect()) {
       // The agents' passwords may have changed since the point.
       InitialRoles.renew(instance.config(), session);
@@ -186,23 +320,25 @@ public final class RestoredCopy {
       throw ended();
     }
     long timeline = control.checkpointTimeline();
-    PgBackRest tool = Repository.tool(instance);
-    PgBackRest.Info info = tool.info();
-    // PostgreSQL takes an archive that fails for one without further timelines.
-    if (tool.archivedAt(info, Segments.history(timeline)).isPresent()) {
+    Stanza stanza = Stanza.read(Repository.tool(instance), BackupTool.Known.NOTHING);
+    // PostgreSQL takes a repository that fails beside another for one without further timelines.
+    if (stanza.history(timeline).isPresent()) {
       throw new ResourceException("the archive has a timeline " + timeline + " already; try again");
     }
     LocalHistory history = new LocalHistory(data());
     // A replica asks its source for the file of each number up to the new one.
     for (long number = 2; number < timeline; number++) {
       working.run();
-      if (Files.notExists(history.file(number))
-          && tool.archivedAt(info, Segments.history(number)).isPresent()) {
-        instance.data().writeSynced(history.file(number), tool.history(info, number));
+      Optional<String> text =
+          Files.exists(history.file(number)) ? Optional.empty() : stanza.history(number);
+      if (text.isPresent()) {
+        instance.data().writeSynced(history.file(number), text.get());
       }
     }
     TimelineHistory written = TimelineHistory.parse(Files.readString(history.file(timeline)));
-    instance.data().writeSynced(history.file(timeline), Inventory.history(written, point));
+    instance
+        .data()
+        .writeSynced(history.file(timeline), Inventory.history(written, reached, point.timeline()));
     return new Position(
         timeline, written.branches().get(written.branches().size() - 1).end().bytes());
   }
@@ -278,11 +414,42 @@ public final class RestoredCopy {
     }
   }
 
+  /** Without a target PostgreSQL cannot pause, so the end of the archive always promotes. */
   private void replay(
-      RestorePoint point, boolean promote, Runnable working, Consumer<String> progress)
+      RestorePoint point, boolean promoting, Runnable working, Consumer<String> progress)
+      throws IOException, ResourceException, TaskCancelled, InterruptedException {
+    Map<String, String> target = target(point);
+    if (!target.isEmpty() && replay(point, target, promoting, working, progress)) {
+      if (promoting) {
+        instance.data().write(folder.resolve(PROMOTED), point.encode());
+      }
+      return;
+    }
+    end();
+    forgetPoint();
+    replay(point, Map.of(), true, working, progress);
+    String log = tail();
+    long reached = last("redo done at (\\S+)", log).map(Lsn::parse).map(Lsn::bytes).orElse(0L);
+    // The last segment's first record may have begun in the one before.
+    if (reached < point.archiveEnd() - control().segmentBytes()
+        || (point.isTime() && lastCommit(log).filter(point.time()::isBefore).isPresent())) {
+      throw new ResourceException(
+          "replay has ended at %s, which is not where the archive ended; see matriarchctl backups, and try again"
+              .formatted(new Lsn(reached)));
+    }
+    instance.data().write(folder.resolve(PROMOTED), point.encode());
+  }
+
+  /** False if the archive has ended before the target, and the point allows that. */
+  private boolean replay(
+      RestorePoint point,
+      Map<String, String> target,
+      boolean promote,
+      Runnable working,
+      Consumer<String> progress)
       throws IOException, ResourceException, TaskCancelled, InterruptedException {
     Map<String, Integer> limits = new TreeMap<>(control().limits());
-    Process server = launch(point, promote, limits);
+    Process server = launch(point, target, promote, limits);
     ProgressMonitor monitor = monitor(working);
     while (true) {
       boolean alive = !server.waitFor(BETWEEN_LOOKS.toMillis(), TimeUnit.MILLISECONDS);
@@ -290,18 +457,25 @@ public final class RestoredCopy {
       // Replay also pauses where the primary had higher limits, so only the log tells the target.
       if (address().isPresent() && (promote || log.contains("pausing at the end of recovery"))) {
         allowNewTablespaces(true);
-        return;
+        return true;
       }
       if (log.contains("is a lower setting than") && raise(limits)) {
         end();
-        server = launch(point, promote, limits);
+        server = launch(point, target, promote, limits);
+      } else if (!alive && log.contains(ENDED_EARLY) && point.archiveEnd() > 0) {
+        return false;
+      } else if (!alive
+          && log.contains(ENDED_EARLY)
+          && target.containsKey("recovery_target_name")) {
+        throw new ResourceException(
+            "%s was not made after the backup %s; correct its name, or give --backup with an older one"
+                .formatted(point.target().words(), point.backup()));
       } else if (!alive) {
         throw ended();
       } else if (monitor.isOver(server.toHandle())) {
         throw new ResourceException("replay stands still; check the repository");
       }
-      last("restored log file \"([0-9A-F]{24})\"", log)
-          .ifPresent(segment -> progress.accept("replaying " + segment));
+      last(RESTORED, log).ifPresent(segment -> progress.accept("replaying " + segment));
     }
   }
 
@@ -312,8 +486,9 @@ public final class RestoredCopy {
     return !limits.equals(before);
   }
 
-  private Process launch(RestorePoint point, boolean promote, Map<String, Integer> limits)
-      throws IOException, ResourceException {
+  private Process launch(
+      RestorePoint point, Map<String, String> target, boolean promote, Map<String, Integer> limits)
+      throws IOException, ResourceException, InterruptedException {
     Map<String, String> values = new TreeMap<>(instance.files().written());
     values
         .keySet()
@@ -336,8 +511,13 @@ public final class RestoredCopy {
     // Without a command, the new timeline's files wait until the restore is committed.
     values.put("archive_mode", inPlace ? "on" : "off");
     values.put("restore_command", Repository.tool(instance).restoreCommand(data()));
-    values.put("recovery_target_time", RestorePoint.text(point.time()));
-    values.put("recovery_target_timeline", Long.toString(point.timeline()));
+    values.putAll(target);
+    // A number needs its history file, which an archive may lack for the backup's own timeline.
+    values.put(
+        "recovery_target_timeline",
+        control().checkpointTimeline() == point.timeline()
+            ? "current"
+            : Long.toString(point.timeline()));
     values.put("recovery_target_action", promote ? "promote" : "pause");
     values.put("hot_standby", promote ? "off" : "on");
     if (promote) {

@@ -73,7 +73,13 @@ public final class Connections {
 
   /** As superuser, to a private server of the agent's. */
   public Connection privately(Path socket, Duration within) throws SQLException {
+    return privately(socket, local.get().database(), within);
+  }
+
+  /** The same, to another database. */
+  public Connection privately(Path socket, String database, Duration within) throws SQLException {
     Properties properties = properties(local.get().superuser(), "matriarch", within);
+    properties.setProperty(DATABASE, database);
     through(socket, properties);
     Connection connection = connect("localhost", local.get().port(), properties);
     connection.setNetworkTimeout(Runnable::run, (int) within.toMillis());

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Predicate;
 
 /**
@@ -113,6 +114,35 @@ public record Segments(String systemId, long bytes) {
       }
       return at.isPresent() && commit > 0 ? new Position(end.epoch(), commit) : end;
     }
+  }
+
+  /**
+   * Where the last commit begins, among the records that begin in one segment before an LSN.
+   *
+   * @throws IOException also if the files do not lead to that LSN or the segment's end
+   */
+  public OptionalLong lastCommitIn(Path directory, long timeline, long segment, long before)
+      throws IOException {
+    WalFormat format =
+        WalFormat.find(directory, new BigInteger(systemId).longValue())
+            .orElseThrow(() -> new IOException(directory + " has no WAL of this cluster"));
+    long end = Math.min(before, segment + bytes);
+    OptionalLong commit = OptionalLong.empty();
+    try (WalPages pages = new WalPages(directory, format, timeline)) {
+      WalRecords records = new WalRecords(pages, format);
+      Optional<Boundary> at = Optional.empty();
+      for (long page = segment; at.isEmpty() && page < end; page += format.pageBytes()) {
+        at = records.before(page + format.pageBytes()).filter(it -> it.address() >= segment);
+      }
+      while (at.isPresent() && at.get().address() < end) {
+        at = records.after(at.get());
+        if (at.isEmpty()) {
+          throw new IOException("cannot read the records of " + name(timeline, segment));
+        }
+        commit = records.lastIsCommit() ? OptionalLong.of(at.get().previous()) : commit;
+      }
+    }
+    return commit;
   }
 
   /** Whether a record ends exactly at {@code end}, and passes the test. */

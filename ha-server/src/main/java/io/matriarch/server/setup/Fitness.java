@@ -1,8 +1,5 @@
 package io.matriarch.server.setup;
 
-import java.util.Optional;
-import java.util.HashMap;
-import java.util.Map;
 import io.matriarch.core.settings.Section;
 import io.matriarch.server.store.Disk;
 import io.matriarch.server.store.Keys;
@@ -23,8 +20,11 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -158,7 +158,7 @@ final class Fitness {
         column(statement, ALTERED)
             .forEach(row -> altered.put(row.split("=", 2)[0], row.split("=", 2)[1]));
         Optional<String> tooLarge = sizes.below(altered).keySet().stream().findFirst();
- if (tooLarge.isPresent()) {
+        if (tooLarge.isPresent()) {
           throw new Refusal(
               "%1$s is too large for this machine, and ALTER SYSTEM has set it, which a copy inherits; set it with matriarchctl edit-config, and run ALTER SYSTEM RESET %1$s on every node"
                   .formatted(tooLarge.get()));

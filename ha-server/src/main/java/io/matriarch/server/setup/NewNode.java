@@ -192,7 +192,10 @@ final class NewNode {
     Path data = database(node);
     if (Files.isRegularFile(data) || !Disk.names(data).isEmpty()) {
       throw new Refusal(
-          data + ": is not empty; " + remedy + "move it away, or name a new directory with --data-dir");
+          data
+              + ": is not empty; "
+              + remedy
+              + "move it away, or name a new directory with --data-dir");
     }
     String other = remedy + "stop and disable that server, or choose another --pg-port";
     if (machine.dir.isEmpty()) {

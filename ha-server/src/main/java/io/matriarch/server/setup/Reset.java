@@ -1,6 +1,5 @@
 package io.matriarch.server.setup;
 
-import java.nio.file.StandardCopyOption;
 import io.matriarch.agent.config.HostPort;
 import io.matriarch.postgres.tasks.data.Directories;
 import io.matriarch.server.store.Disk;
@@ -15,6 +14,7 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Optional;
@@ -154,7 +154,11 @@ final class Reset implements Callable<Integer> {
           Files.exists(machine.unfinished("init"))
               || (Files.exists(machine.unfinished("join"))
                   && (node.isWitness() || Disk.names(node.database()).isEmpty()));
-      harmless = gone || view.isPresent() || survey.flatMap(Survey::shutOut).isPresent() || (harmless && unfinished);
+      harmless =
+          gone
+              || view.isPresent()
+              || survey.flatMap(Survey::shutOut).isPresent()
+              || (harmless && unfinished);
     }
     if (!harmless) {
       throw new Refusal(

@@ -29,6 +29,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -60,12 +61,16 @@ final class BackedUpCluster {
   final Path root;
   String walLevel = "replica";
 
+  /** {@link #awaitBackup} waits for the drill of a first backup too. */
+  boolean roomToDrill = true;
+
   /** Further lines of each node's section {@code postgresql}. */
   String local = "";
 
   private final RunningCluster running;
   private final DataOwner owner = DataOwner.ofThisProcess();
   private final long begun = System.nanoTime();
+  private boolean broken;
 
   BackedUpCluster(int nodes) throws Exception {
     this(nodes, program());
@@ -159,16 +164,16 @@ final class BackedUpCluster {
   }
 
   void start(DemoNode node) {
-    node.start(
-        Map.of(
-            "PATH",
-            root.resolve("bin") + ":" + System.getenv("PATH"),
-            "PGBACKREST_CONFIG",
-            root.resolve("pgbackrest.conf").toString(),
-            "PGBACKREST_LOCK_PATH",
-            node.spec().home().toString(),
-            "PGBACKREST_SPOOL_PATH",
-            node.spec().home().toString()));
+    start(node, Map.of());
+  }
+
+  void start(DemoNode node, Map<String, String> more) {
+    Map<String, String> environment = new HashMap<>(more);
+    environment.put("PATH", root.resolve("bin") + ":" + System.getenv("PATH"));
+    environment.put("PGBACKREST_CONFIG", root.resolve("pgbackrest.conf").toString());
+    environment.put("PGBACKREST_LOCK_PATH", node.spec().home().toString());
+    environment.put("PGBACKREST_SPOOL_PATH", node.spec().home().toString());
+    node.start(environment);
   }
 
   /** Ends the agent with all that it has started. */
@@ -304,6 +309,7 @@ final class BackedUpCluster {
                     json ->
                         Boolean.FALSE.equals(json.get("late"))
                             && !json.containsKey("failure")
+                            && !(roomToDrill && json.containsKey("unproven"))
                             && Job.decode(json.get(Job.BACKUP))
                                 .filter(job -> job.state() == Job.State.RUNNING)
                                 .isEmpty()
@@ -374,6 +380,12 @@ final class BackedUpCluster {
         .size();
   }
 
+  /** Compares the rows now, and no more at the end. */
+  void endsBroken(String why) throws InterruptedException {
+    running.assertSameRowsBefore(why);
+    broken = true;
+  }
+
   void assertSameRows() throws InterruptedException {
     running.assertSameRows();
   }
@@ -394,7 +406,9 @@ final class BackedUpCluster {
 
   void stop(List<Path> volumes) throws Exception {
     try {
-      running.assertSameRowsBefore("all nodes are killed");
+      if (!broken) {
+        running.assertSameRowsBefore("all nodes are killed");
+      }
     } finally {
       killAll();
       for (Path volume : volumes) {

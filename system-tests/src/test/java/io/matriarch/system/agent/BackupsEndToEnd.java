@@ -122,7 +122,7 @@ class BackupsEndToEnd {
               .replaceFirst("(?s).*(--timeline \\d+).*", "$1");
       String dump =
           herd.run("matriarchctl restore --beside --to '" + undone + "' " + timeline)
-              .replaceFirst("(?s).*(pg_dump .*?) -t .*", "$1");
+              .replaceFirst("(?s).*(pg_dump .*?) -d .*", "$1");
       herd.run(dump + " -t later postgres >/dev/null; matriarchctl restore --beside --remove");
     }
   }
@@ -174,7 +174,8 @@ class BackupsEndToEnd {
     order(Map.of("action", "beside", "to", time, "member", drilling.name()));
     Wait.until("the drill's end", SOON, () -> drillOf(drilling) != Job.State.RUNNING);
     assertThat(herd.run("matriarchctl backups; matriarchctl restore --beside --remove"))
-        .contains("Last drill: none");
+        .contains("Last drill: ", "done")
+        .doesNotContain("gave way");
     herd.release("restore");
   }
 
@@ -281,9 +282,11 @@ class BackupsEndToEnd {
     // A damaged backup fails the drill, and a restore from it leaves the cluster as it was.
     herd.awaitEverywhere(ORDERS, "1");
     herd.run("rm -r " + repository + "/backup/demo/2*/bundle");
+    herd.hold("backup");
     assertThat(herd.refused("matriarchctl drill")).contains("pgbackrest restore failed");
+    String label = herd.run("matriarchctl backups").replaceFirst("(?s).*?(\\d+-\\d+F).*", "$1");
     herd.sql("CREATE UNLOGGED TABLE cache AS SELECT 1");
-    assertThat(herd.refused("matriarchctl restore --to '" + time + "'")).contains("was abandoned");
+    assertThat(herd.refused("matriarchctl restore --to " + label)).contains("was abandoned");
     herd.awaitEverywhere(ORDERS, "1");
     assertThat(herd.sql("TABLE cache")).isEqualTo("1");
     assertThat(herd.refused("matriarchctl check")).contains("drill-failed");

@@ -1,11 +1,9 @@
 package io.matriarch.system.agent;
 
-import io.matriarch.system.cluster.Wait;
-import java.time.Duration;
-import static org.assertj.core.api.Assertions.catchThrowable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.matriarch.core.tls.Identity;
 import io.matriarch.core.tls.PemFile;
@@ -13,11 +11,13 @@ import io.matriarch.core.tls.TlsContexts;
 import io.matriarch.system.cluster.BuiltInStore;
 import io.matriarch.system.cluster.DemoCluster;
 import io.matriarch.system.cluster.NodeSpec;
+import io.matriarch.system.cluster.Wait;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SSLSocket;
@@ -115,7 +115,8 @@ class BuiltInStoreEndToEnd {
       Wait.until(
           "the advice",
           Duration.ofMinutes(1),
-          () -> String.valueOf(catchThrowable(() -> store.run(third, "store"))).contains("new keys"));
+          () ->
+              String.valueOf(catchThrowable(() -> store.run(third, "store"))).contains("new keys"));
     }
   }
 

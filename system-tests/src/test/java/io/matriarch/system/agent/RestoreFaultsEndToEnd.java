@@ -45,6 +45,7 @@ class RestoreFaultsEndToEnd {
   void start() throws Exception {
     herd = new BackedUpCluster(4);
     herd.walLevel = "logical";
+    herd.roomToDrill = !VOLUMES;
     herd.folder("backup/pgbackrest");
     for (DemoNode node : VOLUMES ? herd.cluster.nodes() : List.<DemoNode>of()) {
       herd.run(

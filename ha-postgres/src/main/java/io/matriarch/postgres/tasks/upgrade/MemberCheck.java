@@ -15,6 +15,7 @@ import io.matriarch.postgres.parameters.OldArchive;
 import io.matriarch.postgres.parameters.SlotNames;
 import io.matriarch.postgres.parameters.StandbyNames;
 import io.matriarch.postgres.sql.ReplayConflicts;
+import io.matriarch.postgres.tasks.data.Directories;
 import io.matriarch.postgres.tasks.data.FreeSpace;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -62,6 +63,12 @@ final class MemberCheck {
 
   private static final long HEAP_BYTES_PER_RELATION = 2048;
   private static final long OTHER_HEAP_BYTES = 24L << 20;
+
+  private static final String TRIAL_STANZA =
+      """
+      exec env -i PATH="$PATH" pgbackrest --no-config --stanza=trial --no-online --log-level-file=off \
+        --pg1-path="$0/empty" --repo1-path="$0/repository" --lock-path="$0" stanza-create
+      """;
 
   private static final String OBSTACLES =
       """
@@ -147,6 +154,7 @@ final class MemberCheck {
       ServerPrograms programs = programs();
       parameters(programs);
       libraries(programs);
+      pgBackRest(programs);
     } catch (ResourceException e) {
       refusals.add(e.getMessage());
     }
@@ -423,6 +431,37 @@ final class MemberCheck {
   }
 
   /** The agent can withhold only the commands that it writes itself. */
+  /**
+   * pgBackRest refuses a version that is newer than itself, and tells that only of a data
+   * directory. Without the agent's environment, it writes into no repository of the operator's.
+   */
+  private void pgBackRest(ServerPrograms programs)
+      throws IOException, SQLException, ResourceException, TaskCancelled, InterruptedException {
+    if (!catalogs.setting("archive_command").contains("pgbackrest")) {
+      return;
+    }
+    Path folder = Files.createTempDirectory("matriarch-upgrade");
+    CommandResult result;
+    instance.data().create(folder);
+    try (Tools tools = new Tools(instance, folder, () -> {})) {
+      tools.initdb(programs, folder.resolve("empty"), "postgres", List.of("--no-locale"));
+      result =
+          instance
+              .runner()
+              .run(
+                  List.of("sh", "-c", TRIAL_STANZA, folder.toString()),
+                  Map.of(),
+                  instance.in(UpgradeSteps.ASKING));
+    } finally {
+      Directories.delete(folder);
+    }
+    if (result.output().contains("ERROR: [046]")) {
+      refusals.add(
+          "pgBackRest does not know PostgreSQL %d, so archiving and backups would end; install a newer one"
+              .formatted(version));
+    }
+  }
+
   private void archiveSettings() throws SQLException {
     if (!catalogs
         .ask("SELECT name FROM pg_settings WHERE name = 'archive_library' AND setting <> ''")

@@ -1,0 +1,13 @@
+package io.matriarch.agent.backup;
+
+import io.matriarch.core.backup.RestoreTarget;
+import io.matriarch.core.model.NodeName;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** What an operator wants restored. The agents choose each part that is empty. */
+public record RestoreOrder(
+    RestoreTarget target,
+    OptionalLong timeline,
+    Optional<String> backup,
+    Optional<NodeName> member) {}

@@ -1,0 +1,242 @@
+package io.matriarch.postgres.backup;
+
+import io.matriarch.core.backup.BackupTool;
+import io.matriarch.core.backup.Catalog;
+import io.matriarch.core.backup.DrillResult;
+import io.matriarch.core.backup.RestorePoint;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.postgres.backup.PgBackRest.Info;
+import io.matriarch.postgres.wal.Lineage;
+import io.matriarch.postgres.wal.Segments;
+import io.matriarch.postgres.wal.TimelineHistory;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * A cluster's stanza in all repositories, as of one read. It is judged without any file of a
+ * server, since a restore may have none. Blocks.
+ */
+record Stanza(PgBackRest tool, List<Info> all) {
+  /** So many of the highest timelines are asked when they were archived last. */
+  private static final int RECENT_TIMELINES = 8;
+
+  /** Throws unless a repository answers. */
+  static Stanza read(PgBackRest tool, BackupTool.Known known)
+      throws IOException, ResourceException, InterruptedException {
+    Stanza stanza = new Stanza(tool, tool.info(known.lastDrill()));
+    if (stanza.present().isEmpty()) {
+      stanza.requireAll(Set.of());
+    }
+    return stanza;
+  }
+
+  private List<Info> present() {
+    return all.stream().filter(info -> !info.systemId().isEmpty()).toList();
+  }
+
+  boolean isMissing() {
+    return present().size() < all.size();
+  }
+
+  /** Somebody has created the stanza, and no backup is in it yet. */
+  boolean isCreatedAnew() {
+    return !isMissing()
+        && all.stream().allMatch(info -> info.mark().isPresent() || info.annotations().isEmpty());
+  }
+
+  Set<String> marks() {
+    return all.stream().flatMap(info -> info.mark().stream()).collect(Collectors.toSet());
+  }
+
+  /**
+   * Throws unless all repositories answer, and none stands in the place of one of the cluster's. An
+   * empty mount point looks like a new repository.
+   */
+  void requireAll(Set<String> own) throws IOException, ResourceException, InterruptedException {
+    for (Info info : all) {
+      if (info.problem().isPresent()) {
+        throw new ResourceException(
+            "pgBackRest cannot read %s: %s".formatted(name(info), info.problem().get()));
+      }
+    }
+    if (all.get(0).systemId().isEmpty() && all.get(0).repository() == 1) {
+      tool.requireFolder();
+    }
+    Optional<Info> stranger =
+        all.stream().filter(info -> info.mark().filter(own::contains).isEmpty()).findFirst();
+    if (stranger.isPresent()
+        && own.stream().anyMatch(it -> it.startsWith(tool.mark("")) && !marks().contains(it))) {
+      throw new ResourceException(
+          "%s lacks the cluster's backups; mount it, or correct pgbackrest.conf; if they are gone for good, set backup.stanza to a new name"
+              .formatted(name(stranger.get())));
+    }
+  }
+
+  private String name(Info info) {
+    return all.size() == 1 ? "its repository" : "repo" + info.repository();
+  }
+
+  void requireOf(String systemId) throws ResourceException {
+    if (present().stream().anyMatch(info -> !info.systemId().equals(systemId))) {
+      throw new ResourceException(
+          "the stanza %s holds another cluster; set backup.stanza to a new name, or run pgbackrest stanza-upgrade after an upgrade by hand"
+              .formatted(tool.stanza()));
+    }
+  }
+
+  /** Passes each repository's mark on to its newest backup, which retention keeps longest. */
+  void mark() throws IOException, ResourceException, InterruptedException {
+    for (Info info : all) {
+      if (!info.annotations().isEmpty()) {
+        String newest = info.annotations().lastKey();
+        annotate(info, newest, PgBackRest.MARK, info.mark().orElse(tool.mark(newest)));
+      }
+    }
+  }
+
+  void note(DrillResult drill) throws IOException, ResourceException, InterruptedException {
+    for (Info info : all) {
+      annotate(info, drill.backup(), PgBackRest.DRILL, drill.result());
+    }
+  }
+
+  private void annotate(Info info, String label, String key, String value)
+      throws IOException, ResourceException, InterruptedException {
+    Map<String, Object> annotations = info.annotations().get(label);
+    if (annotations != null && !value.equals(annotations.get(key))) {
+      tool.annotate(info, label, key, value);
+    }
+  }
+
+  /** The timelines whose history file each repository has. */
+  Set<Long> timelinesInAll() throws IOException, ResourceException, InterruptedException {
+    Set<Long> common = new TreeSet<>(tool.timelines(all.get(0)));
+    for (Info info : all.subList(1, all.size())) {
+      common.retainAll(tool.timelines(info));
+    }
+    return common;
+  }
+
+  /** The text of an archived history file. */
+  Optional<String> history(long timeline)
+      throws IOException, ResourceException, InterruptedException {
+    for (Info info : timeline > 1 ? present() : List.<Info>of()) {
+      if (tool.archivedAt(info, Segments.history(timeline)).isPresent()) {
+        return Optional.of(tool.history(info, timeline));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Without its history file, a timeline is reached only from its own backups. */
+  private Lineage lineage(long timeline)
+      throws IOException, ResourceException, InterruptedException {
+    return new Lineage(timeline, TimelineHistory.parse(history(timeline).orElse("")));
+  }
+
+  private Optional<Instant> archivedAt(String file)
+      throws IOException, ResourceException, InterruptedException {
+    for (Info info : present()) {
+      Optional<Instant> at = tool.archivedAt(info, file);
+      if (at.isPresent()) {
+        return at;
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** As {@link BackupTool#catalog}. PostgreSQL gets a segment from whichever repository has it. */
+  Catalog catalog(long timeline, long archived, Optional<Long> segmentBytes)
+      throws IOException, ResourceException, InterruptedException {
+    List<Inventory.Entry> entries =
+        present().stream()
+            .flatMap(info -> info.backups().stream())
+            .sorted(Comparator.comparing(entry -> entry.backup().stop()))
+            .toList();
+    if (entries.isEmpty()) {
+      return new Catalog(timeline, List.of(), Optional.empty(), List.of(), List.of(), false, true);
+    }
+    Inventory inventory =
+        new Inventory(
+            new Segments("", segmentBytes.orElse(entries.get(entries.size() - 1).segmentBytes())),
+            lineage(timeline > 0 ? timeline : lastArchived()));
+    for (Info info : present()) {
+      tool.segments(info, inventory::add);
+    }
+    return inventory.catalog(entries, present().size(), archived, this::archivedAt);
+  }
+
+  /** The highest number need not be the cluster's timeline: a restore can be taken back. */
+  private long lastArchived() throws IOException, ResourceException, InterruptedException {
+    NavigableMap<Long, String> last = new TreeMap<>();
+    for (Info info : present()) {
+      tool.segments(
+          info,
+          name -> last.merge(Segments.timeline(name), name, (a, b) -> a.compareTo(b) > 0 ? a : b));
+    }
+    long found = 1;
+    Instant latest = Instant.MIN;
+    for (String name : last.descendingMap().values().stream().limit(RECENT_TIMELINES).toList()) {
+      Instant at = archivedAt(name).orElse(Instant.MIN);
+      // A former primary may archive its last segments after its successor has begun.
+      if (at.isAfter(latest) && !continues(found, name, last)) {
+        latest = at;
+        found = Segments.timeline(name);
+      }
+    }
+    return found;
+  }
+
+  /** Whether a later timeline has grown from this segment's by a failover or a switchover. */
+  private boolean continues(long later, String segment, Map<Long, String> withWal)
+      throws IOException, ResourceException, InterruptedException {
+    List<TimelineHistory.Branch> branches =
+        new ArrayList<>(
+            withWal.containsKey(later) ? lineage(later).history().branches() : List.of());
+    branches.removeIf(branch -> branch.timeline() < Segments.timeline(segment));
+    return !branches.isEmpty()
+        && branches.get(0).timeline() == Segments.timeline(segment)
+        && branches.stream().noneMatch(Inventory::isRollback);
+  }
+
+  /**
+   * Where the last commit before an LSN begins; empty if there is none after the point's backup.
+   *
+   * @param data a data directory of this cluster
+   * @param folder gets the segments
+   */
+  OptionalLong lastCommit(
+      RestorePoint point, long before, long segmentBytes, Path data, Path folder, Runnable working)
+      throws IOException, ResourceException, InterruptedException {
+    Segments segments = new Segments(present().get(0).systemId(), segmentBytes);
+    Inventory inventory = new Inventory(segments, lineage(point.timeline()));
+    long consistent =
+        all.stream()
+            .flatMap(info -> info.listed().stream())
+            .filter(backup -> backup.label().equals(point.backup()))
+            .mapToLong(Catalog.Backup::stopLsn)
+            .findFirst()
+            .orElseThrow(() -> new ResourceException("the backup " + point.backup() + " is gone"));
+    for (long at = segments.start(before - 1); at + segmentBytes > consistent; at -= segmentBytes) {
+      working.run();
+      tool.fetch(data, inventory.name(at), folder.resolve(segments.name(point.timeline(), at)));
+      OptionalLong commit = segments.lastCommitIn(folder, point.timeline(), at, before);
+      if (commit.isPresent()) {
+        return commit.getAsLong() >= consistent ? commit : OptionalLong.empty();
+      }
+    }
+    return OptionalLong.empty();
+  }
+}
