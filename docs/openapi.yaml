@@ -332,6 +332,11 @@ paths:
       tags: [explanation]
       summary: Why the node does what it does
       responses: {"200": {description: "Rule, facts, what is awaited, and how long the lease holds.", content: {application/json: {schema: {$ref: "#/components/schemas/Explanation"}}}}}
+  /ha/synchronous:
+    get:
+      tags: [explanation]
+      summary: Whether the configured synchronous replication is in force on this node's server
+      responses: {"200": {description: "After a new look at the server: configured (the dynamic keys that the node goes by), in_force, reason if it is not, and durability (one_disk, replicated, blocked or unknown). Only the leader can say that it is in force."}}
   /ha/check:
     get:
       tags: [explanation]

@@ -1,5 +1,8 @@
 package io.matriarch.postgres;
 
+import io.matriarch.core.model.NodeName;
+import java.util.Optional;
+import io.matriarch.core.api.Durability;
 import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.NodeListener;
 import io.matriarch.core.api.NodeStatus;
@@ -22,6 +25,16 @@ final class ChangeSignal implements NodeListener {
   public void roleChanged(NodeStatus before, NodeStatus after) {
     ring();
     listener.roleChanged(before, after);
+  }
+
+  @Override
+  public void leaderChanged(Optional<NodeName> leader) {
+    listener.leaderChanged(leader);
+  }
+
+  @Override
+  public void durabilityChanged(Durability durability) {
+    listener.durabilityChanged(durability);
   }
 
   @Override

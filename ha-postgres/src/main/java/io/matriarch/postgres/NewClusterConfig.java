@@ -69,7 +69,7 @@ final class NewClusterConfig {
                     method + ": is not a JSON object; write e.g. {\"ttl\": 30}"));
   }
 
-  private void merge(Map<String, Object> patch) {
+  void merge(Map<String, Object> patch) {
     document = ConfigMerge.merge(document, patch);
     verbatim = Optional.empty();
   }

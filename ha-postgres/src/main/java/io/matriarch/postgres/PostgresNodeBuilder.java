@@ -1,5 +1,7 @@
 package io.matriarch.postgres;
 
+import io.matriarch.core.config.SynchronousReplication;
+import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.api.HaNode;
 import io.matriarch.core.api.HaNodeBuilder;
 import io.matriarch.core.api.HaThreads;
@@ -77,6 +79,7 @@ public final class PostgresNodeBuilder {
   private Tags tags = Tags.NONE;
   private String site = "";
   private boolean mayBootstrap = true;
+  private Optional<SynchronousReplication> synchronous = Optional.empty();
   private NodeListener listener = new NodeListener() {};
   private Optional<HaThreads> threads = Optional.empty();
   private Optional<Watchdogs.Part> watchdog = Optional.empty();
@@ -298,6 +301,22 @@ public final class PostgresNodeBuilder {
    */
   public PostgresNodeBuilder maximumLag(long bytes) {
     dynamic.put("maximum_lag_on_failover", bytes);
+    return this;
+  }
+
+  /**
+   * When commits of a new cluster wait for replicas; default: never. Change a running cluster with
+   * {@code ClusterClient.setSynchronousReplication}. {@link #buildChecked} warns if the cluster
+   * exists with another value.
+   *
+   * @param value e.g. {@code SynchronousReplication.quorum(1)}. If it is strict, no commit is
+   *     acknowledged until a second member streams
+   * @return this builder
+   * @throws IllegalArgumentException the configuration could not hold the value
+   */
+  public PostgresNodeBuilder synchronousReplication(SynchronousReplication value) {
+    dynamic.merge(named(value::asPatch));
+    synchronous = Optional.of(value);
     return this;
   }
 
@@ -604,6 +623,15 @@ public final class PostgresNodeBuilder {
         StartupCheck.name(namesake.get(), peers);
       }
       StartupCheck.server(resource, server, within(OBSERVE));
+      view.flatMap(ClusterView::config)
+          .map(stored -> ClusterConfig.parse(stored.value()).synchronous())
+          .filter(stored -> !stored.equals(synchronous.orElse(stored)))
+          .ifPresent(
+              stored ->
+                  LOG.warn(
+                      "PostgresNode {}: synchronousReplication counts only for a new cluster, and this one has {}; change it with ClusterClient",
+                      name,
+                      stored));
       return node(view);
     }
 

@@ -426,6 +426,9 @@ final class PostgresReporter {
     if (status.commitsBlocked()) {
       attributes.put("commits_blocked", true);
     }
+    if (!status.inRecovery() && !status.standbyNames().isEmpty() && !status.commitsWait()) {
+      attributes.put(ResourceReport.SKIPS_STANDBYS, true);
+    }
     if (!status.logicalSlots().isEmpty()) {
       attributes.put("logical_slots", status.logicalSlots());
     }

@@ -1,5 +1,9 @@
 package io.matriarch.agent.client;
 
+import io.matriarch.core.config.SynchronousReplication;
+import io.matriarch.core.api.Durability;
+import java.util.function.Supplier;
+import java.util.concurrent.TimeoutException;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.ConfigHistory;
 import io.matriarch.core.config.ChangeReview;
@@ -52,7 +56,7 @@ public final class ClusterClient implements AutoCloseable {
 
   private final Route route;
   private final Duration pollInterval;
-  private final Set<Watch> watches;
+  private final Set<Watch<?>> watches;
   private final AtomicBoolean closed;
 
   ClusterClient(Source source, RestCalls rest, Duration pollInterval) {
@@ -182,14 +186,21 @@ public final class ClusterClient implements AutoCloseable {
    * @throws ClusterException the member did not answer, or answered with an error
    */
   public Optional<Why> why(Member member) throws ClusterException {
-    Outcome answer = send(member, route().rest().request("GET", "ha/explain"));
+    return document(member, send(member, route().rest().request("GET", "ha/explain")))
+        .filter(json -> json.containsKey("rule"))
+        .map(Why::new);
+  }
+
+  /** The answer of a route below {@code /ha}; empty from a member that is too old for it. */
+  static Optional<Map<String, Object>> document(Member member, Outcome answer)
+      throws ClusterException {
     if (NO_SUCH_ROUTE.contains(answer.httpStatus().orElse(0))) {
       return Optional.empty();
     }
     // Patroni takes the path for a health check, and answers 200 or 503 with its status.
     boolean document = !answer.isUnanswered() && Json.object(answer.message()).isPresent();
     String body = document ? answer.message() : RestCalls.body(member.apiUrl(), answer);
-    return Json.object(body).filter(json -> json.containsKey("rule")).map(Why::new);
+    return Json.object(body);
   }
 
   /**
@@ -232,7 +243,27 @@ public final class ClusterClient implements AutoCloseable {
    *     listener to return
    */
   public WatchHandle watch(Consumer<? super ClusterEvent> listener) {
-    Watch watch = new Watch(route().source(), pollInterval, Objects.requireNonNull(listener));
+    return watch(new Watch.Events(route().source()), listener);
+  }
+
+  /**
+   * Reports when commits begin or cease to depend on one disk, until the handle or the client is
+   * closed. Does not block.
+   *
+   * <p>The first call tells the present state. The leader is asked once in the builder's {@code
+   * pollInterval}, so a shorter change may go unnoticed. The state is {@link Durability#UNKNOWN}
+   * while no leader answers, and if it runs Patroni or an older version.
+   *
+   * @param listener called as that of {@link #watch}
+   * @return the handle, as that of {@link #watch}
+   */
+  public WatchHandle watchDurability(Consumer<? super Durability> listener) {
+    return watch(new Replication(() -> route)::news, listener);
+  }
+
+  private <E> WatchHandle watch(Supplier<List<E>> news, Consumer<? super E> listener) {
+    Watch<E> watch =
+        new Watch<>(route().source(), pollInterval, news, Objects.requireNonNull(listener));
     watches.add(watch);
     if (closed.get()) {
       watch.close();
@@ -539,6 +570,66 @@ public final class ClusterClient implements AutoCloseable {
    */
   public Outcome resume() {
     return patchConfig(Collections.singletonMap("pause", null));
+  }
+
+  /**
+   * {@return the synchronous replication that the configuration asks for} It need not be in force.
+   *
+   * @throws ClusterException the cluster cannot be read
+   */
+  public SynchronousReplication synchronousReplication() throws ClusterException {
+    return route().read().config().synchronous();
+  }
+
+  /**
+   * Replaces mode, number of standbys, strictness and sites at once. Nothing restarts.
+   *
+   * @param value e.g. {@code SynchronousReplication.quorum(1).withStrict(true)}
+   * @return as {@link #patchConfig}: done once it is stored. {@link #awaitSynchronousReplication}
+   *     waits for the effect
+   * @throws IllegalArgumentException the configuration could not hold the value
+   */
+  public Outcome setSynchronousReplication(SynchronousReplication value) {
+    return patchConfig(value.asPatch());
+  }
+
+  /**
+   * Blocks until the leader has seen this replication in force on its server. Commits then wait for
+   * as many standbys as it names, and the store lists those for a failover. Strict replication is
+   * also in force while no standby streams and all commits wait. Asks five times a second.
+   *
+   * @param value as given to {@link #setSynchronousReplication} or to a node's builder
+   * @param timeout the wait for a leader, for standbys and for answers. A call that is under way
+   *     may outlast it by the builder's timeouts
+   * @throws TimeoutException it is not in force yet, and the message says why. A stored change stays
+   * @throws ClusterException the leader runs Patroni or an older version, which do not tell
+   * @throws InterruptedException the thread was interrupted
+   * @throws IllegalArgumentException the configuration could not hold the value
+   */
+  public void awaitSynchronousReplication(SynchronousReplication value, Duration timeout)
+      throws ClusterException, InterruptedException, TimeoutException {
+    value.asPatch();
+    new Replication(this::route).await(value, Objects.requireNonNull(timeout, "timeout"));
+  }
+
+  /**
+   * {@return {@code maximum_lag_on_failover}, in bytes} Without synchronous replication, a replica
+   * that is further behind does not take over.
+   *
+   * @throws ClusterException the cluster cannot be read
+   */
+  public long maximumLag() throws ClusterException {
+    return route().read().config().failover().maximumLag();
+  }
+
+  /**
+   * Changes {@link #maximumLag}. Each member goes by it from its next read of the store on.
+   *
+   * @param bytes of WAL, 0 or more
+   * @return as {@link #patchConfig}: done once it is stored
+   */
+  public Outcome setMaximumLag(long bytes) {
+    return patchConfig(Map.of("maximum_lag_on_failover", bytes));
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.matriarch.agent.client;
 
+import java.util.function.Supplier;
 import io.matriarch.core.store.WatchHandle;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,20 +14,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Reads a cluster again and again on a thread of its own, and reports the differences. */
-final class Watch implements WatchHandle {
+final class Watch<E> implements WatchHandle {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterClient.class);
   private static final Duration LISTENER_ENDS = Duration.ofSeconds(5);
 
-  private final Source source;
+  private final Supplier<List<E>> news;
   private final Duration interval;
-  private final Consumer<? super ClusterEvent> listener;
+  private final Consumer<? super E> listener;
   private final Semaphore hints = new Semaphore(0);
   private final ReentrantLock delivery = new ReentrantLock();
   private final WatchHandle subscription;
   private volatile boolean closed;
 
-  Watch(Source source, Duration interval, Consumer<? super ClusterEvent> listener) {
-    this.source = source;
+  Watch(Source source, Duration interval, Supplier<List<E>> news, Consumer<? super E> listener) {
+    this.news = news;
     this.interval = interval;
     this.listener = listener;
     this.subscription = source.watch(hints::release);
@@ -39,24 +40,46 @@ final class Watch implements WatchHandle {
   }
 
   private void run() {
-    Optional<ClusterState> last = Optional.empty();
-    boolean outage = false;
     while (!closed) {
+      try {
+        news.get().forEach(this::deliver);
+      } catch (RuntimeException failure) {
+        if (!closed) {
+          LOG.warn("a look at the cluster failed; the watch goes on", failure);
+        }
+      }
+      awaitHint();
+    }
+  }
+
+  /** Reads the cluster at each call, and tells the differences from the last read. */
+  static final class Events implements Supplier<List<ClusterEvent>> {
+    private final Source source;
+    private Optional<ClusterState> last = Optional.empty();
+    private boolean outage;
+
+    Events(Source source) {
+      this.source = source;
+    }
+
+    @Override
+    public List<ClusterEvent> get() {
+      List<ClusterEvent> events = new ArrayList<>();
       try {
         ClusterState now = source.read();
         if (outage || last.isEmpty()) {
-          deliver(new ClusterEvent.Available(now));
+          events.add(new ClusterEvent.Available(now));
         }
-        last.ifPresent(before -> differences(before, now).forEach(this::deliver));
+        last.ifPresent(before -> events.addAll(differences(before, now)));
         last = Optional.of(now);
         outage = false;
       } catch (ClusterException | RuntimeException failure) {
         if (!outage) {
-          deliver(new ClusterEvent.Unavailable(String.valueOf(failure.getMessage())));
+          events.add(new ClusterEvent.Unavailable(String.valueOf(failure.getMessage())));
         }
         outage = true;
       }
-      awaitHint();
+      return events;
     }
   }
 
@@ -71,7 +94,7 @@ final class Watch implements WatchHandle {
     }
   }
 
-  private void deliver(ClusterEvent event) {
+  private void deliver(E event) {
     delivery.lock();
     try {
       if (!closed) {

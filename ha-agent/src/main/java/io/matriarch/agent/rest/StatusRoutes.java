@@ -1,5 +1,9 @@
 package io.matriarch.agent.rest;
 
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Objects;
+import io.matriarch.core.api.Durability;
 import io.matriarch.agent.status.HealthRules;
 import io.matriarch.agent.status.Metrics;
 import io.matriarch.agent.status.StatusJson;
@@ -49,6 +53,7 @@ final class StatusRoutes {
   List<Route> routes() {
     return List.of(
         Route.open("GET", "patroni", request -> patroni()),
+        Route.open("GET", "ha/synchronous", request -> fresh().thenApply(StatusRoutes::synchronous)),
         Route.get("liveness", request -> liveness()),
         Route.get(
             "readiness", request -> Answer.bare(HealthRules.readiness(request.query(), now()))),
@@ -67,6 +72,25 @@ final class StatusRoutes {
   /** Peers decide by what they read here, so it must not be older than their question. */
   private CompletionStage<Answer> patroni() {
     return fresh().thenApply(at -> Answer.json(200, statusJson.body(at)));
+  }
+
+  /** A snapshot says nothing of commits once the lease has passed, or the server is silent. */
+  private static Answer synchronous(StatusNow at) {
+    NodeStatus status = at.status();
+    boolean answers = at.answering().isPresent();
+    Optional<String> obstacle =
+        status
+            .synchronousObstacle()
+            .or(() -> Optional.of("the primary takes no writes now").filter(any -> !answers || !at.leads()));
+    Map<String, Object> configured = new LinkedHashMap<>(status.config().synchronous().asPatch());
+    configured.values().removeIf(Objects::isNull);
+    Map<String, Object> json = StatusJson.nodeDocument(status);
+    json.put("configured", configured);
+    json.put("in_force", obstacle.isEmpty());
+    obstacle.ifPresent(reason -> json.put("reason", reason));
+    json.put(
+        "durability", (answers ? status.durability() : Durability.UNKNOWN).name().toLowerCase(Locale.ROOT));
+    return Answer.json(json);
   }
 
   /** After a new look at the resource, or marked as stale. */

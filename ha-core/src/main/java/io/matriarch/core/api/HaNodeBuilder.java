@@ -1,5 +1,11 @@
 package io.matriarch.core.api;
 
+import java.util.Map;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.config.ConfigMerge;
+import io.matriarch.core.config.SynchronousReplication;
+import io.matriarch.core.resource.SynchronousResource;
+import io.matriarch.core.store.SynchronousStore;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.internal.runtime.NodeRuntime;
 import io.matriarch.core.internal.runtime.Plugins;
@@ -34,6 +40,7 @@ public final class HaNodeBuilder {
   private Optional<NodeListener> listener = Optional.empty();
   private Optional<Watchdog> watchdog = Optional.empty();
   private boolean watchdogRequired;
+  private boolean needsStandbys;
   private Optional<Path> leashed = Optional.empty();
   private Optional<Suspender> suspender = Optional.empty();
 
@@ -57,6 +64,43 @@ public final class HaNodeBuilder {
   public HaNodeBuilder site(String value) {
     settings = settings.withSite(Objects.requireNonNull(value, "site"));
     return this;
+  }
+
+  /**
+   * When commits of a new cluster wait for replicas; default: as the settings' bootstrap
+   * configuration says. It counts only if this node creates the cluster. Change a running cluster
+   * with {@code ClusterClient.setSynchronousReplication}.
+   *
+   * @param value unless it is off, the resource must be a {@link SynchronousResource} and the store
+   *     a {@link SynchronousStore}
+   * @return this builder
+   * @throws IllegalArgumentException the configuration could not hold the value
+   */
+  public HaNodeBuilder synchronousReplication(SynchronousReplication value) {
+    Map<String, Object> patch = value.asPatch();
+    needsStandbys = value.mode() != SynchronousReplication.Mode.OFF;
+    settings =
+        new NodeSettings(
+            settings.cluster(),
+            settings.name(),
+            settings.connUrl(),
+            settings.proxyUrl(),
+            settings.apiUrl(),
+            settings.tags(),
+            settings.bootstrapConfig().map(json -> patched(json, patch)),
+            settings.adoptOwnRecord(),
+            settings.site());
+    return this;
+  }
+
+  private static String patched(String json, Map<String, Object> patch) {
+    Map<String, Object> document =
+        Json.object(json)
+            .orElseThrow(
+                () ->
+                    new IllegalArgumentException(
+                        "NodeSettings.bootstrapConfig: is not a JSON object; write e.g. {}"));
+    return Json.compact(ConfigMerge.merge(document, patch));
   }
 
   /**
@@ -212,11 +256,18 @@ public final class HaNodeBuilder {
    *
    * @return the node, which owns what it was given
    * @throws NullPointerException if store, resource or peers are missing; the message names which
+   * @throws IllegalArgumentException store or resource cannot carry out {@link
+   *     #synchronousReplication}
    */
   public HaNode build() {
     Objects.requireNonNull(store, "store");
     Objects.requireNonNull(resource, "resource");
     Objects.requireNonNull(peers, "peers");
+    if (needsStandbys
+        && !(store instanceof SynchronousStore && resource instanceof SynchronousResource)) {
+      throw new IllegalArgumentException(
+          "HaNodeBuilder.synchronousReplication: cannot be carried out; give a SynchronousResource and a SynchronousStore, or use OFF");
+    }
     ClusterConfig config =
         initialConfig
             .or(settings::bootstrapConfig)

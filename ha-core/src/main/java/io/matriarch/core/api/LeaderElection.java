@@ -1,5 +1,8 @@
 package io.matriarch.core.api;
 
+import java.time.Duration;
+import java.util.concurrent.TimeoutException;
+import io.matriarch.core.internal.runtime.leadership.ElectionRun;
 import io.matriarch.core.store.StoreConnection;
 import java.util.List;
 import java.util.Optional;
@@ -10,14 +13,15 @@ import java.util.concurrent.CompletionStage;
  *
  * <pre>{@code
  * try (StoreConnection store = Stores.connect("zookeeper", Map.of("hosts", "zk1:2181"));
- *     LeaderElection election =
- *         LeaderElection.on(store).of("nightly-report").as("node-1").listener(listener).start()) {
+ *     LeaderElection election = LeaderElection.on(store).of("nightly-report").start()) {
+ *   LeadershipPermit permit = election.awaitLeadership(Duration.ofMinutes(10));
  *   …
  * }
  * }</pre>
  *
- * <p>Any number of elections may share a connection. All methods may be called from any thread,
- * those of the listener included, and none blocks, except {@link #close}.
+ * <p>Any number of elections may share a connection, and they then share its threads. All methods
+ * may be called from any thread, those of the listener included. None blocks, except {@link
+ * #awaitLeadership} and {@link #close}.
  */
 public interface LeaderElection extends AutoCloseable {
 
@@ -34,6 +38,32 @@ public interface LeaderElection extends AutoCloseable {
 
   /** {@return the permit, while this participant leads} */
   Optional<LeadershipPermit> permit();
+
+  /**
+   * Blocks until this participant leads, and returns at once if it does. Any number of threads may
+   * wait. The end of the leadership interrupts none of them: ask the permit before each step, or
+   * work in a {@link LeadershipListener}.
+   *
+   * @param timeout how long to wait at most
+   * @return the permit, which was valid a moment ago
+   * @throws TimeoutException it does not lead, and the message says why. It stays a candidate until
+   *     it is closed
+   * @throws InterruptedException the thread was interrupted
+   * @throws IllegalStateException this participant has ended; the message says why
+   */
+  default LeadershipPermit awaitLeadership(Duration timeout)
+      throws InterruptedException, TimeoutException {
+    return ElectionRun.pollLeadership(this, timeout);
+  }
+
+  /**
+   * {@return the name of this participant, as {@link ElectionStatus#leader} would show it}
+   *
+   * @throws UnsupportedOperationException by default, in an implementation of your own
+   */
+  default String participant() {
+    throw new UnsupportedOperationException(getClass().getName() + " does not tell its name");
+  }
 
   /** {@return what is known now} Cheap. */
   ElectionStatus status();

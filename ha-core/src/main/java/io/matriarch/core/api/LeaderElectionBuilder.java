@@ -1,5 +1,7 @@
 package io.matriarch.core.api;
 
+import java.util.function.Consumer;
+import io.matriarch.core.internal.runtime.leadership.DefaultName;
 import io.matriarch.core.internal.runtime.ThreadPools;
 import io.matriarch.core.internal.runtime.leadership.ElectionRun;
 import io.matriarch.core.internal.state.ElectionPolicy;
@@ -15,14 +17,24 @@ import java.util.Optional;
 public final class LeaderElectionBuilder {
   private static final Duration SHORTEST_TTL = Duration.ofSeconds(2);
   private static final Duration LONGEST_TTL = Duration.ofHours(1);
+  private static final LeadershipListener NOBODY =
+      new LeadershipListener() {
+        @Override
+        public void elected(LeadershipPermit permit) {}
+
+        @Override
+        public void revoked(RevocationReason reason) {}
+      };
 
   private final StoreConnection store;
   private String namespace = "service";
   private String election;
   private String name;
+  private boolean named;
   private Duration ttl = Duration.ofSeconds(10);
   private Duration minimumBetween = Duration.ZERO;
-  private LeadershipListener listener;
+  private LeadershipListener listener = NOBODY;
+  private Optional<NodeListener> observer = Optional.empty();
   private Ticker ticker;
   private Optional<HaThreads> threads = Optional.empty();
 
@@ -54,13 +66,15 @@ public final class LeaderElectionBuilder {
   }
 
   /**
-   * Name of this participant: no other one of the same election may have it at the same time.
+   * Name of this participant: no other one of the same election may have it at the same time. The
+   * default is the host's name with a random suffix, such as {@code app-7-3f9c01d2}.
    *
    * @param value a name without slash
    * @return this
    */
   public LeaderElectionBuilder as(String value) {
     name = value;
+    named = true;
     return this;
   }
 
@@ -92,7 +106,7 @@ public final class LeaderElectionBuilder {
   }
 
   /**
-   * Who is told.
+   * Who is told when this participant begins and ceases to lead; default: nobody.
    *
    * @param value called on threads of its own
    * @return this
@@ -103,7 +117,30 @@ public final class LeaderElectionBuilder {
   }
 
   /**
-   * Threads to be shared with other elections and nodes; they are closed after all of these.
+   * Who is told of each change of the leader that this participant sees, whether it leads or not.
+   * The call is news and no permit: the leader may have changed again.
+   *
+   * @param callback gets the leader's name; empty while nobody leads, or this participant cannot
+   *     tell. It is called in order, first when a leader is known. It may block, which delays only
+   *     its own next call, and what it throws is logged
+   * @return this
+   */
+  public LeaderElectionBuilder onLeaderChange(Consumer<Optional<String>> callback) {
+    Objects.requireNonNull(callback, "callback");
+    observer =
+        Optional.of(
+            new NodeListener() {
+              @Override
+              public void leaderChanged(Optional<NodeName> leader) {
+                callback.accept(leader.map(NodeName::value));
+              }
+            });
+    return this;
+  }
+
+  /**
+   * Threads of your own making. By default all elections of a connection share about twenty, which
+   * end with the last of these elections.
    *
    * @param value closed by whoever made it, after this election
    * @return this
@@ -132,6 +169,9 @@ public final class LeaderElectionBuilder {
    *     with place, value and remedy
    */
   public LeaderElection start() {
+    if (!named) {
+      name = DefaultName.next();
+    }
     check();
     return ElectionRun.start(
         store,
@@ -139,11 +179,9 @@ public final class LeaderElectionBuilder {
         NodeName.of(name),
         ElectionPolicy.of(ttl, minimumBetween),
         listener,
+        observer,
         ticker,
-        settings ->
-            threads
-                .map(HaThreads::pools)
-                .orElseGet(() -> ThreadPools.own(settings, ThreadPools.DAEMONS)));
+        () -> threads.map(HaThreads::pools).orElseGet(() -> ThreadPools.forElection(store)));
   }
 
   private void check() {
@@ -161,7 +199,7 @@ public final class LeaderElectionBuilder {
           "minimumBetweenElections", minimumBetween, "give a duration that is not negative");
     }
     if (listener == null) {
-      throw wrong("listener", null, "give a listener that is told of elections");
+      throw wrong("listener", null, "give a listener, or leave the call out");
     }
   }
 

@@ -1,5 +1,8 @@
 package io.matriarch.core.api;
 
+import io.matriarch.core.model.NodeName;
+import java.util.Optional;
+
 /**
  * Hears what a node does. Each node has a queue of its own for its listener, which is called with
  * one thing after another, in order, on a thread that does nothing else; it may block as long as it
@@ -22,6 +25,22 @@ public interface NodeListener {
    * @param after the first of how it is now
    */
   default void roleChanged(NodeStatus before, NodeStatus after) {}
+
+  /**
+   * The node knows of another leader than before.
+   *
+   * @param leader this node or another member; empty while nobody leads, or the node cannot tell
+   */
+  default void leaderChanged(Optional<NodeName> leader) {}
+
+  /**
+   * Commits on this node's server begin or cease to depend on one disk, or are blocked. The call
+   * follows the look at the server that shows the change, so some commits may precede it.
+   *
+   * @param durability as {@link NodeStatus#durability}, which is {@link Durability#UNKNOWN} before
+   *     the first call
+   */
+  default void durabilityChanged(Durability durability) {}
 
   /**
    * One more line in the journal: something was decided, done or noticed.

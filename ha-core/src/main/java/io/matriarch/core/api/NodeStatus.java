@@ -38,6 +38,9 @@ import java.util.Optional;
  * @param scheduledRestart a restart of this node's resource that waits for its time
  * @param why explanation of the last decision
  * @param configuring the node is applying a configuration, so more restarts may become pending
+ * @param durability what commits depend on, if this node's server is the primary
+ * @param synchronousObstacle why {@code config.synchronous()} is not in force on this node's
+ *     server, in a line for people; empty if it was seen to be. Only the leader can see that
  */
 public record NodeStatus(
     ClusterId cluster,
@@ -56,7 +59,51 @@ public record NodeStatus(
     boolean failsafeActive,
     Optional<ScheduledRestart> scheduledRestart,
     Explanation why,
+    boolean configuring,
+    Durability durability,
+    Optional<String> synchronousObstacle) {
+
+  /**
+   * A node that tells nothing of its commits.
+   *
+   * @param cluster as there
+   * @param name as there
+   * @param tags as there
+   * @param at as there
+   * @param state as there
+   * @param role as there
+   * @param report as there
+   * @param lookedAt as there
+   * @param view as there
+   * @param storeLastSeen as there
+   * @param leading as there
+   * @param writableUntil as there
+   * @param config as there
+   * @param failsafeActive as there
+   * @param scheduledRestart as there
+   * @param why as there
+   * @param configuring as there
+   */
+  public NodeStatus(
+    ClusterId cluster,
+    NodeName name,
+    Tags tags,
+    MonoTime at,
+    RunState state,
+    Role role,
+    Optional<ResourceReport> report,
+    MonoTime lookedAt,
+    Optional<ClusterView> view,
+    Optional<Instant> storeLastSeen,
+    boolean leading,
+    MonoTime writableUntil,
+    ClusterConfig config,
+    boolean failsafeActive,
+    Optional<ScheduledRestart> scheduledRestart,
+    Explanation why,
     boolean configuring) {
+    this(cluster, name, tags, at, state, role, report, lookedAt, view, storeLastSeen, leading, writableUntil, config, failsafeActive, scheduledRestart, why, configuring, Durability.UNKNOWN, Optional.of("this member has not looked at its server"));
+  }
 
   /**
    * A node that is applying no configuration.
@@ -148,7 +195,9 @@ public record NodeStatus(
             failsafeActive,
             scheduledRestart,
             why,
-            configuring);
+            configuring,
+            durability,
+            synchronousObstacle);
   }
 
   /** {@return whether fast failover is in force, by the last view of the store} */

@@ -111,6 +111,12 @@ public record ResourceReport(
   public static final String PROMOTING = "promoting";
 
   /**
+   * Name of the attribute of a primary that has its standbys named, and whose commits wait for none
+   * of them because of another setting, as PostgreSQL's {@code synchronous_commit = local}.
+   */
+  public static final String SKIPS_STANDBYS = "skips_standbys";
+
+  /**
    * Name of the attribute of a replica that follows nobody, has replayed all that it has, and knows
    * of no later timeline. Such a replica may be told to follow the winner of an election during its
    * promotion, without a comparison. A resource that cannot do that leaves it out.

@@ -58,7 +58,8 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
     return name;
   }
 
-  String participant() {
+  @Override
+  public String participant() {
     return participant;
   }
 

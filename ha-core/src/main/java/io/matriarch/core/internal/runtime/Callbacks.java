@@ -26,19 +26,29 @@ final class Callbacks implements Executor {
 
   @Override
   public void execute(Runnable work) {
-    workers.execute(() -> run(work));
-  }
-
-  private void run(Runnable work) {
+    // The time counts from now, or the last of many blocked callbacks would wait for each in turn.
     Watch watch = new Watch();
     ScheduledFuture<?> late = timer.schedule(watch::late, TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+    Runnable over =
+        () -> {
+          late.cancel(false);
+          watch.over();
+        };
+    try {
+      workers.execute(() -> run(work, over));
+    } catch (RuntimeException | Error noThread) {
+      over.run();
+      throw noThread;
+    }
+  }
+
+  private void run(Runnable work, Runnable over) {
     try {
       work.run();
     } catch (RuntimeException | Error e) {
       LOG.warn("a callback failed: {}", e.toString(), e);
     } finally {
-      late.cancel(false);
-      watch.over();
+      over.run();
       Thread.interrupted();
     }
   }

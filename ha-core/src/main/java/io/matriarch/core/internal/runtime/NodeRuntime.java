@@ -149,6 +149,7 @@ public final class NodeRuntime implements HaNode {
       ManagedResource resource,
       Ticker ticker,
       ThreadPools pools,
+      Optional<NodeListener> listener,
       PermitBoard permits) {
     return new NodeRuntime(
         settings,
@@ -157,7 +158,7 @@ public final class NodeRuntime implements HaNode {
         new Plugins(
             store, resource, new NoPeers(), Optional.empty(), false, Optional.empty(), ticker),
         pools,
-        Optional.empty(),
+        listener,
         permits,
         policy.timing().ttl().multipliedBy(2).plus(TO_SPARE));
   }
@@ -568,6 +569,7 @@ public final class NodeRuntime implements HaNode {
       counters.roleChanges.increment();
       notifier.ifPresent(told -> told.tell(l -> l.roleChanged(before.get(), after.get())));
     }
+    notifier.ifPresent(told -> told.tellChanges(after.leader(), after.durability()));
   }
 
   /** When the read behind the present knowledge of the store was sent, or when it failed. */

@@ -1,5 +1,7 @@
 package io.matriarch.core.internal.runtime;
 
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.api.Durability;
 import io.matriarch.core.api.NodeListener;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Ticker;
@@ -23,6 +25,8 @@ final class Notifier {
   private final Counters counters;
   private final ArrayDeque<Consumer<NodeListener>> waiting = new ArrayDeque<>();
   private Optional<Thread> telling = Optional.empty();
+  private Optional<NodeName> toldLeader = Optional.empty();
+  private Durability toldDurability = Durability.UNKNOWN;
   private boolean busy;
   private boolean closed;
   private boolean saidSo;
@@ -56,6 +60,18 @@ final class Notifier {
     } catch (RuntimeException | Error noThread) {
       LOG.warn("the listener cannot be told anything now: {}", noThread.toString());
       idle();
+    }
+  }
+
+  /** Tells what differs from the last call. On the loop. */
+  void tellChanges(Optional<NodeName> leader, Durability durability) {
+    if (!leader.equals(toldLeader)) {
+      toldLeader = leader;
+      tell(told -> told.leaderChanged(leader));
+    }
+    if (durability != toldDurability) {
+      toldDurability = durability;
+      tell(told -> told.durabilityChanged(durability));
     }
   }
 

@@ -1,5 +1,10 @@
 package io.matriarch.core.internal.runtime;
 
+import io.matriarch.core.api.Durability;
+import io.matriarch.core.internal.sync.InForce;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.api.Explanation;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.internal.election.Situation;
@@ -57,6 +62,23 @@ final class StatusBuilder implements Supplier<NodeStatus> {
         && leads(taken.next()) == leads(other.taken.next());
   }
 
+  Durability durability() {
+    return InForce.durability(new Situation(taken.next(), taken.next().now()));
+  }
+
+  /** A leader knows of itself without the store. */
+  Optional<NodeName> leader() {
+    NodeState state = taken.next();
+    return leads(state)
+        ? Optional.of(state.self())
+        : new Situation(state, state.now())
+            .view()
+            .flatMap(ClusterView::leader)
+            .map(LeaderRecord::holder)
+            // A record of its own name is left from a lease that has ended.
+            .filter(holder -> !holder.equals(state.self()));
+  }
+
   private static boolean leads(NodeState state) {
     return new Situation(state, state.now()).lease().isPresent()
         || state.failsafe().safeAt(state.now());
@@ -100,7 +122,9 @@ final class StatusBuilder implements Supplier<NodeStatus> {
         agreed || state.now().isBefore(state.promises().failsafeUntil()),
         state.requests().scheduledRestart(),
         explain(state, situation, step.wakeAt(), refusal),
-        state.resource().configuring().isPresent());
+        state.resource().configuring().isPresent(),
+        InForce.durability(situation),
+        InForce.obstacle(situation));
   }
 
   private static Explanation explain(

@@ -49,6 +49,11 @@ final class ThreadMaker {
     return work -> make(kind, whose, work);
   }
 
+  /** Whether this owner is that of a {@link #numbered} thread. */
+  static boolean isNumber(String whose) {
+    return whose.chars().allMatch(Character::isDigit);
+  }
+
   /** For a pool that belongs to nobody: its threads have numbers. */
   ThreadFactory numbered(String kind) {
     AtomicInteger made = new AtomicInteger();

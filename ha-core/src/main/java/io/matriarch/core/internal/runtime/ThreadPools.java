@@ -1,5 +1,8 @@
 package io.matriarch.core.internal.runtime;
 
+import java.util.IdentityHashMap;
+import java.util.Optional;
+import io.matriarch.core.store.StoreConnection;
 import io.matriarch.core.api.NodeSettings;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -22,7 +25,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The threads that nodes run on, one node or any number: loops for their steps, a timer, a guard,
  * some for each kind of call, some for callbacks. They begin with the first node; those of a single
- * node end with it, shared ones when they are closed.
+ * node end with it, those of a connection with its last election, and others when they are closed.
  */
 public final class ThreadPools implements AutoCloseable {
 
@@ -34,6 +37,12 @@ public final class ThreadPools implements AutoCloseable {
 
   /** Only a thread that is stuck in foreign code takes that long to end. */
   private static final Duration THREADS_END = Duration.ofSeconds(2);
+
+  /**
+   * The threads of the elections that were given none. Each connection has its own, so that a store
+   * that hangs delays no renewal in another. Its lock also guards {@link #elections}.
+   */
+  private static final IdentityHashMap<StoreConnection, ThreadPools> BY_CONNECTION = new IdentityHashMap<>();
 
   private final ThreadMaker maker;
   private final boolean shared;
@@ -50,6 +59,8 @@ public final class ThreadPools implements AutoCloseable {
 
   private final Set<NodeRuntime> nodes = ConcurrentHashMap.newKeySet();
   private State state = State.NEW;
+  private Optional<StoreConnection> connection = Optional.empty();
+  private int elections;
 
   private enum State {
     NEW,
@@ -61,10 +72,11 @@ public final class ThreadPools implements AutoCloseable {
 
   /**
    * @param loops how many take steps
-   * @param calls how many calls of each kind at a time
+   * @param calls how many calls of each kind at a time into the store
+   * @param others how many calls of each other kind
    * @param callbacks how many callbacks at a time
    */
-  private record Size(int loops, int calls, int callbacks) {}
+  private record Size(int loops, int calls, int others, int callbacks) {}
 
   private ThreadPools(
       ThreadMaker maker, boolean shared, Size size, Function<String, ThreadFactory> factories) {
@@ -86,7 +98,8 @@ public final class ThreadPools implements AutoCloseable {
     fencers = fencers(factories.apply("fence"));
     guard = new GuardThread(factories.apply("guard"), shared ? fencers : Runnable::run);
     for (LaneKind kind : LaneKind.values()) {
-      workers.put(kind, new Workers(size.calls, factories.apply(kind.word())));
+      boolean store = kind == LaneKind.LEASE || kind == LaneKind.STORE;
+      workers.put(kind, new Workers(store ? size.calls : size.others, factories.apply(kind.word())));
     }
     callbackWorkers = new Workers(size.callbacks, factories.apply("callback"));
     callbacks = new Callbacks(callbackWorkers, timer);
@@ -95,14 +108,37 @@ public final class ThreadPools implements AutoCloseable {
   /** For any number of nodes, until it is closed. */
   public static ThreadPools shared(String name, int loops, int calls, ThreadFactory factory) {
     ThreadMaker maker = new ThreadMaker(name, factory);
-    return new ThreadPools(maker, true, new Size(loops, calls, 2), maker::numbered);
+    return new ThreadPools(maker, true, new Size(loops, calls, calls, 2), maker::numbered);
+  }
+
+  /** For one more election on this connection, which must be started. */
+  public static ThreadPools forElection(StoreConnection store) {
+    synchronized (BY_CONNECTION) {
+      ThreadPools pools = BY_CONNECTION.get(store);
+      if (pools == null) {
+        ThreadMaker maker = new ThreadMaker("ha", DAEMONS);
+        // An election's resource answers from memory, so only calls into the store need many.
+        pools = new ThreadPools(maker, true, new Size(2, 8, 1, 1), maker::numbered);
+        pools.connection = Optional.of(store);
+        BY_CONNECTION.put(store, pools);
+      }
+      pools.elections++;
+      return pools;
+    }
+  }
+
+  /** True if these are a connection's threads, and the election that leaves was their last. */
+  private boolean lastElectionLeaves() {
+    synchronized (BY_CONNECTION) {
+      return connection.isPresent() && --elections == 0 && BY_CONNECTION.remove(connection.get()) != null;
+    }
   }
 
   /** For one node; ends with it. */
   public static ThreadPools own(NodeSettings settings, ThreadFactory factory) {
     ThreadMaker maker = new ThreadMaker("ha", factory);
     String whose = NodeThreads.label(settings);
-    return new ThreadPools(maker, false, new Size(1, 1, 1), kind -> maker.of(kind, whose));
+    return new ThreadPools(maker, false, new Size(1, 1, 1, 1), kind -> maker.of(kind, whose));
   }
 
   /** No fence waits for another: one thread stands by, more are made as they are needed. */
@@ -146,7 +182,7 @@ public final class ThreadPools implements AutoCloseable {
 
   synchronized void leave(NodeRuntime node) {
     nodes.remove(node);
-    if (nodes.isEmpty() && (state == State.CLOSING || !shared)) {
+    if (lastElectionLeaves() || (nodes.isEmpty() && (state == State.CLOSING || !shared))) {
       end();
     }
   }
@@ -191,6 +227,14 @@ public final class ThreadPools implements AutoCloseable {
       Waits.forThreads(
           maker.alive(node.toString()::equals), THREADS_END.minusNanos(System.nanoTime() - begun));
     }
+    if (endedWithLastElection()) {
+      Waits.forThreads(
+          maker.alive(ThreadMaker::isNumber), THREADS_END.minusNanos(System.nanoTime() - begun));
+    }
+  }
+
+  private synchronized boolean endedWithLastElection() {
+    return state == State.ENDED && connection.isPresent();
   }
 
   private synchronized List<NodeRuntime> closing() {

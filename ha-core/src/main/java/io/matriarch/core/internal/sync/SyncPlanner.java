@@ -296,7 +296,7 @@ public final class SyncPlanner {
                 "No active replication connections from Patroni members and synchronous_mode_strict is requested: no write is acknowledged until there is one");
   }
 
-  private static Optional<Confirmations> confirmations(Situation s) {
+  static Optional<Confirmations> confirmations(Situation s) {
     return s.report()
         .filter(
             report ->
@@ -304,7 +304,7 @@ public final class SyncPlanner {
         .flatMap(ResourceReport::confirmations);
   }
 
-  private static SyncStandbys awaited(Confirmations seen) {
+  static SyncStandbys awaited(Confirmations seen) {
     return seen.standbys().filter(standbys -> standbys.count() > 0).orElse(SyncStandbys.NONE);
   }
 
@@ -324,7 +324,7 @@ public final class SyncPlanner {
         expected);
   }
 
-  private static SyncSet set(Situation s, Sync listed, Confirmations seen) {
+  static SyncSet set(Situation s, Sync listed, Confirmations seen) {
     SynchronousReplication config = s.state().config().synchronous();
     Standbys standbys = Standbys.of(s, seen);
     boolean quorum = config.mode() == Mode.QUORUM;

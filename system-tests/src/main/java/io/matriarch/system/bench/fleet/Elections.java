@@ -1,6 +1,5 @@
 package io.matriarch.system.bench.fleet;
 
-import io.matriarch.core.api.HaThreads;
 import io.matriarch.core.api.LeaderElection;
 import io.matriarch.core.api.LeadershipListener;
 import io.matriarch.core.api.LeadershipPermit;
@@ -16,7 +15,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** Ours. */
 final class Elections implements Participants {
   private final StoreConnection store;
-  private final HaThreads threads = HaThreads.shared();
   private final String name;
   private final AtomicInteger leading = new AtomicInteger();
   private final List<LeaderElection> elections = new ArrayList<>();
@@ -39,7 +37,6 @@ final class Elections implements Participants {
               .of("job-" + i)
               .as(name)
               .ttl(TTL)
-              .threads(threads)
               .listener(new Counting())
               .start());
     }

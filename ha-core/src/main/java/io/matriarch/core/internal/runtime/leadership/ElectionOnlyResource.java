@@ -42,6 +42,7 @@ final class ElectionOnlyResource implements ManagedResource {
 
   private final Function<LeasePermit, Leadership> leaderships;
   private final BiFunction<LivePermit, Boolean, RevocationReason> reasons;
+  private final Runnable begins;
   private volatile ResourceListener listener = () -> {};
   private RunPhase phase = RunPhase.RUNNING;
   private Optional<Leadership> leading = Optional.empty();
@@ -50,10 +51,13 @@ final class ElectionOnlyResource implements ManagedResource {
   /**
    * @param leaderships makes a leadership of what the lease gives
    * @param reasons why a leadership with this permit ends now; true: by fencing
+   * @param begins is run once a new leadership's permit can be had; returns at once
    */
   ElectionOnlyResource(
       Function<LeasePermit, Leadership> leaderships,
-      BiFunction<LivePermit, Boolean, RevocationReason> reasons) {
+      BiFunction<LivePermit, Boolean, RevocationReason> reasons,
+      Runnable begins) {
+    this.begins = begins;
     this.leaderships = leaderships;
     this.reasons = reasons;
   }
@@ -104,6 +108,7 @@ final class ElectionOnlyResource implements ManagedResource {
       leading = Optional.of(begun);
       formerOver = begun.over();
     }
+    begins.run();
   }
 
   @Override

@@ -1,5 +1,13 @@
 package io.matriarch.core.internal.runtime.leadership;
 
+import io.matriarch.core.api.NodeListener;
+import java.util.Objects;
+import java.util.function.Supplier;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.ElectionStatus;
 import io.matriarch.core.api.ExitReason;
@@ -38,13 +46,13 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** A participant at work: a node whose resource is the application's listener. */
 public final class ElectionRun implements LeaderElection {
   private static final Duration LONGEST_PATIENCE = Duration.ofSeconds(1);
   private static final int MOST_DOUBLINGS = 5;
+  private static final Duration POLL = Duration.ofMillis(20);
 
   private final ClusterId election;
   private final NodeName self;
@@ -55,6 +63,7 @@ public final class ElectionRun implements LeaderElection {
   private final ElectionOnlyResource resource;
   private final NodeRuntime node;
   private final AtomicInteger failures = new AtomicInteger();
+  private final AtomicReference<CountDownLatch> change = new AtomicReference<>(new CountDownLatch(1));
   private volatile boolean steppingDown;
   private volatile boolean listenerFailed;
 
@@ -64,8 +73,9 @@ public final class ElectionRun implements LeaderElection {
       NodeName self,
       ElectionPolicy policy,
       LeadershipListener listener,
+      Optional<NodeListener> observer,
       Ticker ticker,
-      Function<NodeSettings, ThreadPools> pools) {
+      Supplier<ThreadPools> pools) {
     if (store instanceof SharedLeaseStore sharing) {
       sharing.shareLease();
     }
@@ -74,12 +84,12 @@ public final class ElectionRun implements LeaderElection {
     this.policy = policy.keptBy(store.traits());
     this.listener = listener;
     this.ticker = ticker;
-    this.resource = new ElectionOnlyResource(this::leadership, this::reason);
+    this.resource = new ElectionOnlyResource(this::leadership, this::reason, this::wake);
     NodeSettings settings =
         new NodeSettings(election, self, "", "", "", Tags.NONE, Optional.empty(), false);
     this.node =
         NodeRuntime.ofElection(
-            settings, this.policy, store, resource, ticker, pools.apply(settings), permits);
+            settings, this.policy, store, resource, ticker, pools.get(), observer, permits);
   }
 
   public static LeaderElection start(
@@ -88,11 +98,13 @@ public final class ElectionRun implements LeaderElection {
       NodeName self,
       ElectionPolicy policy,
       LeadershipListener listener,
+      Optional<NodeListener> observer,
       Ticker ticker,
-      Function<NodeSettings, ThreadPools> pools) {
+      Supplier<ThreadPools> pools) {
     ElectionRun run =
         new ElectionRun(
-            store.cluster(election, self), election, self, policy, listener, ticker, pools);
+            store.cluster(election, self), election, self, policy, listener, observer, ticker, pools);
+    run.node.ended().whenComplete((exit, never) -> run.wake());
     run.node.start();
     return run;
   }
@@ -171,6 +183,51 @@ public final class ElectionRun implements LeaderElection {
   @Override
   public Optional<LeadershipPermit> permit() {
     return resource.permit().filter(LeadershipPermit::isValid).map(LeadershipPermit.class::cast);
+  }
+
+  @Override
+  public LeadershipPermit awaitLeadership(Duration timeout)
+      throws InterruptedException, TimeoutException {
+    return await(this, timeout, change::get, Long.MAX_VALUE);
+  }
+
+  /** The same wait for another implementation, which gives no sign of a change. */
+  public static LeadershipPermit pollLeadership(LeaderElection election, Duration timeout)
+      throws InterruptedException, TimeoutException {
+    return await(election, timeout, () -> new CountDownLatch(1), POLL.toNanos());
+  }
+
+  private static LeadershipPermit await(
+      LeaderElection election, Duration timeout, Supplier<CountDownLatch> changes, long napNanos)
+      throws InterruptedException, TimeoutException {
+    Objects.requireNonNull(timeout, "timeout");
+    long begun = System.nanoTime();
+    CompletableFuture<ExitReason> ended = election.ended().toCompletableFuture();
+    while (true) {
+      CountDownLatch next = changes.get(); // Before the look, so that no change is missed.
+      Optional<LeadershipPermit> permit = election.permit();
+      if (permit.isPresent()) {
+        return permit.get();
+      }
+      if (ended.isDone()) {
+        throw new IllegalStateException("the participant has ended: " + ended.join().message());
+      }
+      long left = TimeUnit.NANOSECONDS.convert(timeout.minusNanos(System.nanoTime() - begun));
+      if (left <= 0) {
+        throw new TimeoutException("not elected after " + timeout + ": " + election.why().reason());
+      }
+      boolean unused = next.await(Math.min(left, napNanos), TimeUnit.NANOSECONDS);
+    }
+  }
+
+  /** A leadership has begun, or this participant has ended. */
+  private void wake() {
+    change.getAndSet(new CountDownLatch(1)).countDown();
+  }
+
+  @Override
+  public String participant() {
+    return self.value();
   }
 
   @Override
