@@ -222,7 +222,7 @@ run_consumer() {
     >"$consumer/output" 2>"$consumer/errors" </dev/null || status=$?
   sed 's/^/  /' "$consumer/output"
   if [ "$status" -ne 0 ] || ! grep -Eqx 'elected: term [1-9][0-9]*' "$consumer/output" ||
-    ! grep -qx 'after stepping down: not valid' "$consumer/output"; then
+    ! grep -qx 'after closing: not valid' "$consumer/output"; then
     complain "the program ended with $status" "$(tail -n 20 "$consumer/errors")"
   fi
 }

@@ -1,5 +1,6 @@
 package io.matriarch.dcs.consul;
 
+import java.util.concurrent.SynchronousQueue;
 import com.ecwid.consul.transport.HttpResponse;
 import com.ecwid.consul.v1.ConsulRawClient;
 import io.matriarch.core.config.Json;
@@ -26,7 +27,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -57,6 +57,9 @@ import org.apache.http.protocol.HttpContext;
 final class ConsulClient {
   static final int DEFAULT_PORT = 8500;
 
+  /** Short, because a burst of requests leaves many threads. */
+  private static final int IDLE_SECONDS = 5;
+
   /**
    * An answer with one of the codes 200, 404 and 409.
    *
@@ -74,7 +77,7 @@ final class ConsulClient {
   private final PoolingHttpClientConnectionManager connections;
   private final CloseableHttpClient http;
   private final ExecutorService threads =
-      Executors.newCachedThreadPool(daemons("matriarch-consul-request"));
+      new ThreadPoolExecutor(0, Integer.MAX_VALUE, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), daemons("matriarch-consul-request"));
   private final ScheduledThreadPoolExecutor timer =
       new ScheduledThreadPoolExecutor(
           1, daemons("matriarch-consul-timer"), new ThreadPoolExecutor.DiscardPolicy());

@@ -220,6 +220,7 @@ final class Server {
             .waitForReady(false)
             .retryMaxAttempts(0)
             .interceptor(new SingleKeepAlive())
+            .interceptor(new AnswerThreads())
             .connectTimeout(CONNECT_TIME)
             .keepaliveTime(PING_AFTER)
             .keepaliveTimeout(PING_ANSWERED_WITHIN)

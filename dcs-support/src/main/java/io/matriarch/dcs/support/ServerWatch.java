@@ -177,6 +177,7 @@ public final class ServerWatch<T> {
         last = thread.orElseThrow();
         thread = Optional.empty();
         live = false;
+        known.clear();
       }
       last.interrupt();
       last.join(THREAD_ENDS.toMillis());

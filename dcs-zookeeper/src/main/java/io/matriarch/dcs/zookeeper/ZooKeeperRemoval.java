@@ -29,6 +29,14 @@ final class ZooKeeperRemoval {
     removeTree(shared.connected(call), keys.base(), call);
   }
 
+  /** The server refuses a folder that has children, and a writer makes a missing one again. */
+  void removeEmptyFolders(Call call) throws StoreException {
+    ZooKeeperSession session = shared.connected(call);
+    for (String folder : List.of(keys.members(), keys.base())) {
+      session.await(session.delete(folder, ANY_VERSION), call);
+    }
+  }
+
   private void removeTree(ZooKeeperSession session, String path, Call call) throws StoreException {
     Code code = Code.NOTEMPTY;
     while (code == Code.NOTEMPTY) {

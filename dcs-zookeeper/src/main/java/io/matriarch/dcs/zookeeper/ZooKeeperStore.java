@@ -63,6 +63,7 @@ public final class ZooKeeperStore
   private final List<WatchHandle> handles = new CopyOnWriteArrayList<>();
   private final AtomicBoolean closed = new AtomicBoolean();
   private boolean ownsConnection;
+  private volatile boolean isElection;
 
   ZooKeeperStore(KeyLayout keys, ZooKeeperConnection connection) {
     PathUtils.validatePath(keys.base());
@@ -124,9 +125,11 @@ public final class ZooKeeperStore
         : result;
   }
 
-  /** The sessions of a connection are shared in any case. */
+  /** The sessions of a connection are shared in any case. Only an election calls this. */
   @Override
-  public void shareLease() {}
+  public void shareLease() {
+    isElection = true;
+  }
 
   @Override
   public Optional<WatchHandle> keep(Idle idle, Listener listener) {
@@ -208,7 +211,11 @@ public final class ZooKeeperStore
   public WriteResult remove(DocumentKind kind, Expected expected, Call call) throws StoreException {
     checkOpen();
     try {
-      return backoff.write(call, () -> documents.remove(kind, expected, call));
+      WriteResult result = backoff.write(call, () -> documents.remove(kind, expected, call));
+      if (isElection && kind == DocumentKind.INITIALIZE && result.equals(WriteResult.APPLIED)) {
+        removal.removeEmptyFolders(call);
+      }
+      return result;
     } finally {
       known.disturbed();
     }

@@ -94,7 +94,8 @@ public interface LeaderElection extends AutoCloseable {
 
   /**
    * Ends this participant: {@link LeadershipListener#revoked} if it leads, then the lease is
-   * released. Waits for that within bounded time: two ttl and ten seconds at the very longest,
+   * released. The last participant also removes the election's keys, except on Kubernetes and where
+   * an operator has written a configuration. Waits for that within bounded time: two ttl and ten seconds at the very longest,
    * milliseconds if the listener and the store answer. Idempotent. If called by the listener it
    * does not wait. An interrupt does not shorten the wait; the flag is kept.
    */

@@ -2,6 +2,8 @@ package io.matriarch.testkit.election;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Set;
+import org.junit.jupiter.api.parallel.Isolated;
 import io.matriarch.core.api.HaThreads;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,16 +16,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What is left when {@code close()} returns. */
+@Isolated("counts the threads of the JVM")
 class ClosedTest {
   @TempDir Path folder;
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void revokedCameBeforeAndNoThreadIsLeft(boolean interrupted) {
+    Set<Thread> before = Thread.getAllStackTraces().keySet();
     try (Match match = new Match()) {
       Player player = match.add("closing-" + interrupted, it -> it.ttl(Duration.ofMinutes(1)));
       match.awaitLeader();
-      assertThat(threads(player.name)).isNotEmpty();
+      assertThat(startedSince(before)).isNotEmpty();
 
       if (interrupted) {
         Thread.currentThread().interrupt();
@@ -31,7 +35,7 @@ class ClosedTest {
       match.of(player).close();
 
       assertThat(Thread.interrupted()).isEqualTo(interrupted);
-      assertThat(threads(player.name)).isEmpty();
+      assertThat(startedSince(before)).isEmpty();
       assertThat(player.calls()).hasSize(2);
     }
   }
@@ -89,6 +93,12 @@ class ClosedTest {
         // A cold JVM on a busy machine can miss the deadline of its first read.
         .filter(line -> !line.endsWith("the store is accessible again"))
         .map(line -> line.replaceFirst(".* - ", "").replaceAll("[0-9]+", "N"))
+        .toList();
+  }
+
+  private static List<Thread> startedSince(Set<Thread> before) {
+    return Thread.getAllStackTraces().keySet().stream()
+        .filter(thread -> thread.getName().startsWith("ha-") && !before.contains(thread))
         .toList();
   }
 

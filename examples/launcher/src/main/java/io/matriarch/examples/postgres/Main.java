@@ -1,5 +1,6 @@
 package io.matriarch.examples.postgres;
 
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.agent.rest.HttpPeerGateway;
 import io.matriarch.agent.rest.RestServer;
 import io.matriarch.core.api.Stores;
@@ -36,6 +37,7 @@ public final class Main {
         .superuser("postgres", System.getProperty("superuser.password", "super-secret"))
         .replication("replicator", System.getProperty("replication.password", "repl-secret"))
         .ttl(Duration.ofSeconds(30))
+        .synchronousReplication(SynchronousReplication.on(1))
         .peers(new HttpPeerGateway())
         .apiUrl("http://" + api + "/patroni")
         .buildChecked();

@@ -124,7 +124,8 @@ final class Dispatcher implements AutoCloseable {
           store.release(release.token(), release.last(), effect.call());
           return new LeaseEvent.Released(effect.id());
         },
-        failure -> new LeaseEvent.Failed(effect.id(), failure));
+        failure -> new LeaseEvent.Failed(effect.id(), failure),
+ effect instanceof LeaseEffect.Renew);
   }
 
   private void perform(StoreEffect effect) {

@@ -30,6 +30,9 @@ final class Lane<T> implements AutoCloseable {
   /** So many calls that never return are enough to know that the next would not either. */
   private static final int MOST_STUCK = 8;
 
+  /** How long a renewal waits for a shared thread. */
+  private static final Duration PATIENCE = Duration.ofMillis(100);
+
   private final LaneKind kind;
   private final Consumer<T> completions;
   private final Ticker ticker;
@@ -62,6 +65,16 @@ final class Lane<T> implements AutoCloseable {
 
   /** Never blocks. */
   void submit(Call call, Work<T> work, Function<Failure, T> failed) {
+    submit(call, work, failed, false);
+  }
+
+  /**
+   * Never blocks.
+   *
+   * @param renewal it may get a thread of its own while other nodes' slow calls occupy the shared
+   *     ones
+   */
+  void submit(Call call, Work<T> work, Function<Failure, T> failed, boolean renewal) {
     LaneJob<T> job = new LaneJob<>(this, () -> outcome(work, failed), failed);
     job.watch(threads.timer(), call.remaining(ticker.now()));
     synchronized (this) {
@@ -72,6 +85,20 @@ final class Lane<T> implements AutoCloseable {
       waiting.add(job);
     }
     next();
+    if (renewal && threads.growForRenewals()) {
+      var unused =
+          threads.timer().schedule(() -> overtake(job), PATIENCE.toNanos(), TimeUnit.NANOSECONDS);
+    }
+  }
+
+  private void overtake(LaneJob<T> job) {
+    if (workers.withdraw(job)) {
+      try {
+        threads.thread(kind.word(), job).start();
+      } catch (RuntimeException | Error noThread) {
+        workers.execute(job);
+      }
+    }
   }
 
   private T outcome(Work<T> work, Function<Failure, T> failed) {

@@ -114,6 +114,7 @@ public final class NodeRuntime implements HaNode {
   private volatile Optional<Thread> stopper = Optional.empty();
   private volatile ConfigHistory configHistory = ConfigHistory.empty();
   private volatile boolean closing;
+  private volatile Runnable lastWork = () -> {};
   private volatile CompletableFuture<Void> configChange = new CompletableFuture<>();
   private Optional<Versioned> storedConfig = Optional.empty();
   private MonoTime wakeAt;
@@ -322,6 +323,11 @@ public final class NodeRuntime implements HaNode {
   /** A thread of this node for one call of foreign code; not started yet. */
   public Thread thread(String kind, Runnable work) {
     return threads.thread(kind, work);
+  }
+
+  /** Names what the node does last, after it has closed its store; before {@link #start}. */
+  public void endsWith(Runnable work) {
+    lastWork = work;
   }
 
   /** Names the thread on which the application stops its work: an orderly end waits for it. */
@@ -623,6 +629,7 @@ public final class NodeRuntime implements HaNode {
       idle.ifPresent(IdlePeriod::end);
       closeHints();
       release();
+      lastWork.run();
       notifier.ifPresent(told -> told.close(DRAIN));
     } finally {
       ended.complete(exit);

@@ -73,6 +73,10 @@ final class NodeThreads {
     };
   }
 
+  boolean growForRenewals() {
+    return pools.growForRenewals();
+  }
+
   Workers workers(LaneKind kind) {
     return pools.workers(kind);
   }

@@ -59,7 +59,7 @@ public final class ThreadPools implements AutoCloseable {
 
   private final Set<NodeRuntime> nodes = ConcurrentHashMap.newKeySet();
   private State state = State.NEW;
-  private Optional<StoreConnection> connection = Optional.empty();
+  private volatile Optional<StoreConnection> connection = Optional.empty();
   private int elections;
 
   private enum State {
@@ -72,11 +72,16 @@ public final class ThreadPools implements AutoCloseable {
 
   /**
    * @param loops how many take steps
-   * @param calls how many calls of each kind at a time into the store
+   * @param leases how many claims, renewals and releases at a time
+   * @param stores how many other calls into the store
    * @param others how many calls of each other kind
    * @param callbacks how many callbacks at a time
    */
-  private record Size(int loops, int calls, int others, int callbacks) {}
+  private record Size(int loops, int leases, int stores, int others, int callbacks) {
+    int calls(LaneKind kind) {
+      return kind == LaneKind.LEASE ? leases : kind == LaneKind.STORE ? stores : others;
+    }
+  }
 
   private ThreadPools(
       ThreadMaker maker, boolean shared, Size size, Function<String, ThreadFactory> factories) {
@@ -98,8 +103,7 @@ public final class ThreadPools implements AutoCloseable {
     fencers = fencers(factories.apply("fence"));
     guard = new GuardThread(factories.apply("guard"), shared ? fencers : Runnable::run);
     for (LaneKind kind : LaneKind.values()) {
-      boolean store = kind == LaneKind.LEASE || kind == LaneKind.STORE;
-      workers.put(kind, new Workers(store ? size.calls : size.others, factories.apply(kind.word())));
+      workers.put(kind, new Workers(size.calls(kind), factories.apply(kind.word())));
     }
     callbackWorkers = new Workers(size.callbacks, factories.apply("callback"));
     callbacks = new Callbacks(callbackWorkers, timer);
@@ -108,7 +112,7 @@ public final class ThreadPools implements AutoCloseable {
   /** For any number of nodes, until it is closed. */
   public static ThreadPools shared(String name, int loops, int calls, ThreadFactory factory) {
     ThreadMaker maker = new ThreadMaker(name, factory);
-    return new ThreadPools(maker, true, new Size(loops, calls, calls, 2), maker::numbered);
+    return new ThreadPools(maker, true, new Size(loops, calls, calls, calls, 2), maker::numbered);
   }
 
   /** For one more election on this connection, which must be started. */
@@ -118,7 +122,7 @@ public final class ThreadPools implements AutoCloseable {
       if (pools == null) {
         ThreadMaker maker = new ThreadMaker("ha", DAEMONS);
         // An election's resource answers from memory, so only calls into the store need many.
-        pools = new ThreadPools(maker, true, new Size(2, 8, 1, 1), maker::numbered);
+        pools = new ThreadPools(maker, true, new Size(2, 4, 8, 1, 1), maker::numbered);
         pools.connection = Optional.of(store);
         BY_CONNECTION.put(store, pools);
       }
@@ -138,7 +142,7 @@ public final class ThreadPools implements AutoCloseable {
   public static ThreadPools own(NodeSettings settings, ThreadFactory factory) {
     ThreadMaker maker = new ThreadMaker("ha", factory);
     String whose = NodeThreads.label(settings);
-    return new ThreadPools(maker, false, new Size(1, 1, 1, 1), kind -> maker.of(kind, whose));
+    return new ThreadPools(maker, false, new Size(1, 1, 1, 1, 1), kind -> maker.of(kind, whose));
   }
 
   /** No fence waits for another: one thread stands by, more are made as they are needed. */
@@ -254,6 +258,11 @@ public final class ThreadPools implements AutoCloseable {
     fencers.shutdown();
     workers.values().forEach(Workers::abandon);
     callbackWorkers.finish();
+  }
+
+  /** The embedder has not chosen these threads, so their number must never cost a lease. */
+  boolean growForRenewals() {
+    return connection.isPresent();
   }
 
   Executor loops() {

@@ -31,9 +31,9 @@ final class Workers {
     pool.execute(job);
   }
 
-  /** What was not begun is not done any more. */
-  void withdraw(Runnable job) {
-    pool.remove(job);
+  /** What was not begun is not done any more; true if the job was still waiting. */
+  boolean withdraw(Runnable job) {
+    return pool.remove(job);
   }
 
   /** One of the threads is stuck and does not count, until {@link #returned}. */

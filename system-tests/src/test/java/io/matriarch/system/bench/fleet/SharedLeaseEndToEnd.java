@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import org.apache.zookeeper.ZooKeeper;
+import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.api.HaThreads;
 import io.matriarch.core.api.LeaderElection;
 import io.matriarch.core.api.LeadershipListener;
@@ -134,6 +136,36 @@ class SharedLeaseEndToEnd {
     link.heal();
     b.forEach(player -> player.election.close());
     await().atMost(SOON).until(() -> rest.stream().allMatch(Player::leads));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"ETCD", "CONSUL", "ZOOKEEPER"})
+  void closedElectionsLeaveNoKeyAndTermsGoOnRising(StoreKind kind) throws Exception {
+    DemoStore server = start(kind);
+    StoreConnection store = connect(kind, server.hosts());
+    ClusterId report = new ClusterId("service", "report");
+    ClusterStore reader = keep(store.cluster(report, NodeName.of("reader")));
+    long term = 0;
+    for (int round = 0; round < 3; round++) {
+      try (LeaderElection first = LeaderElection.on(store).of("report").start()) {
+        long next = first.awaitLeadership(SOON).term();
+        assertThat(next).isGreaterThan(term);
+        term = next;
+        try (LeaderElection second = LeaderElection.on(store).of("report").start()) {
+          await().atMost(SOON).until(() -> second.status().participants().size() == 2);
+          await().atMost(SOON).until(() -> reader.read(call(store)).initialize().isPresent());
+        }
+      }
+
+      ClusterView left = reader.read(call(store));
+      assertThat(List.of(left.leader(), left.config(), left.initialize(), left.history()))
+          .allMatch(Optional::isEmpty);
+      assertThat(left.members()).isEmpty();
+    }
+    if (kind == StoreKind.ZOOKEEPER) {
+      ZooKeeper plain = keep(new ZooKeeper(server.hosts(), 30_000, event -> {}));
+      assertThat(plain.getChildren("/service", false)).isEmpty();
+    }
   }
 
   private DemoStore start(StoreKind kind) throws Exception {

@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.runtime.leadership;
 
+import io.matriarch.core.store.StoreTraits;
 import io.matriarch.core.api.NodeListener;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -59,6 +60,7 @@ public final class ElectionRun implements LeaderElection {
   private final ElectionPolicy policy;
   private final LeadershipListener listener;
   private final Ticker ticker;
+  private final boolean membersExpire;
   private final PermitBoard permits = new PermitBoard();
   private final ElectionOnlyResource resource;
   private final NodeRuntime node;
@@ -79,6 +81,7 @@ public final class ElectionRun implements LeaderElection {
     if (store instanceof SharedLeaseStore sharing) {
       sharing.shareLease();
     }
+    this.membersExpire = store.traits().expiry() == StoreTraits.ExpirySide.SERVER;
     this.election = election;
     this.self = self;
     this.policy = policy.keptBy(store.traits());
@@ -105,8 +108,16 @@ public final class ElectionRun implements LeaderElection {
         new ElectionRun(
             store.cluster(election, self), election, self, policy, listener, observer, ticker, pools);
     run.node.ended().whenComplete((exit, never) -> run.wake());
+    run.node.endsWith(() -> run.tidy(store));
     run.node.start();
     return run;
+  }
+
+  /** Where observers judge expiry, the members do not tell who is still there. */
+  private void tidy(StoreConnection store) {
+    if (membersExpire && node.status().view().isPresent()) {
+      LastParticipant.tidy(store, election, self, policy.timing().ttl());
+    }
   }
 
   private Leadership leadership(LeasePermit lease) {
