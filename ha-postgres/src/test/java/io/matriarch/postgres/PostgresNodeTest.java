@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.matriarch.core.api.Durability;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.CommandResult.Outcome;
 import io.matriarch.core.api.JournalEntry;
@@ -96,6 +97,8 @@ class PostgresNodeTest {
     listener.goOn.countDown();
     assertThat(listener.primary.await(60, TimeUnit.SECONDS)).isTrue();
     assertThat(listener.decided.await(60, TimeUnit.SECONDS)).isTrue();
+    assertThat(listener.alone.await(60, TimeUnit.SECONDS)).isTrue();
+    assertThat(listener.leads.await(60, TimeUnit.SECONDS)).isTrue();
 
     node.close();
     node.close();
@@ -179,6 +182,20 @@ class PostgresNodeTest {
     final CountDownLatch goOn = new CountDownLatch(1);
     final CountDownLatch primary = new CountDownLatch(1);
     final CountDownLatch decided = new CountDownLatch(1);
+    final CountDownLatch alone = new CountDownLatch(1);
+    final CountDownLatch leads = new CountDownLatch(1);
+
+    @Override
+    public void durabilityChanged(Durability durability) {
+      if (durability == Durability.ONE_DISK) {
+        alone.countDown();
+      }
+    }
+
+    @Override
+    public void leaderChanged(Optional<NodeName> leader) {
+      leader.filter(NodeName.of("node1")::equals).ifPresent(self -> leads.countDown());
+    }
 
     @Override
     public void roleChanged(NodeStatus before, NodeStatus after) {

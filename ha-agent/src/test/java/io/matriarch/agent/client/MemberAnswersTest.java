@@ -3,6 +3,9 @@ package io.matriarch.agent.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.matriarch.core.config.SynchronousReplication;
+import java.time.Duration;
+import java.util.concurrent.TimeoutException;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.NodeName;
 import org.junit.jupiter.api.AfterEach;
@@ -62,6 +65,34 @@ class MemberAnswersTest {
       cluster.serveCluster("a");
       assertThat(viaPatroni.assess().node()).isEqualTo("c");
     }
+  }
+
+  @Test
+  void replicationIsInForceOnlyIfTheLeaderSaysSoOfTheSameValue() throws Exception {
+    SynchronousReplication strict = SynchronousReplication.on(1).withStrict(true);
+    assertThat(client.setSynchronousReplication(strict).reasons()).isEmpty();
+    cluster.serveCluster("a");
+
+    answer("GET /ha/synchronous", "{'configured':{'synchronous_mode':true},'in_force':true}");
+    assertThatThrownBy(() -> client.awaitSynchronousReplication(strict, Duration.ZERO))
+        .isInstanceOf(TimeoutException.class)
+        .hasMessageContaining("a goes by");
+
+    answer(
+        "GET /ha/synchronous",
+        "{'configured':{'synchronous_mode':true,'synchronous_mode_strict':true},'in_force':true}");
+    client.awaitSynchronousReplication(strict, Duration.ofMinutes(1));
+  }
+
+  @Test
+  void aLeaderOfPatroniEndsTheWaitAtOnce() {
+    cluster.serveCluster("a");
+    answer("GET /ha/synchronous", "{'state':'running','role':'primary'}");
+
+    assertThatThrownBy(
+            () -> client.awaitSynchronousReplication(SynchronousReplication.OFF, Duration.ofMinutes(1)))
+        .isInstanceOf(ClusterException.class)
+        .hasMessageContaining("does not tell what is in force");
   }
 
   private void answer(String request, String json) {

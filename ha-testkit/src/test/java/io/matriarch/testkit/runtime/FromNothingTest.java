@@ -2,6 +2,9 @@ package io.matriarch.testkit.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.matriarch.core.config.SynchronousReplication;
+import io.matriarch.core.resource.SynchronousResource;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.matriarch.core.api.ExitReason;
 import io.matriarch.core.api.HaNode;
 import io.matriarch.core.api.HaNodeBuilder;
@@ -84,6 +87,30 @@ class FromNothingTest {
       node.start();
 
       assertThat(bootstrapsUntilSeen).succeedsWithin(Duration.ofMinutes(1)).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void synchronousReplicationGoesIntoANewClusterOrIsRefused() {
+    NodeName name = NodeName.of("first");
+    NodeSettings settings =
+        NodeSettings.of(
+            new ClusterId("service", "own"), name, "own://first:1", "http://first:2", "{\"ttl\":40}");
+    SynchronousReplication wanted = SynchronousReplication.quorum(2).withStrict(true);
+    try (InMemoryStore store = new InMemoryStore(new SystemTicker())) {
+      HaNodeBuilder builder =
+          new HaNodeBuilder(settings)
+              .synchronousReplication(wanted)
+              .store(store.client(name))
+              .resource(new FakeResource())
+              .peers(only(PeerGateway.class, (self, method, arguments) -> null));
+      assertThatThrownBy(builder::build).hasMessageContaining("give a SynchronousResource");
+
+      builder.resource(only(SynchronousResource.class, (self, method, arguments) -> null));
+      try (HaNode node = builder.build()) {
+        assertThat(node.status().config().synchronous()).isEqualTo(wanted);
+        assertThat(node.status().config().timing().ttl()).hasSeconds(40);
+      }
     }
   }
 
