@@ -1,5 +1,6 @@
 package io.matriarch.agent.client;
 
+import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.api.Durability;
 import java.util.function.Supplier;
@@ -575,10 +576,10 @@ public final class ClusterClient implements AutoCloseable {
   /**
    * {@return the synchronous replication that the configuration asks for} It need not be in force.
    *
-   * @throws ClusterException the cluster cannot be read
+   * @throws ClusterException the cluster cannot be read, or has no configuration yet
    */
   public SynchronousReplication synchronousReplication() throws ClusterException {
-    return route().read().config().synchronous();
+    return storedConfig().synchronous();
   }
 
   /**
@@ -616,10 +617,19 @@ public final class ClusterClient implements AutoCloseable {
    * {@return {@code maximum_lag_on_failover}, in bytes} Without synchronous replication, a replica
    * that is further behind does not take over.
    *
-   * @throws ClusterException the cluster cannot be read
+   * @throws ClusterException the cluster cannot be read, or has no configuration yet
    */
   public long maximumLag() throws ClusterException {
-    return route().read().config().failover().maximumLag();
+    return storedConfig().failover().maximumLag();
+  }
+
+  /** The defaults would mislead while the first member is about to store other values. */
+  private ClusterConfig storedConfig() throws ClusterException {
+    ClusterState cluster = route().read();
+    if (!cluster.hasConfig()) {
+      throw new ClusterException("the cluster has no configuration yet; wait for its first leader");
+    }
+    return cluster.config();
   }
 
   /**

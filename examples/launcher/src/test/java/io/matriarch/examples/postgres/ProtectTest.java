@@ -22,7 +22,6 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -53,6 +52,9 @@ class ProtectTest {
     members = new Members(store);
     client =
         ClusterClient.builder().store(store, "orders").pollInterval(Duration.ofMillis(200)).build();
+    members.start("node1").awaitRole(Role.PRIMARY, SOON);
+    members.sql("node1", "CREATE TABLE orders (n int)");
+    client.watchDurability(heard::add);
   }
 
   @AfterEach
@@ -66,38 +68,51 @@ class ProtectTest {
   }
 
   @Test
-  void whatIsInForceDecidesOverTheNextCommit() throws Exception {
-    members.start("node1").awaitRole(Role.PRIMARY, SOON);
-    members.sql("node1", "CREATE TABLE orders (n int)");
-    client.watchDurability(heard::add);
+  void aLonePrimaryAcknowledgesNothingOnceStrictModeIsInForce() throws Exception {
     assertThat(client.synchronousReplication()).isEqualTo(ON);
     assertNotInForce(ON, "only 0 of 1 standbys");
     awaitHeard(Durability.ONE_DISK);
 
-    // Strict mode without any standby.
     Protect.protect(
         members.apis().get(0),
         new PrintStream(OutputStream.nullOutputStream(), true, StandardCharsets.UTF_8));
     FutureTask<Void> first = blockedInsert(1);
     awaitHeard(Durability.BLOCKED);
-    members.start("node2");
+
+    change(SynchronousReplication.OFF);
     first.get(SOON.toSeconds(), TimeUnit.SECONDS);
+    awaitHeard(Durability.ONE_DISK);
+
+    commitLevel("local");
+    await().atMost(SOON).until(() -> count("pg_settings WHERE name = 'synchronous_commit' AND setting = 'local'") == 1);
+    assertNotInForce(ON.withStrict(true), "synchronous_commit is off or local");
+    members.sql("node1", "INSERT INTO orders VALUES (2)");
+    assertThat(heard).endsWith(Durability.ONE_DISK);
+
+    assertThat(client.setMaximumLag(-1).isDone()).isFalse();
+    assertThat(client.setMaximumLag(4096).isDone()).isTrue();
+    assertThat(client.maximumLag()).isEqualTo(4096);
+  }
+
+  @Test
+  void whatIsInForceDecidesOverTheNextCommit() throws Exception {
+    members.start("node2");
+    client.awaitSynchronousReplication(ON, SOON);
+    members.sql("node1", "INSERT INTO orders VALUES (1)");
     awaitHeard(Durability.REPLICATED);
 
     change(SynchronousReplication.OFF);
     assertThat(count("pg_stat_replication WHERE sync_state <> 'async'")).isZero();
     awaitHeard(Durability.ONE_DISK);
 
+    change(SynchronousReplication.quorum(1));
+    assertThat(count("pg_stat_replication WHERE sync_state = 'quorum'")).isOne();
     change(ON);
     assertThat(count("pg_stat_replication WHERE sync_state = 'sync'")).isOne();
 
     // Stored, and without the effect that was asked for.
     assertNotInForce(SynchronousReplication.on(2), "only 1 of 2 standbys");
     assertNotInForce(ON.withCrossSite(CrossSite.REMOTE_ONLY), "has no site");
-    commitLevel("local");
-    awaitHeard(Durability.ONE_DISK);
-    assertNotInForce(ON, "synchronous_commit is off or local");
-    commitLevel(null);
 
     // Strict mode that loses its standby.
     change(ON.withStrict(true));
@@ -109,10 +124,6 @@ class ProtectTest {
     second.get(SOON.toSeconds(), TimeUnit.SECONDS);
     awaitHeard(Durability.ONE_DISK);
     assertThat(members.orders("node1")).containsExactlyInAnyOrder(1, 2);
-
-    assertThat(client.setMaximumLag(-1).isDone()).isFalse();
-    assertThat(client.setMaximumLag(4096).isDone()).isTrue();
-    assertThat(client.maximumLag()).isEqualTo(4096);
   }
 
   private void change(SynchronousReplication value) throws Exception {
@@ -121,7 +132,7 @@ class ProtectTest {
   }
 
   private void commitLevel(String level) {
-    Map<String, ?> parameters = Collections.singletonMap("synchronous_commit", level);
+    Map<String, ?> parameters = Map.of("synchronous_commit", level);
     assertThat(client.patchConfig(Map.of("postgresql", Map.of("parameters", parameters))).reasons())
         .isEmpty();
   }

@@ -18,8 +18,10 @@ final class Callbacks implements Executor {
 
   private final Workers workers;
   private final ScheduledExecutorService timer;
+  private final Executor starting;
 
-  Callbacks(Workers workers, ScheduledExecutorService timer) {
+  Callbacks(Workers workers, ScheduledExecutorService timer, Executor starting) {
+    this.starting = starting;
     this.workers = workers;
     this.timer = timer;
   }
@@ -28,7 +30,7 @@ final class Callbacks implements Executor {
   public void execute(Runnable work) {
     // The time counts from now, or the last of many blocked callbacks would wait for each in turn.
     Watch watch = new Watch();
-    ScheduledFuture<?> late = timer.schedule(watch::late, TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+    ScheduledFuture<?> late = timer.schedule(() -> starting.execute(watch::late), TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
     Runnable over =
         () -> {
           late.cancel(false);

@@ -86,12 +86,17 @@ final class Lane<T> implements AutoCloseable {
     }
     next();
     if (renewal && threads.growForRenewals()) {
-      var unused =
           threads.timer().schedule(() -> overtake(job), PATIENCE.toNanos(), TimeUnit.NANOSECONDS);
     }
   }
 
   private void overtake(LaneJob<T> job) {
+    if (job.isWaiting()) {
+      threads.starting(() -> runApart(job));
+    }
+  }
+
+  private void runApart(LaneJob<T> job) {
     if (workers.withdraw(job)) {
       try {
         threads.thread(kind.word(), job).start();

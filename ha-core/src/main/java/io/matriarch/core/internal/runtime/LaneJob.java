@@ -50,6 +50,10 @@ final class LaneJob<T> implements Runnable {
     lane.over(this);
   }
 
+  synchronized boolean isWaiting() {
+    return phase == Phase.WAITING;
+  }
+
   private synchronized boolean begin() {
     if (phase != Phase.WAITING) {
       return false;

@@ -73,6 +73,11 @@ final class NodeThreads {
     };
   }
 
+  /** See {@link ThreadPools#starting}. */
+  void starting(Runnable work) {
+    pools.starting(work);
+  }
+
   boolean growForRenewals() {
     return pools.growForRenewals();
   }

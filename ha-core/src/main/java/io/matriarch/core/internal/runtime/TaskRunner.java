@@ -72,9 +72,16 @@ final class TaskRunner implements AutoCloseable {
       running.mayDeleteFirst = rebuild.mayDeleteFirst();
     }
     current = running;
+    threads.starting(() -> begin(effect, running));
+  }
+
+  private void begin(TaskEffect.Start effect, Running running) {
     try {
       running.thread = threads.thread("task", () -> run(effect, running));
       running.thread.start();
+      if (running.cancelled.isPresent()) {
+        running.thread.interrupt(); // It was cancelled before it had a thread.
+      }
     } catch (RuntimeException | Error noThread) {
       LOG.error("task {} could not be begun: {}", effect.spec().label(), noThread.toString());
       queue.completion(

@@ -52,6 +52,7 @@ public final class ThreadPools implements AutoCloseable {
   private final GuardThread guard;
   private final Map<LaneKind, Workers> workers = new EnumMap<>(LaneKind.class);
   private final Workers callbackWorkers;
+  private final Workers starter;
   private final Callbacks callbacks;
 
   @SuppressWarnings("ThreadLocalUsage") // A thread is asked whether it works for these pools.
@@ -106,7 +107,8 @@ public final class ThreadPools implements AutoCloseable {
       workers.put(kind, new Workers(size.calls(kind), factories.apply(kind.word())));
     }
     callbackWorkers = new Workers(size.callbacks, factories.apply("callback"));
-    callbacks = new Callbacks(callbackWorkers, timer);
+    starter = new Workers(1, factories.apply("starter"));
+    callbacks = new Callbacks(callbackWorkers, timer, this::starting);
   }
 
   /** For any number of nodes, until it is closed. */
@@ -122,7 +124,7 @@ public final class ThreadPools implements AutoCloseable {
       if (pools == null) {
         ThreadMaker maker = new ThreadMaker("ha", DAEMONS);
         // An election's resource answers from memory, so only calls into the store need many.
-        pools = new ThreadPools(maker, true, new Size(2, 4, 8, 1, 1), maker::numbered);
+        pools = new ThreadPools(maker, true, new Size(2, 4, 7, 1, 1), maker::numbered);
         pools.connection = Optional.of(store);
         BY_CONNECTION.put(store, pools);
       }
@@ -258,11 +260,28 @@ public final class ThreadPools implements AutoCloseable {
     fencers.shutdown();
     workers.values().forEach(Workers::abandon);
     callbackWorkers.finish();
+    starter.finish();
   }
 
   /** The embedder has not chosen these threads, so their number must never cost a lease. */
   boolean growForRenewals() {
     return connection.isPresent();
+  }
+
+  /**
+   * Runs work that starts a thread. On a busy machine a start takes many milliseconds, which the
+   * loops and the timer of hundreds of elections must not spend.
+   */
+  void starting(Runnable work) {
+    try {
+      if (connection.isPresent()) {
+        starter.execute(work);
+        return;
+      }
+    } catch (RuntimeException | Error noThread) {
+      // The caller's thread has to do.
+    }
+    work.run();
   }
 
   Executor loops() {
