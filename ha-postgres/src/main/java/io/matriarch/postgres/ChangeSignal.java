@@ -1,11 +1,11 @@
 package io.matriarch.postgres;
 
-import io.matriarch.core.model.NodeName;
-import java.util.Optional;
 import io.matriarch.core.api.Durability;
 import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.NodeListener;
 import io.matriarch.core.api.NodeStatus;
+import io.matriarch.core.model.NodeName;
+import java.util.Optional;
 
 /** Rings, by its monitor, when anything has happened to the node; then the listener is told. */
 final class ChangeSignal implements NodeListener {

@@ -1,12 +1,12 @@
 package io.matriarch.postgres;
 
-import io.matriarch.core.config.SynchronousReplication;
-import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.api.HaNode;
 import io.matriarch.core.api.HaNodeBuilder;
 import io.matriarch.core.api.HaThreads;
 import io.matriarch.core.api.NodeListener;
 import io.matriarch.core.api.NodeSettings;
+import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.config.Timing;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ClusterId;

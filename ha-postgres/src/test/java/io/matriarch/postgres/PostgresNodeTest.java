@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.matriarch.core.api.Durability;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.CommandResult.Outcome;
+import io.matriarch.core.api.Durability;
 import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.NodeListener;
 import io.matriarch.core.api.NodeStatus;

@@ -1,6 +1,5 @@
 package io.matriarch.dcs.consul;
 
-import java.util.concurrent.SynchronousQueue;
 import com.ecwid.consul.transport.HttpResponse;
 import com.ecwid.consul.v1.ConsulRawClient;
 import io.matriarch.core.config.Json;
@@ -30,6 +29,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -77,7 +77,13 @@ final class ConsulClient {
   private final PoolingHttpClientConnectionManager connections;
   private final CloseableHttpClient http;
   private final ExecutorService threads =
-      new ThreadPoolExecutor(0, Integer.MAX_VALUE, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), daemons("matriarch-consul-request"));
+      new ThreadPoolExecutor(
+          0,
+          Integer.MAX_VALUE,
+          IDLE_SECONDS,
+          TimeUnit.SECONDS,
+          new SynchronousQueue<>(),
+          daemons("matriarch-consul-request"));
   private final ScheduledThreadPoolExecutor timer =
       new ScheduledThreadPoolExecutor(
           1, daemons("matriarch-consul-timer"), new ThreadPoolExecutor.DiscardPolicy());

@@ -32,6 +32,7 @@ final class AnswerThreads implements ClientInterceptor {
   @Override
   public <Q, A> ClientCall<Q, A> interceptCall(
       MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
-    return next.newCall(method, options.getExecutor() == null ? options.withExecutor(pool) : options);
+    return next.newCall(
+        method, options.getExecutor() == null ? options.withExecutor(pool) : options);
   }
 }

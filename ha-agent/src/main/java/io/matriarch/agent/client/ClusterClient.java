@@ -1,15 +1,13 @@
 package io.matriarch.agent.client;
 
-import io.matriarch.core.config.ClusterConfig;
-import io.matriarch.core.config.SynchronousReplication;
-import io.matriarch.core.api.Durability;
-import java.util.function.Supplier;
-import java.util.concurrent.TimeoutException;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.ConfigHistory;
+import io.matriarch.core.api.Durability;
 import io.matriarch.core.config.ChangeReview;
+import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.ConfigChange;
 import io.matriarch.core.config.Json;
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.model.NodeName;
@@ -28,8 +26,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Observes and operates one cluster of Matriarch or Patroni members, without being a member.
@@ -602,7 +602,8 @@ public final class ClusterClient implements AutoCloseable {
    * @param value as given to {@link #setSynchronousReplication} or to a node's builder
    * @param timeout the wait for a leader, for standbys and for answers. A call that is under way
    *     may outlast it by the builder's timeouts
-   * @throws TimeoutException it is not in force yet, and the message says why. A stored change stays
+   * @throws TimeoutException it is not in force yet, and the message says why. A stored change
+   *     stays
    * @throws ClusterException the leader runs Patroni or an older version, which do not tell
    * @throws InterruptedException the thread was interrupted
    * @throws IllegalArgumentException the configuration could not hold the value

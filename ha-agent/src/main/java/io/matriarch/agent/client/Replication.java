@@ -56,6 +56,9 @@ final class Replication {
     Optional<Map<String, Object>> answer;
     try {
       ClusterState cluster = route.get().read();
+      if (!cluster.hasConfig()) {
+        return Optional.of("the cluster has no configuration yet");
+      }
       if (!cluster.config().synchronous().equals(wanted)) {
         return Optional.of("the configuration has " + cluster.config().synchronous());
       }
@@ -101,7 +104,8 @@ final class Replication {
       // The last leader may go on without the store, and says so if it does not.
     }
     try {
-      Optional<Map<String, Object>> answer = leader.isEmpty() ? Optional.empty() : ask(leader.get());
+      Optional<Map<String, Object>> answer =
+          leader.isEmpty() ? Optional.empty() : ask(leader.get());
       String word = answer.map(json -> String.valueOf(json.get("durability"))).orElse("");
       return Arrays.stream(Durability.values())
           .filter(known -> known.name().equalsIgnoreCase(word))

@@ -1,19 +1,19 @@
 package io.matriarch.agent.rest;
 
-import java.util.LinkedHashMap;
-import java.util.Locale;
-import java.util.Objects;
-import io.matriarch.core.api.Durability;
 import io.matriarch.agent.status.HealthRules;
 import io.matriarch.agent.status.Metrics;
 import io.matriarch.agent.status.StatusJson;
+import io.matriarch.core.api.Durability;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.api.StatusNow;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Ticker;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -53,7 +53,8 @@ final class StatusRoutes {
   List<Route> routes() {
     return List.of(
         Route.open("GET", "patroni", request -> patroni()),
-        Route.open("GET", "ha/synchronous", request -> fresh().thenApply(StatusRoutes::synchronous)),
+        Route.open(
+            "GET", "ha/synchronous", request -> fresh().thenApply(StatusRoutes::synchronous)),
         Route.get("liveness", request -> liveness()),
         Route.get(
             "readiness", request -> Answer.bare(HealthRules.readiness(request.query(), now()))),
@@ -81,7 +82,10 @@ final class StatusRoutes {
     Optional<String> obstacle =
         status
             .synchronousObstacle()
-            .or(() -> Optional.of("the primary takes no writes now").filter(any -> !answers || !at.leads()));
+            .or(
+                () ->
+                    Optional.of("the primary takes no writes now")
+                        .filter(any -> !answers || !at.leads()));
     Map<String, Object> configured = new LinkedHashMap<>(status.config().synchronous().asPatch());
     configured.values().removeIf(Objects::isNull);
     Map<String, Object> json = StatusJson.nodeDocument(status);
@@ -89,7 +93,8 @@ final class StatusRoutes {
     json.put("in_force", obstacle.isEmpty());
     obstacle.ifPresent(reason -> json.put("reason", reason));
     json.put(
-        "durability", (answers ? status.durability() : Durability.UNKNOWN).name().toLowerCase(Locale.ROOT));
+        "durability",
+        (answers ? status.durability() : Durability.UNKNOWN).name().toLowerCase(Locale.ROOT));
     return Answer.json(json);
   }
 

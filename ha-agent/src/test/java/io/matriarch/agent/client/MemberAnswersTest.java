@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.matriarch.core.config.SynchronousReplication;
-import java.time.Duration;
-import java.util.concurrent.TimeoutException;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.NodeName;
+import java.time.Duration;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -90,7 +90,9 @@ class MemberAnswersTest {
     answer("GET /ha/synchronous", "{'state':'running','role':'primary'}");
 
     assertThatThrownBy(
-            () -> client.awaitSynchronousReplication(SynchronousReplication.OFF, Duration.ofMinutes(1)))
+            () ->
+                client.awaitSynchronousReplication(
+                    SynchronousReplication.OFF, Duration.ofMinutes(1)))
         .isInstanceOf(ClusterException.class)
         .hasMessageContaining("does not tell what is in force");
   }

@@ -1,12 +1,9 @@
 package io.matriarch.core.api;
 
-import java.util.Map;
-import io.matriarch.core.config.Json;
-import io.matriarch.core.config.ConfigMerge;
-import io.matriarch.core.config.SynchronousReplication;
-import io.matriarch.core.resource.SynchronousResource;
-import io.matriarch.core.store.SynchronousStore;
 import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.ConfigMerge;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.internal.runtime.NodeRuntime;
 import io.matriarch.core.internal.runtime.Plugins;
 import io.matriarch.core.internal.runtime.ProcessLeash;
@@ -16,9 +13,12 @@ import io.matriarch.core.model.Ticker;
 import io.matriarch.core.peer.PeerGateway;
 import io.matriarch.core.resource.ReplicatedResource;
 import io.matriarch.core.resource.Suspender;
+import io.matriarch.core.resource.SynchronousResource;
 import io.matriarch.core.resource.Watchdog;
 import io.matriarch.core.store.ClusterStore;
+import io.matriarch.core.store.SynchronousStore;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ThreadFactory;

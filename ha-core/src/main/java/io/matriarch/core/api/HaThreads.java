@@ -17,7 +17,8 @@ import java.util.concurrent.ThreadFactory;
  * }</pre>
  *
  * <p>Whoever makes it closes it, after its nodes. A node that is given none makes threads of its
- * own and ends them when it ends, and the elections of one connection share theirs. All methods may be called from any thread.
+ * own and ends them when it ends, and the elections of one connection share theirs. All methods may
+ * be called from any thread.
  *
  * <p>Task threads, and those on which a node begins and ends, are made when they are needed and end
  * with what they were needed for. Code of the embedder's, listeners and what hangs on a node's

@@ -1,12 +1,12 @@
 package io.matriarch.core.api;
 
-import java.time.Duration;
-import java.util.concurrent.TimeoutException;
 import io.matriarch.core.internal.runtime.leadership.ElectionRun;
 import io.matriarch.core.store.StoreConnection;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeoutException;
 
 /**
  * One participant of an election: at most one of all participants of the same name leads at a time.
@@ -95,9 +95,10 @@ public interface LeaderElection extends AutoCloseable {
   /**
    * Ends this participant: {@link LeadershipListener#revoked} if it leads, then the lease is
    * released. The last participant also removes the election's keys, except on Kubernetes and where
-   * an operator has written a configuration. Waits for that within bounded time: two ttl and ten seconds at the very longest,
-   * milliseconds if the listener and the store answer. Idempotent. If called by the listener it
-   * does not wait. An interrupt does not shorten the wait; the flag is kept.
+   * an operator has written a configuration. Waits for that within bounded time: two ttl and ten
+   * seconds at the very longest, milliseconds if the listener and the store answer. Idempotent. If
+   * called by the listener it does not wait. An interrupt does not shorten the wait; the flag is
+   * kept.
    */
   @Override
   void close();

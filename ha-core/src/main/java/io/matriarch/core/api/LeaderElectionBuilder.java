@@ -1,8 +1,7 @@
 package io.matriarch.core.api;
 
-import java.util.function.Consumer;
-import io.matriarch.core.internal.runtime.leadership.DefaultName;
 import io.matriarch.core.internal.runtime.ThreadPools;
+import io.matriarch.core.internal.runtime.leadership.DefaultName;
 import io.matriarch.core.internal.runtime.leadership.ElectionRun;
 import io.matriarch.core.internal.state.ElectionPolicy;
 import io.matriarch.core.model.ClusterId;
@@ -12,6 +11,7 @@ import io.matriarch.core.store.StoreConnection;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Describes a participant of an election. Not thread safe; to be used once. */
 public final class LeaderElectionBuilder {

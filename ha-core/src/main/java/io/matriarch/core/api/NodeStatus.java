@@ -85,24 +85,43 @@ public record NodeStatus(
    * @param configuring as there
    */
   public NodeStatus(
-    ClusterId cluster,
-    NodeName name,
-    Tags tags,
-    MonoTime at,
-    RunState state,
-    Role role,
-    Optional<ResourceReport> report,
-    MonoTime lookedAt,
-    Optional<ClusterView> view,
-    Optional<Instant> storeLastSeen,
-    boolean leading,
-    MonoTime writableUntil,
-    ClusterConfig config,
-    boolean failsafeActive,
-    Optional<ScheduledRestart> scheduledRestart,
-    Explanation why,
-    boolean configuring) {
-    this(cluster, name, tags, at, state, role, report, lookedAt, view, storeLastSeen, leading, writableUntil, config, failsafeActive, scheduledRestart, why, configuring, Durability.UNKNOWN, Optional.of("this member has not looked at its server"));
+      ClusterId cluster,
+      NodeName name,
+      Tags tags,
+      MonoTime at,
+      RunState state,
+      Role role,
+      Optional<ResourceReport> report,
+      MonoTime lookedAt,
+      Optional<ClusterView> view,
+      Optional<Instant> storeLastSeen,
+      boolean leading,
+      MonoTime writableUntil,
+      ClusterConfig config,
+      boolean failsafeActive,
+      Optional<ScheduledRestart> scheduledRestart,
+      Explanation why,
+      boolean configuring) {
+    this(
+        cluster,
+        name,
+        tags,
+        at,
+        state,
+        role,
+        report,
+        lookedAt,
+        view,
+        storeLastSeen,
+        leading,
+        writableUntil,
+        config,
+        failsafeActive,
+        scheduledRestart,
+        why,
+        configuring,
+        Durability.UNKNOWN,
+        Optional.of("this member has not looked at its server"));
   }
 
   /**

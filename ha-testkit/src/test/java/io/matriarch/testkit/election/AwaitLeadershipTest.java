@@ -78,8 +78,7 @@ class AwaitLeadershipTest {
     List<Optional<String>> heard = new CopyOnWriteArrayList<>();
     LeaderElection a = election().as("a").start();
     a.awaitLeadership(SOON);
-    try (LeaderElection b =
-        election().as("b").ttl(Match.TTL).onLeaderChange(heard::add).start()) {
+    try (LeaderElection b = election().as("b").ttl(Match.TTL).onLeaderChange(heard::add).start()) {
       await().atMost(SOON).until(() -> heard.equals(List.of(Optional.of("a"))));
 
       a.close();
@@ -160,7 +159,11 @@ class AwaitLeadershipTest {
         .until(
             () ->
                 store.image().members().size() == members
-                    && store.image().documents().keySet().containsAll(List.of("config", "initialize")));
+                    && store
+                        .image()
+                        .documents()
+                        .keySet()
+                        .containsAll(List.of("config", "initialize")));
   }
 
   private LeaderElectionBuilder election() {

@@ -52,12 +52,15 @@ class ElectionThreadsTest {
     for (LeaderElection election : elections) {
       election.awaitLeadership(SOON);
     }
-    await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> assertThat(threads()).hasSizeBetween(1, 20));
+    await()
+        .atMost(Duration.ofSeconds(20))
+        .untilAsserted(() -> assertThat(threads()).hasSizeBetween(1, 20));
 
     elections.forEach(LeaderElection::close);
 
     assertThat(threads()).isEmpty();
-    assertThat(start(LeaderElection.on(memory).of("job-0")).awaitLeadership(SOON).isValid()).isTrue();
+    assertThat(start(LeaderElection.on(memory).of("job-0")).awaitLeadership(SOON).isValid())
+        .isTrue();
   }
 
   @Test
@@ -143,7 +146,8 @@ class ElectionThreadsTest {
                   });
             });
     LeadershipPermit permit =
-        start(LeaderElection.on(slow).of("healthy").ttl(Duration.ofSeconds(4))).awaitLeadership(SOON);
+        start(LeaderElection.on(slow).of("healthy").ttl(Duration.ofSeconds(4)))
+            .awaitLeadership(SOON);
 
     for (int i = 0; i < 12; i++) {
       start(LeaderElection.on(slow).of("hanging-" + i).ttl(Duration.ofMinutes(5)));

@@ -1,19 +1,19 @@
 package io.matriarch.testkit.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
-import io.matriarch.core.config.SynchronousReplication;
-import io.matriarch.core.resource.SynchronousResource;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.matriarch.core.api.ExitReason;
 import io.matriarch.core.api.HaNode;
 import io.matriarch.core.api.HaNodeBuilder;
 import io.matriarch.core.api.NodeSettings;
 import io.matriarch.core.api.SystemTicker;
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.peer.PeerGateway;
 import io.matriarch.core.resource.ReplicatedResource;
+import io.matriarch.core.resource.SynchronousResource;
 import io.matriarch.testkit.store.InMemoryStore;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -95,7 +95,11 @@ class FromNothingTest {
     NodeName name = NodeName.of("first");
     NodeSettings settings =
         NodeSettings.of(
-            new ClusterId("service", "own"), name, "own://first:1", "http://first:2", "{\"ttl\":40}");
+            new ClusterId("service", "own"),
+            name,
+            "own://first:1",
+            "http://first:2",
+            "{\"ttl\":40}");
     SynchronousReplication wanted = SynchronousReplication.quorum(2).withStrict(true);
     try (InMemoryStore store = new InMemoryStore(new SystemTicker())) {
       HaNodeBuilder builder =

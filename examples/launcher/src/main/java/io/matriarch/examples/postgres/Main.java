@@ -1,9 +1,9 @@
 package io.matriarch.examples.postgres;
 
-import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.agent.rest.HttpPeerGateway;
 import io.matriarch.agent.rest.RestServer;
 import io.matriarch.core.api.Stores;
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.store.StoreConnection;
 import io.matriarch.postgres.LeashMode;
 import io.matriarch.postgres.PostgresNode;

@@ -54,6 +54,8 @@ class ProtectTest {
         ClusterClient.builder().store(store, "orders").pollInterval(Duration.ofMillis(200)).build();
     members.start("node1").awaitRole(Role.PRIMARY, SOON);
     members.sql("node1", "CREATE TABLE orders (n int)");
+    await().atMost(SOON).until(() -> !client.read().configDocument().isEmpty());
+    assertThat(client.synchronousReplication()).isEqualTo(ON);
     client.watchDurability(heard::add);
   }
 
@@ -69,7 +71,6 @@ class ProtectTest {
 
   @Test
   void aLonePrimaryAcknowledgesNothingOnceStrictModeIsInForce() throws Exception {
-    assertThat(client.synchronousReplication()).isEqualTo(ON);
     assertNotInForce(ON, "only 0 of 1 standbys");
     awaitHeard(Durability.ONE_DISK);
 
@@ -84,7 +85,11 @@ class ProtectTest {
     awaitHeard(Durability.ONE_DISK);
 
     commitLevel("local");
-    await().atMost(SOON).until(() -> count("pg_settings WHERE name = 'synchronous_commit' AND setting = 'local'") == 1);
+    await()
+        .atMost(SOON)
+        .until(
+            () ->
+                count("pg_settings WHERE name = 'synchronous_commit' AND setting = 'local'") == 1);
     assertNotInForce(ON.withStrict(true), "synchronous_commit is off or local");
     members.sql("node1", "INSERT INTO orders VALUES (2)");
     assertThat(heard).endsWith(Durability.ONE_DISK);

@@ -30,7 +30,9 @@ final class Callbacks implements Executor {
   public void execute(Runnable work) {
     // The time counts from now, or the last of many blocked callbacks would wait for each in turn.
     Watch watch = new Watch();
-    ScheduledFuture<?> late = timer.schedule(() -> starting.execute(watch::late), TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+    ScheduledFuture<?> late =
+        timer.schedule(
+            () -> starting.execute(watch::late), TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
     Runnable over =
         () -> {
           late.cancel(false);

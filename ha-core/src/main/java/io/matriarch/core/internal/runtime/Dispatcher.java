@@ -125,7 +125,7 @@ final class Dispatcher implements AutoCloseable {
           return new LeaseEvent.Released(effect.id());
         },
         failure -> new LeaseEvent.Failed(effect.id(), failure),
- effect instanceof LeaseEffect.Renew);
+        effect instanceof LeaseEffect.Renew);
   }
 
   private void perform(StoreEffect effect) {

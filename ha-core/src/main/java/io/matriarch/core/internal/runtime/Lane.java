@@ -86,7 +86,7 @@ final class Lane<T> implements AutoCloseable {
     }
     next();
     if (renewal && threads.growForRenewals()) {
-          threads.timer().schedule(() -> overtake(job), PATIENCE.toNanos(), TimeUnit.NANOSECONDS);
+      threads.timer().schedule(() -> overtake(job), PATIENCE.toNanos(), TimeUnit.NANOSECONDS);
     }
   }
 

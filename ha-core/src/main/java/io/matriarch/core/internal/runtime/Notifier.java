@@ -1,9 +1,9 @@
 package io.matriarch.core.internal.runtime;
 
-import io.matriarch.core.model.NodeName;
 import io.matriarch.core.api.Durability;
 import io.matriarch.core.api.NodeListener;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
 import java.time.Duration;
 import java.util.ArrayDeque;

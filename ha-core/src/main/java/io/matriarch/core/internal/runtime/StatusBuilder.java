@@ -1,10 +1,6 @@
 package io.matriarch.core.internal.runtime;
 
 import io.matriarch.core.api.Durability;
-import io.matriarch.core.internal.sync.InForce;
-import io.matriarch.core.model.NodeName;
-import io.matriarch.core.model.ClusterView;
-import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.api.Explanation;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.internal.election.Situation;
@@ -20,8 +16,12 @@ import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.ResourceState;
 import io.matriarch.core.internal.state.StoreState;
 import io.matriarch.core.internal.state.TaskSlot;
+import io.matriarch.core.internal.sync.InForce;
 import io.matriarch.core.internal.sync.SyncPlanner;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.Signal;
 import io.matriarch.core.model.Signals;

@@ -1,13 +1,13 @@
 package io.matriarch.core.internal.runtime;
 
-import java.util.IdentityHashMap;
-import java.util.Optional;
-import io.matriarch.core.store.StoreConnection;
 import io.matriarch.core.api.NodeSettings;
+import io.matriarch.core.store.StoreConnection;
 import java.time.Duration;
 import java.util.EnumMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -42,7 +42,8 @@ public final class ThreadPools implements AutoCloseable {
    * The threads of the elections that were given none. Each connection has its own, so that a store
    * that hangs delays no renewal in another. Its lock also guards {@link #elections}.
    */
-  private static final IdentityHashMap<StoreConnection, ThreadPools> BY_CONNECTION = new IdentityHashMap<>();
+  private static final IdentityHashMap<StoreConnection, ThreadPools> BY_CONNECTION =
+      new IdentityHashMap<>();
 
   private final ThreadMaker maker;
   private final boolean shared;
@@ -136,7 +137,9 @@ public final class ThreadPools implements AutoCloseable {
   /** True if these are a connection's threads, and the election that leaves was their last. */
   private boolean lastElectionLeaves() {
     synchronized (BY_CONNECTION) {
-      return connection.isPresent() && --elections == 0 && BY_CONNECTION.remove(connection.get()) != null;
+      return connection.isPresent()
+          && --elections == 0
+          && BY_CONNECTION.remove(connection.get()) != null;
     }
   }
 

@@ -33,7 +33,9 @@ public final class DefaultName {
 
   private static String kernelName() {
     try {
-      return Files.readAllLines(Path.of("/proc/sys/kernel/hostname")).stream().findFirst().orElse("");
+      return Files.readAllLines(Path.of("/proc/sys/kernel/hostname")).stream()
+          .findFirst()
+          .orElse("");
     } catch (IOException notLinux) {
       return "";
     }

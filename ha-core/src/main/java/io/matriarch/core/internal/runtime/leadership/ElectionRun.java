@@ -1,14 +1,5 @@
 package io.matriarch.core.internal.runtime.leadership;
 
-import io.matriarch.core.store.StoreTraits;
-import io.matriarch.core.api.NodeListener;
-import java.util.Objects;
-import java.util.function.Supplier;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicReference;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.ElectionStatus;
 import io.matriarch.core.api.ExitReason;
@@ -17,6 +8,7 @@ import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.LeaderElection;
 import io.matriarch.core.api.LeadershipListener;
 import io.matriarch.core.api.LeadershipPermit;
+import io.matriarch.core.api.NodeListener;
 import io.matriarch.core.api.NodeSettings;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.api.RevocationReason;
@@ -38,15 +30,23 @@ import io.matriarch.core.model.Ticker;
 import io.matriarch.core.store.ClusterStore;
 import io.matriarch.core.store.SharedLeaseStore;
 import io.matriarch.core.store.StoreConnection;
+import io.matriarch.core.store.StoreTraits;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** A participant at work: a node whose resource is the application's listener. */
@@ -65,7 +65,8 @@ public final class ElectionRun implements LeaderElection {
   private final ElectionOnlyResource resource;
   private final NodeRuntime node;
   private final AtomicInteger failures = new AtomicInteger();
-  private final AtomicReference<CountDownLatch> change = new AtomicReference<>(new CountDownLatch(1));
+  private final AtomicReference<CountDownLatch> change =
+      new AtomicReference<>(new CountDownLatch(1));
   private volatile boolean steppingDown;
   private volatile boolean listenerFailed;
 
@@ -106,7 +107,14 @@ public final class ElectionRun implements LeaderElection {
       Supplier<ThreadPools> pools) {
     ElectionRun run =
         new ElectionRun(
-            store.cluster(election, self), election, self, policy, listener, observer, ticker, pools);
+            store.cluster(election, self),
+            election,
+            self,
+            policy,
+            listener,
+            observer,
+            ticker,
+            pools);
     run.node.ended().whenComplete((exit, never) -> run.wake());
     run.node.endsWith(() -> run.tidy(store));
     run.node.start();

@@ -41,7 +41,8 @@ class ElectionOnlyResourceTest {
   private boolean noThreads;
   private boolean hangs;
   private final ElectionOnlyResource resource =
-      new ElectionOnlyResource(this::leadership, (permit, fenced) -> RevocationReason.FAILED, () -> {});
+      new ElectionOnlyResource(
+          this::leadership, (permit, fenced) -> RevocationReason.FAILED, () -> {});
 
   private Leadership leadership(LeasePermit lease) {
     LivePermit permit = new LivePermit("report", lease.term(), board, clock());
