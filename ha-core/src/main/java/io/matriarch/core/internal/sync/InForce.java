@@ -84,7 +84,9 @@ public final class InForce {
   }
 
   private static long streaming(Confirmations seen) {
-    return SyncPlanner.awaited(seen).names().stream().filter(seen.confirmed()::containsKey).count();
+    return SyncPlanner.awaited(seen).names().stream()
+        .filter(name -> seen.confirmed().containsKey(name))
+        .count();
   }
 
   private static boolean skipsStandbys(Situation s) {
