@@ -139,8 +139,8 @@ public final class LeaderElectionBuilder {
   }
 
   /**
-   * Threads of your own making. By default all elections of a connection share about twenty, which
-   * end with the last of these elections.
+   * Threads of your own making. By default all elections of a connection share about 25, which end
+   * with the last of these elections.
    *
    * @param value closed by whoever made it, after this election
    * @return this

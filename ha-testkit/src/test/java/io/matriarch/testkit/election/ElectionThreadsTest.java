@@ -45,7 +45,7 @@ class ElectionThreadsTest {
   }
 
   @Test
-  void twoHundredElectionsTakeTwentyThreadsWhichEndWithTheLast() throws Exception {
+  void twoHundredElectionsTakeFewThreadsWhichEndWithTheLast() throws Exception {
     for (int i = 0; i < 200; i++) {
       start(LeaderElection.on(memory).of("job-" + i));
     }
@@ -54,7 +54,7 @@ class ElectionThreadsTest {
     }
     await()
         .atMost(Duration.ofSeconds(20))
-        .untilAsserted(() -> assertThat(threads()).hasSizeBetween(1, 20));
+        .untilAsserted(() -> assertThat(threads()).hasSizeBetween(1, 25));
 
     elections.forEach(LeaderElection::close);
 
@@ -124,7 +124,7 @@ class ElectionThreadsTest {
   @Test
   void claimsThatHangInTheStoreCostNoOtherElectionItsLease() throws Exception {
     AtomicInteger renewals = new AtomicInteger();
-    CountDownLatch hanging = new CountDownLatch(4);
+    CountDownLatch hanging = new CountDownLatch(8);
     StoreConnection slow =
         proxy(
             StoreConnection.class,
@@ -149,7 +149,7 @@ class ElectionThreadsTest {
         start(LeaderElection.on(slow).of("healthy").ttl(Duration.ofSeconds(4)))
             .awaitLeadership(SOON);
 
-    for (int i = 0; i < 12; i++) {
+    for (int i = 0; i < 20; i++) {
       start(LeaderElection.on(slow).of("hanging-" + i).ttl(Duration.ofMinutes(5)));
     }
     assertThat(hanging.await(SOON.toSeconds(), TimeUnit.SECONDS)).isTrue();

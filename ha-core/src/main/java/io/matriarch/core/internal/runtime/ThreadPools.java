@@ -125,7 +125,7 @@ public final class ThreadPools implements AutoCloseable {
       if (pools == null) {
         ThreadMaker maker = new ThreadMaker("ha", DAEMONS);
         // An election's resource answers from memory, so only calls into the store need many.
-        pools = new ThreadPools(maker, true, new Size(2, 4, 7, 1, 1), maker::numbered);
+        pools = new ThreadPools(maker, true, new Size(2, 8, 8, 1, 1), maker::numbered);
         pools.connection = Optional.of(store);
         BY_CONNECTION.put(store, pools);
       }
