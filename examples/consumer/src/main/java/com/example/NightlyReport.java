@@ -12,7 +12,7 @@ public final class NightlyReport {
     LeadershipPermit permit;
     try (var store = Stores.connect("zookeeper", Map.of("hosts", arguments[0]));
         var election = LeaderElection.on(store).of("nightly-report").start()) {
-      permit = election.awaitLeadership(Duration.ofMinutes(10));
+      permit = election.awaitLeadership(Duration.ofMinutes(10)).orElseThrow();
       System.out.println("elected: term " + permit.term());
     }
     System.out.println("after closing: " + (permit.isValid() ? "valid" : "not valid"));

@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeoutException;
 
 /**
  * One participant of an election: at most one of all participants of the same name leads at a time.
@@ -14,7 +13,7 @@ import java.util.concurrent.TimeoutException;
  * <pre>{@code
  * try (StoreConnection store = Stores.connect("zookeeper", Map.of("hosts", "zk1:2181"));
  *     LeaderElection election = LeaderElection.on(store).of("nightly-report").start()) {
- *   LeadershipPermit permit = election.awaitLeadership(Duration.ofMinutes(10));
+ *   LeadershipPermit permit = election.awaitLeadership(Duration.ofMinutes(10)).orElseThrow();
  *   …
  * }
  * }</pre>
@@ -45,14 +44,12 @@ public interface LeaderElection extends AutoCloseable {
    * work in a {@link LeadershipListener}.
    *
    * @param timeout how long to wait at most
-   * @return the permit, which was valid a moment ago
-   * @throws TimeoutException it does not lead, and the message says why. It stays a candidate until
-   *     it is closed
+   * @return the permit, which was valid a moment ago. Empty if the time is up: {@link #why} has the
+   *     reason, and this participant stays a candidate until it is closed
    * @throws InterruptedException the thread was interrupted
    * @throws IllegalStateException this participant has ended; the message says why
    */
-  default LeadershipPermit awaitLeadership(Duration timeout)
-      throws InterruptedException, TimeoutException {
+  default Optional<LeadershipPermit> awaitLeadership(Duration timeout) throws InterruptedException {
     return ElectionRun.pollLeadership(this, timeout);
   }
 

@@ -23,7 +23,6 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -40,13 +39,11 @@ class AwaitLeadershipTest {
   @Test
   void theSecondWaitsUntilTheFirstIsClosed() throws Exception {
     LeaderElection first = election().start();
-    LeadershipPermit before = first.awaitLeadership(SOON);
+    LeadershipPermit before = first.awaitLeadership(SOON).orElseThrow();
     try (LeaderElection second = election().start()) {
       assertThat(second.participant()).isNotEqualTo(first.participant());
       await().atMost(SOON).until(() -> second.why().reason().contains(first.participant()));
-      assertThatThrownBy(() -> second.awaitLeadership(Duration.ofMillis(50)))
-          .isInstanceOf(TimeoutException.class)
-          .hasMessageContaining(first.participant());
+      assertThat(second.awaitLeadership(Duration.ofMillis(50))).isEmpty();
       FutureTask<LeadershipPermit> waiting = waitFor(second);
 
       first.close();
@@ -55,7 +52,7 @@ class AwaitLeadershipTest {
       assertThat(after.isValid()).isTrue();
       assertThat(before.isValid()).isFalse();
       assertThat(after.term()).isGreaterThan(before.term());
-      assertThat(second.awaitLeadership(Duration.ZERO)).isSameAs(after);
+      assertThat(second.awaitLeadership(Duration.ZERO).orElseThrow()).isSameAs(after);
     }
   }
 
@@ -77,12 +74,12 @@ class AwaitLeadershipTest {
   void aFollowerHearsOfEachLeaderAndOfAStoreThatIsAway() throws Exception {
     List<Optional<String>> heard = new CopyOnWriteArrayList<>();
     LeaderElection a = election().as("a").start();
-    a.awaitLeadership(SOON);
+    a.awaitLeadership(SOON).orElseThrow();
     try (LeaderElection b = election().as("b").ttl(Match.TTL).onLeaderChange(heard::add).start()) {
       await().atMost(SOON).until(() -> heard.equals(List.of(Optional.of("a"))));
 
       a.close();
-      b.awaitLeadership(SOON);
+      b.awaitLeadership(SOON).orElseThrow();
       await().atMost(SOON).until(() -> heard.get(heard.size() - 1).equals(Optional.of("b")));
 
       store.down(true);
@@ -101,7 +98,7 @@ class AwaitLeadershipTest {
   @Test
   void onlyTheLastParticipantRemovesTheKeys() throws Exception {
     LeaderElection a = election().start();
-    a.awaitLeadership(SOON);
+    a.awaitLeadership(SOON).orElseThrow();
     LeaderElection b = election().start();
     awaitKeys(2);
     var documents = store.image().documents();
@@ -117,7 +114,7 @@ class AwaitLeadershipTest {
   @Test
   void aPauseOutlivesTheLastParticipant() throws Exception {
     try (LeaderElection election = election().start()) {
-      election.awaitLeadership(SOON);
+      election.awaitLeadership(SOON).orElseThrow();
       awaitKeys(1);
       store.write("config", "{\"pause\":true}");
     }
@@ -128,7 +125,7 @@ class AwaitLeadershipTest {
   @Test
   void participantsDoNotMindARemovalOfTheKeys() throws Exception {
     LeaderElection a = election().start();
-    LeadershipPermit permit = a.awaitLeadership(SOON);
+    LeadershipPermit permit = a.awaitLeadership(SOON).orElseThrow();
     try (LeaderElection b = election().start()) {
       awaitKeys(2);
 
@@ -139,7 +136,7 @@ class AwaitLeadershipTest {
       store.cut(NodeName.of(a.participant()), true);
       removeKeys();
       store.removeLeader();
-      assertThat(b.awaitLeadership(SOON).term()).isGreaterThan(permit.term());
+      assertThat(b.awaitLeadership(SOON).orElseThrow().term()).isGreaterThan(permit.term());
     } finally {
       a.close();
     }
@@ -172,7 +169,7 @@ class AwaitLeadershipTest {
 
   private static FutureTask<LeadershipPermit> waitFor(LeaderElection election) {
     FutureTask<LeadershipPermit> task =
-        new FutureTask<>(() -> election.awaitLeadership(Duration.ofHours(1)));
+        new FutureTask<>(() -> election.awaitLeadership(Duration.ofHours(1)).orElseThrow());
     Thread thread = new Thread(task);
     thread.setDaemon(true);
     thread.start();

@@ -50,7 +50,7 @@ class ElectionThreadsTest {
       start(LeaderElection.on(memory).of("job-" + i));
     }
     for (LeaderElection election : elections) {
-      election.awaitLeadership(SOON);
+      election.awaitLeadership(SOON).orElseThrow();
     }
     await()
         .atMost(Duration.ofSeconds(20))
@@ -59,13 +59,13 @@ class ElectionThreadsTest {
     elections.forEach(LeaderElection::close);
 
     assertThat(threads()).isEmpty();
-    assertThat(start(LeaderElection.on(memory).of("job-0")).awaitLeadership(SOON).isValid())
+    assertThat(start(LeaderElection.on(memory).of("job-0")).awaitLeadership(SOON).orElseThrow().isValid())
         .isTrue();
   }
 
   @Test
   void theSharedThreadsKeepNoClosedElection() throws Exception {
-    start(LeaderElection.on(memory).of("lasting")).awaitLeadership(SOON);
+    start(LeaderElection.on(memory).of("lasting")).awaitLeadership(SOON).orElseThrow();
     WeakReference<LeaderElection> closed = new WeakReference<>(ledAndClosed());
 
     await()
@@ -79,7 +79,7 @@ class ElectionThreadsTest {
 
   private LeaderElection ledAndClosed() throws Exception {
     try (LeaderElection election = LeaderElection.on(memory).of("brief").start()) {
-      election.awaitLeadership(SOON);
+      election.awaitLeadership(SOON).orElseThrow();
       return election;
     }
   }
@@ -106,19 +106,19 @@ class ElectionThreadsTest {
               .onLeaderChange(leader -> block(entered)));
     }
     for (LeaderElection election : elections) {
-      election.awaitLeadership(SOON);
+      election.awaitLeadership(SOON).orElseThrow();
     }
 
     CountDownLatch heard = new CountDownLatch(1);
     LeaderElection other =
         start(LeaderElection.on(memory).of("other").onLeaderChange(leader -> heard.countDown()));
-    other.awaitLeadership(SOON);
+    other.awaitLeadership(SOON).orElseThrow();
 
     // A tenth of a second for each blocked callback in turn would be 15 s.
     assertThat(heard.await(5, TimeUnit.SECONDS)).isTrue();
     assertThat(entered.await(5, TimeUnit.SECONDS)).isTrue();
     other.stepDown().toCompletableFuture().get(SOON.toSeconds(), TimeUnit.SECONDS);
-    assertThat(other.awaitLeadership(SOON).isValid()).isTrue();
+    assertThat(other.awaitLeadership(SOON).orElseThrow().isValid()).isTrue();
   }
 
   @Test
@@ -147,7 +147,7 @@ class ElectionThreadsTest {
             });
     LeadershipPermit permit =
         start(LeaderElection.on(slow).of("healthy").ttl(Duration.ofSeconds(4)))
-            .awaitLeadership(SOON);
+            .awaitLeadership(SOON).orElseThrow();
 
     for (int i = 0; i < 20; i++) {
       start(LeaderElection.on(slow).of("hanging-" + i).ttl(Duration.ofMinutes(5)));

@@ -148,7 +148,7 @@ class SharedLeaseEndToEnd {
     long term = 0;
     for (int round = 0; round < 3; round++) {
       try (LeaderElection first = LeaderElection.on(store).of("report").start()) {
-        long next = first.awaitLeadership(SOON).term();
+        long next = first.awaitLeadership(SOON).orElseThrow().term();
         assertThat(next).isGreaterThan(term);
         term = next;
         try (LeaderElection second = LeaderElection.on(store).of("report").start()) {

@@ -43,7 +43,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -205,20 +204,19 @@ public final class ElectionRun implements LeaderElection {
   }
 
   @Override
-  public LeadershipPermit awaitLeadership(Duration timeout)
-      throws InterruptedException, TimeoutException {
+  public Optional<LeadershipPermit> awaitLeadership(Duration timeout) throws InterruptedException {
     return await(this, timeout, change::get, Long.MAX_VALUE);
   }
 
   /** The same wait for another implementation, which gives no sign of a change. */
-  public static LeadershipPermit pollLeadership(LeaderElection election, Duration timeout)
-      throws InterruptedException, TimeoutException {
+  public static Optional<LeadershipPermit> pollLeadership(LeaderElection election, Duration timeout)
+      throws InterruptedException {
     return await(election, timeout, () -> new CountDownLatch(1), POLL.toNanos());
   }
 
-  private static LeadershipPermit await(
+  private static Optional<LeadershipPermit> await(
       LeaderElection election, Duration timeout, Supplier<CountDownLatch> changes, long napNanos)
-      throws InterruptedException, TimeoutException {
+      throws InterruptedException {
     Objects.requireNonNull(timeout, "timeout");
     long begun = System.nanoTime();
     CompletableFuture<ExitReason> ended = election.ended().toCompletableFuture();
@@ -226,14 +224,14 @@ public final class ElectionRun implements LeaderElection {
       CountDownLatch next = changes.get(); // Before the look, so that no change is missed.
       Optional<LeadershipPermit> permit = election.permit();
       if (permit.isPresent()) {
-        return permit.get();
+        return permit;
       }
       if (ended.isDone()) {
         throw new IllegalStateException("the participant has ended: " + ended.join().message());
       }
       long left = TimeUnit.NANOSECONDS.convert(timeout.minusNanos(System.nanoTime() - begun));
       if (left <= 0) {
-        throw new TimeoutException("not elected after " + timeout + ": " + election.why().reason());
+        return Optional.empty();
       }
       boolean unused = next.await(Math.min(left, napNanos), TimeUnit.NANOSECONDS);
     }
