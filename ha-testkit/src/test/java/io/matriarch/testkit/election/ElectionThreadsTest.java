@@ -59,7 +59,11 @@ class ElectionThreadsTest {
     elections.forEach(LeaderElection::close);
 
     assertThat(threads()).isEmpty();
-    assertThat(start(LeaderElection.on(memory).of("job-0")).awaitLeadership(SOON).orElseThrow().isValid())
+    assertThat(
+            start(LeaderElection.on(memory).of("job-0"))
+                .awaitLeadership(SOON)
+                .orElseThrow()
+                .isValid())
         .isTrue();
   }
 
@@ -147,7 +151,8 @@ class ElectionThreadsTest {
             });
     LeadershipPermit permit =
         start(LeaderElection.on(slow).of("healthy").ttl(Duration.ofSeconds(4)))
-            .awaitLeadership(SOON).orElseThrow();
+            .awaitLeadership(SOON)
+            .orElseThrow();
 
     for (int i = 0; i < 20; i++) {
       start(LeaderElection.on(slow).of("hanging-" + i).ttl(Duration.ofMinutes(5)));
