@@ -344,7 +344,9 @@ public final class MemberRecordFactory {
     if (startFailed) {
       return RunState.START_FAILED;
     }
-    return report.data() == DataState.PRESENT && !report.cleanShutdown()
+    // A task stops and starts servers, so only a look after its end can show a crash.
+    boolean settled = state.tasks().running().isEmpty() && state.resource().barrier().isEmpty();
+    return settled && report.data() == DataState.PRESENT && !report.cleanShutdown()
         ? RunState.CRASHED
         : RunState.STOPPED;
   }
