@@ -213,10 +213,11 @@ final class Server {
    */
   private Client connect() {
     GrpcLogging.silence();
+    GrpcProviders.addMissing();
     ClientBuilder builder =
         Client.builder()
             .target(target())
-            .loadBalancerPolicy("pick_first")
+            .loadBalancerPolicy(GrpcProviders.BALANCER)
             .waitForReady(false)
             .retryMaxAttempts(0)
             .interceptor(new SingleKeepAlive())
@@ -239,7 +240,7 @@ final class Server {
   /** Its address for the library, which wants the brackets around an IPv6 address escaped. */
   String target() {
     try {
-      return new URI("dns", "", "/" + dialled(), null, null).toString();
+      return new URI(GrpcProviders.RESOLVER, "", "/" + dialled(), null, null).toString();
     } catch (URISyntaxException impossible) {
       throw new IllegalStateException(impossible);
     }

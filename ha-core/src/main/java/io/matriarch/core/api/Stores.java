@@ -138,7 +138,9 @@ public final class Stores {
             name,
             found.isEmpty() ? "" : ", only for " + String.join(", ", found),
             artifacts.containsKey(name)
-                ? "add " + artifacts.get(name)
+                ? "add "
+                    + artifacts.get(name)
+                    + (found.isEmpty() ? "" : ", or merge META-INF/services if the jar is shaded")
                 : "there are modules for " + String.join(", ", artifacts.keySet()));
   }
 }
