@@ -101,16 +101,6 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <!-- The Kubernetes store uses none of these, and every agent would open them. -->
-              <excludeArtifactIds>
-                kubernetes-model-admissionregistration, kubernetes-model-apiextensions, kubernetes-model-apps,
-                kubernetes-model-autoscaling, kubernetes-model-batch, kubernetes-model-certificates,
-                kubernetes-model-coordination, kubernetes-model-discovery, kubernetes-model-events,
-                kubernetes-model-extensions, kubernetes-model-flowcontrol, kubernetes-model-gatewayapi,
-                kubernetes-model-metrics, kubernetes-model-networking, kubernetes-model-node,
-                kubernetes-model-policy, kubernetes-model-rbac, kubernetes-model-resource,
-                kubernetes-model-scheduling, kubernetes-model-storageclass
-              </excludeArtifactIds>
               <outputDirectory>${distribution.directory}/lib</outputDirectory>
             </configuration>
           </execution>
