@@ -70,6 +70,11 @@
     </dependency>
     <!-- For its loopback ports and local servers. -->
     <dependency>
+      <groupId>com.tngtech.archunit</groupId>
+      <artifactId>archunit-junit5</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>io.matriarch</groupId>
       <artifactId>ha-testkit</artifactId>
       <exclusions>

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.matriarch.core.config.Json;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.LeaderBeacon;
@@ -19,6 +20,7 @@ import io.matriarch.core.store.LeaseResult;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreUnavailableException;
 import io.matriarch.core.store.WriteResult;
+import io.matriarch.testkit.host.BusyCommonPool;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -60,6 +62,12 @@ class EtcdConnectionTest {
   void close() throws Exception {
     stores.values().forEach(ClusterStore::close);
     connection.close();
+  }
+
+  @Test
+  void leadership_moves_while_the_common_pool_is_busy() throws Exception {
+    BusyCommonPool.run(
+        BusyCommonPool.Election.class, "etcd3", Json.compact(Map.of("hosts", server.address())));
   }
 
   @Test

@@ -2,7 +2,6 @@ package io.matriarch.dcs.kubernetes;
 
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.http.HttpClient;
-import io.fabric8.kubernetes.client.jdkhttp.JdkHttpClientFactory;
 import io.matriarch.dcs.support.SectionReader;
 import java.io.File;
 import java.time.Duration;
@@ -135,7 +134,7 @@ final class HttpClients {
 
   private static HttpClient client(SectionReader section, Config config) {
     try {
-      return new JdkHttpClientFactory().newBuilder(config).build();
+      return new OwnThreadsFactory().newBuilder(config).build();
     } catch (RuntimeException e) {
       throw section.wrong(
           "cacert",

@@ -33,6 +33,7 @@ import io.matriarch.core.store.StoreConnection;
 import io.matriarch.core.store.WriteResult;
 import io.matriarch.core.wire.MemberCodec;
 import io.matriarch.dcs.support.SectionReader;
+import io.matriarch.testkit.host.BusyCommonPool;
 import io.matriarch.testkit.server.KubernetesServer;
 import io.matriarch.testkit.tck.Link;
 import java.io.IOException;
@@ -333,6 +334,14 @@ class KubernetesStoreTest {
       await().atMost(SOON).untilTrue(theyLead);
       theirs.cancel(true);
     }
+  }
+
+  @Test
+  void leadershipMovesWhileTheCommonPoolIsBusy() throws Exception {
+    BusyCommonPool.run(
+        BusyCommonPool.Election.class,
+        "kubernetes",
+        Json.compact(Map.of("kubeconfig", section.get("kubeconfig"), "use_lease", true)));
   }
 
   @Test

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MonoTime;
@@ -17,6 +18,7 @@ import io.matriarch.core.store.LeaseResult;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreUnavailableException;
 import io.matriarch.core.store.WriteResult;
+import io.matriarch.testkit.host.BusyCommonPool;
 import io.matriarch.testkit.tck.Link;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -56,6 +58,14 @@ class SharedConnectionTest {
     connection.close();
     link.close();
     server.stop();
+  }
+
+  @Test
+  void leadership_moves_while_the_common_pool_is_busy() throws Exception {
+    BusyCommonPool.run(
+        BusyCommonPool.Election.class,
+        "zookeeper",
+        Json.compact(Given.section(List.of(link.address()), Given.TICK)));
   }
 
   @Test

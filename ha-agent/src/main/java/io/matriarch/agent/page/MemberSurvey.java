@@ -11,6 +11,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.net.OwnThread;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -145,7 +146,8 @@ public final class MemberSurvey implements AutoCloseable {
               countdown.note(
                   overview.awaitedLock(), overview.config().timing().ttl(), ticker.now());
               return overview;
-            });
+            },
+            work -> OwnThread.start("page", work));
   }
 
   @Override

@@ -71,7 +71,8 @@ public final class FailsafeRequest {
     vote.completeOnTimeout(refused("no answer in time"), timeout.toMillis(), TimeUnit.MILLISECONDS);
     begin();
     if (!vote.isDone()) {
-      CompletableFuture.delayedExecutor(timeout.toMillis() / 2, TimeUnit.MILLISECONDS)
+      CompletableFuture.delayedExecutor(
+              timeout.toMillis() / 2, TimeUnit.MILLISECONDS, Runnable::run)
           .execute(this::begin);
     }
     return vote;

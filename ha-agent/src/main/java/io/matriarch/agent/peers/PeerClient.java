@@ -2,12 +2,12 @@ package io.matriarch.agent.peers;
 
 import io.matriarch.agent.input.BoundedBody;
 import io.matriarch.core.net.HostNames;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.peer.PeerUrl;
 import io.matriarch.core.tls.TlsContexts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
-import java.net.UnknownHostException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -149,27 +148,21 @@ public final class PeerClient implements AutoCloseable {
   private CompletableFuture<HttpResponse<byte[]>> send(
       URI published, Function<URI, HttpRequest.Builder> request) {
     URI address = names.toDial(published);
-    CompletableFuture<HttpResponse<byte[]>> answer;
-    if (address.getHost() != null || address.getRawAuthority() == null) {
-      answer = send(request.apply(address));
-    } else {
-      answer = new CompletableFuture<>();
-      CompletableFuture.supplyAsync(() -> request.apply(lookedUp(address)), threads)
-          .thenCompose(
-              made -> {
-                CompletableFuture<HttpResponse<byte[]>> sent = send(made);
-                answer.whenComplete((response, failure) -> sent.cancel(true));
-                return sent;
-              })
-          .whenComplete(
-              (response, failure) -> {
-                if (failure == null) {
-                  answer.complete(response);
-                } else {
-                  answer.completeExceptionally(failure);
-                }
-              });
-    }
+    Optional<HttpRequest> direct =
+        address.getHost() != null || address.getRawAuthority() == null
+            ? Optional.of(request.apply(address).build())
+            : Optional.empty();
+    HttpClient client = client(address.toString());
+    CompletableFuture<HttpResponse<byte[]>> answer =
+        OwnThread.call(
+                "peer-request",
+                () ->
+                    exchange(
+                        client,
+                        direct.isPresent()
+                            ? direct.get()
+                            : request.apply(PeerUrl.forHttpClient(address)).build()))
+            .toCompletableFuture();
     underWay.add(answer);
     answer.whenComplete(
         (response, failure) -> {
@@ -181,17 +174,16 @@ public final class PeerClient implements AutoCloseable {
     return answer;
   }
 
-  private CompletableFuture<HttpResponse<byte[]>> send(HttpRequest.Builder request) {
-    HttpRequest built = request.build();
-    return client(built.uri().toString())
-        .sendAsync(built, BoundedBody.ofAtMost(options.longestAnswerBytes()));
-  }
-
-  private static URI lookedUp(URI address) {
+  private HttpResponse<byte[]> exchange(HttpClient client, HttpRequest request)
+      throws IOException, InterruptedException {
+    if (threads.isShutdown()) {
+      throw new IOException("the client has been closed");
+    }
     try {
-      return PeerUrl.forHttpClient(address);
-    } catch (UnknownHostException e) {
-      throw new CompletionException(e);
+      return client.send(request, BoundedBody.ofAtMost(options.longestAnswerBytes()));
+    } catch (IOException e) {
+      // The client throws a copy, which is not always of the same class.
+      throw e.getCause() instanceof IOException original ? original : e;
     }
   }
 

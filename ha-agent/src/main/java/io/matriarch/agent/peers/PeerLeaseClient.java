@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
  * waits neither for another one nor for TCP to send a lost one again. A connection is used again
  * only after its answer has come. Thread safe.
  *
- * <p>{@link PeerClient} would not do: its few threads also look names up, for every request.
+ * <p>{@link PeerClient} would not do: its few threads serve the connections of all requests.
  */
 public final class PeerLeaseClient implements AutoCloseable {
   public static final String PATH = "/ha/peer-lease";

@@ -7,6 +7,7 @@ import io.matriarch.agent.peers.Reply;
 import io.matriarch.agent.rolling.RollingService;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.rolling.StoredRun;
 import java.io.IOException;
 import java.io.InputStream;
@@ -80,7 +81,8 @@ final class PageRoutes {
                     at,
                     node.journal(),
                     rolling.progress(
-                        at.status().view().flatMap(StoredRun::of).flatMap(StoredRun::run))));
+                        at.status().view().flatMap(StoredRun::of).flatMap(StoredRun::run))),
+            work -> OwnThread.start("page", work));
   }
 
   /** The page offers its actions only while the API has credentials. */

@@ -5,6 +5,7 @@ import io.matriarch.agent.tls.TlsFileException;
 import io.matriarch.core.api.HaNode;
 import io.matriarch.core.api.SystemTicker;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.net.OwnThread;
 import java.io.IOException;
 import java.net.BindException;
 import java.util.Objects;
@@ -88,7 +89,9 @@ public final class RestServer implements AutoCloseable {
   private static RestServer serveUntilEnded(RestSection section, HaNode node, NodeView view)
       throws IOException {
     RestServer rest = startOrExplain(section, view);
-    node.ended().whenCompleteAsync((reason, failure) -> rest.close());
+    node.ended()
+        .whenCompleteAsync(
+            (reason, failure) -> rest.close(), work -> OwnThread.start("rest-close", work));
     return rest;
   }
 

@@ -46,7 +46,8 @@ final class SlowClients {
    */
   SlowClients(long limitMillis) {
     this.limitNanos = TimeUnit.MILLISECONDS.toNanos(limitMillis);
-    this.later = CompletableFuture.delayedExecutor(limitMillis / 2, TimeUnit.MILLISECONDS);
+    this.later =
+        CompletableFuture.delayedExecutor(limitMillis / 2, TimeUnit.MILLISECONDS, Runnable::run);
   }
 
   /** The calling thread depends on its client until {@link #end}. */

@@ -1,2 +1,5 @@
-/** Follows host names to new addresses, for all modules that connect to a store or a member. */
+/**
+ * For all modules that connect to a store or a member: follows host names to new addresses, and
+ * waits for answers without the common pool.
+ */
 package io.matriarch.core.net;

@@ -1,5 +1,6 @@
 package io.matriarch.postgres.leash;
 
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.postgres.control.PostmasterFile;
 import io.matriarch.postgres.os.OsUser;
@@ -178,7 +179,8 @@ final class LeashProcess {
     }
     Process process = leash.start();
     process.getOutputStream().close();
-    CompletableFuture<String> said = CompletableFuture.supplyAsync(() -> firstLine(process));
+    CompletableFuture<String> said =
+        OwnThread.call("leash-start", () -> firstLine(process)).toCompletableFuture();
     String line;
     try {
       line = await(said, within, "the leash does not start");

@@ -1,5 +1,6 @@
 package io.matriarch.postgres.os;
 
+import io.matriarch.core.net.OwnThread;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.time.Duration;
@@ -32,20 +33,16 @@ public final class ScriptProcess {
    * the limit it is killed.
    */
   public void whenEnded(Duration limit, Consumer<CommandResult> action) {
-    process
-        .onExit()
-        .completeOnTimeout(process, limit.toMillis(), TimeUnit.MILLISECONDS)
-        .thenRun(this::kill);
-    process
-        .onExit()
-        .thenAccept(
-            ended -> {
-              try {
-                action.accept(new CommandResult(ended.exitValue(), output.await()));
-              } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
+    OwnThread.call(
+            "script-exit",
+            () -> {
+              if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
+                kill();
+                process.waitFor();
               }
-            });
+              return result();
+            })
+        .thenAccept(action);
   }
 
   /** What it left; only after it has ended. */

@@ -2,6 +2,7 @@ package io.matriarch.postgres.process;
 
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.postgres.PostgresConfig;
@@ -197,7 +198,7 @@ public final class Postmaster {
     refuseIfFenced(fencesSeen);
     Process process = CommandRunner.start(detached(command));
     launched = Optional.of(process);
-    process.onExit().thenRun(exitHint);
+    OwnThread.<Integer>call("postgres-exit", process::waitFor).thenRun(exitHint);
     if (fences.get() != fencesSeen) {
       process.destroyForcibly();
       refuseIfFenced(fencesSeen);

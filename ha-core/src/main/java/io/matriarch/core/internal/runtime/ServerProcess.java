@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.runtime;
 
+import io.matriarch.core.net.OwnThread;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,7 +49,7 @@ public final class ServerProcess {
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
             .start();
-    var unused = child.onExit().thenRun(onExit);
+    var unused = OwnThread.<Integer>call("matriarch-server-exit", child::waitFor).thenRun(onExit);
     try {
       Files.writeString(pidFile, child.pid() + "\n");
     } catch (IOException e) {

@@ -1,0 +1,60 @@
+package io.matriarch.core.internal.runtime;
+
+import io.matriarch.core.net.OwnThread;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+
+/** A stage of {@link OwnThread#call}. As with an HTTP client's, a dependent can cancel the call. */
+public final class ThreadCall<T> extends CompletableFuture<T> {
+  private Future<?> task;
+
+  private ThreadCall(Future<?> task) {
+    this.task = task;
+  }
+
+  public static <T> CompletionStage<T> begin(String name, OwnThread.Work<T> work) {
+    ThreadCall<T> result = new ThreadCall<>(null);
+    FutureTask<T> task =
+        new FutureTask<>(work::run) {
+          // The task ends first, so that no cancellation interrupts the dependents.
+          @Override
+          protected void set(T value) {
+            super.set(value);
+            result.complete(value);
+          }
+
+          @Override
+          protected void setException(Throwable failure) {
+            super.setException(failure);
+            result.completeExceptionally(new CompletionException(failure));
+          }
+
+          @Override
+          protected void done() {
+            if (isCancelled()) {
+              result.cancel(false);
+            }
+          }
+        };
+    result.task = task;
+    ThreadPools.once(name, task);
+    return result;
+  }
+
+  @Override
+  public <U> CompletableFuture<U> newIncompleteFuture() {
+    return new ThreadCall<>(task);
+  }
+
+  @Override
+  public boolean cancel(boolean interrupts) {
+    boolean cancelled = super.cancel(interrupts);
+    if (interrupts) {
+      task.cancel(true);
+    }
+    return cancelled;
+  }
+}
