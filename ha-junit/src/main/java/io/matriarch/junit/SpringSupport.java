@@ -86,6 +86,14 @@ final class SpringSupport implements ContextCustomizerFactory {
     }
     if (prefix.equals(STARTER)) {
       properties.put(STARTER + "database", Nodes.DATABASE);
+      // The test's cluster has no TLS.
+      Map.of("properties.sslmode", "disable", "members-ssl-bundle", "")
+          .forEach(
+              (key, value) -> {
+                if (application.containsProperty(STARTER + key)) {
+                  properties.put(STARTER + key, value);
+                }
+              });
     }
     // A slice such as @JdbcTest would look for an embedded database.
     properties.put("spring.test.database.replace", "none");

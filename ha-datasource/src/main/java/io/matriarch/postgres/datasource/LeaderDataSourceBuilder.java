@@ -6,8 +6,11 @@ import io.matriarch.core.model.Endpoint;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.store.StoreConnection;
+import io.matriarch.core.tls.PemFile;
 import java.net.URI;
 import java.net.http.HttpClient;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -68,16 +71,19 @@ public final class LeaderDataSourceBuilder {
    * reach the store. The members that are not named are learned from the others. During an outage
    * of the store, the last known leader counts for as long as it confirms {@code /primary}.
    *
+   * <p>With HTTPS, a member's certificate has to name its host. It is trusted if the JVM trusts it,
+   * or the authority in the {@link #property} {@code sslrootcert}.
+   *
    * @param addresses e.g. {@code http://node1:8008}
    * @return this builder
    * @throws IllegalArgumentException one of them is no address
    */
   public LeaderDataSourceBuilder members(String... addresses) {
-    return members(HttpClient.newHttpClient(), addresses);
+    return members(() -> new MemberClient(HttpClient.newHttpClient(), authority()), addresses);
   }
 
   /**
-   * The same with a client of the program's own, e.g. one that knows the members' certificates.
+   * The same with a client of the program's own, e.g. one that shows a certificate.
    *
    * @param client stays open
    * @param addresses e.g. {@code https://node1:8008}
@@ -85,6 +91,10 @@ public final class LeaderDataSourceBuilder {
    * @throws IllegalArgumentException one of them is no address
    */
   public LeaderDataSourceBuilder members(HttpClient client, String... addresses) {
+    return members(() -> new MemberClient(client, Optional.empty()), addresses);
+  }
+
+  private LeaderDataSourceBuilder members(Supplier<MemberClient> client, String... addresses) {
     List<URI> members = new ArrayList<>();
     for (String address : addresses) {
       members.add(address(address));
@@ -92,8 +102,19 @@ public final class LeaderDataSourceBuilder {
     if (members.isEmpty()) {
       throw wrong("members: none is named; name the address of one at least");
     }
-    source = () -> new RestSource(members, ticker, client);
+    source = () -> new RestSource(members, ticker, client.get());
     return this;
+  }
+
+  /** The file that the driver takes. */
+  private Optional<PemFile> authority() {
+    return Optional.ofNullable(properties.get("sslrootcert"))
+        .map(Path::of)
+        .or(
+            () ->
+                Optional.of(Path.of(System.getProperty("user.home"), ".postgresql", "root.crt"))
+                    .filter(Files::exists))
+        .map(file -> new PemFile("sslrootcert", file));
   }
 
   private static URI address(String text) {

@@ -4,31 +4,39 @@ import io.matriarch.core.config.Json;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.net.HostNames;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.peer.PeerUrl;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.URI;
 import java.net.UnknownHostException;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The REST APIs of the members. All are asked for what they know of the cluster, and whoever leads
  * by that is asked whether it holds its right to lead at this moment.
  */
 final class RestSource implements LeaderSource {
+  private static final Logger LOG = LoggerFactory.getLogger(LeaderDataSource.class);
   private static final Duration EVERY = Duration.ofSeconds(2);
   private static final Duration EVERY_WITHOUT_LEADER = Duration.ofMillis(200);
 
@@ -39,10 +47,15 @@ final class RestSource implements LeaderSource {
   private static final Duration SILENCE = Duration.ofSeconds(10);
 
   private static final int MOST_MEMBERS = 32;
+  private static final String SILENT = "no answer in time";
 
   private final Set<URI> given;
   private final Ticker ticker;
-  private final HttpClient client;
+  private final MemberClient client;
+
+  /** The reason to give for each member if nobody's answer is of use. */
+  private final Map<URI, String> failures = new ConcurrentHashMap<>();
+
   private final HostNames names = new HostNames();
   private Set<URI> members;
   private List<ClusterAnswer> lastListed = List.of();
@@ -51,7 +64,7 @@ final class RestSource implements LeaderSource {
   /**
    * @param given addresses of some members' APIs; more are learned from them
    */
-  RestSource(List<URI> given, Ticker ticker, HttpClient client) {
+  RestSource(List<URI> given, Ticker ticker, MemberClient client) {
     this.given = new TreeSet<>(given);
     this.ticker = ticker;
     this.client = client;
@@ -62,6 +75,8 @@ final class RestSource implements LeaderSource {
   @Override
   public ClusterSnapshot ask(Duration within) throws IOException, InterruptedException {
     List<ClusterAnswer> answers = askAll("/cluster", within);
+    List<String> reasons =
+        members.stream().map(one -> one + " (" + failures.getOrDefault(one, SILENT) + ")").toList();
     if (listNobody(answers)) {
       // Without the store an old list has to do, but only if its leader confirms it.
       List<ClusterAnswer> cached = askAll("/cluster?cached=true", within.dividedBy(2));
@@ -74,7 +89,7 @@ final class RestSource implements LeaderSource {
       }
     }
     if (answers.isEmpty()) {
-      throw new IOException("none of the members answers: " + members);
+      throw new IOException("none of the members answers: " + reasons);
     }
     return snapshot(answers, within);
   }
@@ -139,31 +154,41 @@ final class RestSource implements LeaderSource {
   }
 
   private CompletableFuture<HttpResponse<String>> get(URI address, Duration within) {
-    CompletableFuture<HttpResponse<String>> answer = send(names.toDial(address), within);
-    answer.whenComplete(
-        (response, failure) -> {
-          if (failure != null) {
-            names.failed(address);
-          }
-        });
-    return answer;
+    return OwnThread.call("ha-datasource-request", () -> send(address, within))
+        .toCompletableFuture();
   }
 
-  private CompletableFuture<HttpResponse<String>> send(URI address, Duration within) {
-    return address.getHost() == null
-        ? CompletableFuture.supplyAsync(() -> lookedUp(address))
-            .thenCompose(found -> send(found, within))
-        : client.sendAsync(
-            HttpRequest.newBuilder(address).timeout(within).build(),
-            HttpResponse.BodyHandlers.ofString());
-  }
-
-  private static URI lookedUp(URI address) {
+  private HttpResponse<String> send(URI address, Duration within)
+      throws IOException, InterruptedException {
+    URI member = address.resolve("/");
     try {
-      return PeerUrl.forHttpClient(address);
-    } catch (UnknownHostException e) {
-      throw new CompletionException(e);
+      URI dialled = PeerUrl.forHttpClient(names.toDial(address));
+      HttpResponse<String> answer =
+          client.send(HttpRequest.newBuilder(dialled).timeout(within).build());
+      failures.put(member, "its answer is not a member's");
+      return answer;
+    } catch (IOException | InterruptedException e) {
+      names.failed(member);
+      String reason = reason(member, e);
+      // A failed handshake does not pass by itself, so it is logged even if others answer.
+      if (!reason.equals(failures.put(member, reason)) && e instanceof SSLException) {
+        LOG.warn("{}: {}: {}", cluster, member, reason);
+      }
+      throw e;
     }
+  }
+
+  private static String reason(URI member, Throwable cause) {
+    if (cause instanceof SSLHandshakeException) {
+      return "the TLS handshake has failed: %s; set sslrootcert to the cluster's ca.crt, and use a host that the certificate names"
+          .formatted(cause.getMessage());
+    } else if (cause instanceof ConnectException || cause instanceof UnknownHostException) {
+      return "no connection";
+    } else if (cause instanceof HttpTimeoutException || cause instanceof InterruptedException) {
+      return SILENT;
+    }
+    return cause.getMessage()
+        + (member.getScheme().equals("http") ? "; write https:// if the API has TLS" : "");
   }
 
   /** What has come in time: all, or what the slow ones' grace leaves. */
@@ -201,6 +226,7 @@ final class RestSource implements LeaderSource {
         .limit(MOST_MEMBERS)
         .forEach(all::add);
     members = all;
+    failures.keySet().retainAll(all);
   }
 
   @Override

@@ -149,8 +149,7 @@ class RestSourceTest {
     URI address = URI.create(first.url().replace("127.0.0.1", "127.1") + "/");
 
     ClusterSnapshot snapshot =
-        new RestSource(List.of(address), new SystemTicker(), HttpClient.newHttpClient())
-            .ask(PATIENCE);
+        new RestSource(List.of(address), new SystemTicker(), client()).ask(PATIENCE);
 
     assertThat(snapshot.confirmed()).isTrue();
   }
@@ -208,9 +207,13 @@ class RestSourceTest {
     return new ReplicationSource(NodeName.of(name), host, 5432);
   }
 
+  private static MemberClient client() {
+    return new MemberClient(HttpClient.newHttpClient(), Optional.empty());
+  }
+
   private static LeaderSource source(MemberApi... members) {
     List<URI> addresses =
         List.of(members).stream().map(member -> URI.create(member.url() + "/")).toList();
-    return new RestSource(addresses, new SystemTicker(), HttpClient.newHttpClient());
+    return new RestSource(addresses, new SystemTicker(), client());
   }
 }

@@ -82,7 +82,9 @@ final class Recover implements Callable<Integer> {
         The last primary takes writes again by itself. If it is lost, choose the most advanced member of matriarchctl list.
         The commits that it lacks are lost then:
 
-          %s failover --candidate %s\
+          %s failover --candidate %s
+        Applications that connect with ca.crt need no change. The store has a new authority, so one that
+        uses the store itself needs new copies of store.pem and store-ca.crt, and a restart.\
         """
             .formatted(Invite.line(node, Duration.ofHours(1)), machine.ctl(), node));
     return 0;

@@ -7,6 +7,7 @@ import io.matriarch.postgres.datasource.LeaderDataSource;
 import io.matriarch.postgres.datasource.LeaderDataSourceBuilder;
 import io.matriarch.postgres.datasource.OnUnknown;
 import io.matriarch.postgres.datasource.RoutingDataSource;
+import java.net.http.HttpClient;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.Map;
@@ -18,6 +19,9 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.ssl.DefaultSslBundleRegistry;
+import org.springframework.boot.ssl.NoSuchSslBundleException;
+import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
@@ -134,15 +138,33 @@ public class LeaderDataSourceAutoConfiguration {
             .longestHold(settings.longestHold())
             .onUnknown(settings.keepOnUnknown() ? OnUnknown.KEEP : OnUnknown.RETIRE);
     driver.forEach(builder::property);
-    if (settings.cluster() == null) {
-      builder.members(settings.members().toArray(String[]::new));
-    } else {
+    String[] members = settings.members().toArray(String[]::new);
+    if (settings.cluster() != null) {
       builder.store(
           MatriarchProperties.Store.required(stores),
           new ClusterId(properties.namespace(), settings.cluster()));
+    } else if (settings.membersSslBundle().isEmpty()) {
+      builder.members(members);
+    } else {
+      builder.members(client(settings.membersSslBundle(), beans), members);
     }
     pool.own(builder.build());
     return pool;
+  }
+
+  private static HttpClient client(String bundle, ListableBeanFactory beans) {
+    try {
+      SslBundles bundles =
+          beans.getBeanProvider(SslBundles.class).getIfAvailable(DefaultSslBundleRegistry::new);
+      return HttpClient.newBuilder()
+          .sslContext(bundles.getBundle(bundle).createSslContext())
+          .build();
+    } catch (NoSuchSslBundleException e) {
+      throw new IllegalArgumentException(
+          "matriarch.datasource.members-ssl-bundle: '%s' is no bundle; define it below spring.ssl.bundle"
+              .formatted(bundle),
+          e);
+    }
   }
 
   /** Owns its source, which as a bean would be a second data source of the application. */

@@ -113,6 +113,8 @@ public record MatriarchProperties(
    *
    * @param cluster Name (scope) of the cluster, whose leader is looked up in the store.
    * @param members REST addresses of the cluster's members, which are asked instead of a store.
+   * @param membersSslBundle SSL bundle for those addresses. Without one, the JVM's authorities and
+   *     that of the driver's property "sslrootcert" are trusted.
    * @param database Database to connect to.
    * @param username Role that connects. By default "spring.datasource.username".
    * @param password Password of that role. By default "spring.datasource.password".
@@ -128,6 +130,7 @@ public record MatriarchProperties(
   public record Datasource(
       String cluster,
       @DefaultValue List<String> members,
+      @DefaultValue("") String membersSslBundle,
       @DefaultValue("postgres") String database,
       String username,
       String password,

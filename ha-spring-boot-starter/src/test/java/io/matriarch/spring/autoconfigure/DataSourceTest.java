@@ -5,15 +5,23 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThatCode;
 import static org.awaitility.Awaitility.await;
 
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
 import com.zaxxer.hikari.HikariDataSource;
 import io.matriarch.agent.rest.HttpPeerGateway;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.store.StoreConnection;
+import io.matriarch.core.tls.Identity;
+import io.matriarch.core.tls.PemFile;
+import io.matriarch.core.tls.TlsContexts;
 import io.matriarch.postgres.InstalledServer;
 import io.matriarch.postgres.PostgresNode;
 import io.matriarch.postgres.datasource.LeaderDataSource;
 import io.matriarch.testkit.host.LoopbackPorts;
+import io.matriarch.testkit.host.Openssl;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -23,12 +31,17 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
@@ -101,6 +114,54 @@ class DataSourceTest {
               assertThat(CompletableFuture.runAsync(pool::close))
                   .succeedsWithin(Duration.ofSeconds(20));
             });
+  }
+
+  @Test
+  void theMembersAreTrustedBySslrootcertOrABundle(@TempDir Path folder) throws Exception {
+    Openssl openssl = new Openssl(folder);
+    openssl.run(
+        "req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=node"
+            + " -addext subjectAltName=IP:127.0.0.1 -keyout node.key -out node.crt");
+    Identity node =
+        new Identity(
+            new PemFile("certificate", folder.resolve("node.crt")).certificates(),
+            new PemFile("key", folder.resolve("node.key")).privateKey("", Optional.empty()));
+    HttpsServer member = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    member.setHttpsConfigurator(new HttpsConfigurator(TlsContexts.server(node, Optional.empty())));
+    Set<String> asked = ConcurrentHashMap.newKeySet();
+    member.createContext(
+        "/cluster",
+        exchange -> {
+          asked.add(exchange.getRequestURI().getPath());
+          exchange.sendResponseHeaders(503, -1);
+          exchange.close();
+        });
+    member.start();
+    ApplicationContextRunner service =
+        new ApplicationContextRunner()
+            .withConfiguration(
+                AutoConfigurations.of(
+                    SslAutoConfiguration.class, LeaderDataSourceAutoConfiguration.class))
+            .withPropertyValues(
+                "spring.ssl.bundle.pem.orders.truststore.certificate=file:"
+                    + openssl.file("node.crt"),
+                "matriarch.datasource.username=app",
+                "matriarch.datasource.members=https://127.0.0.1:" + member.getAddress().getPort());
+    try {
+      for (String trust :
+          List.of(
+              "properties.sslrootcert=" + openssl.file("node.crt"), "members-ssl-bundle=orders")) {
+        asked.clear();
+        service
+            .withPropertyValues("matriarch.datasource." + trust)
+            .run(context -> await(trust).atMost(SOON).until(() -> !asked.isEmpty()));
+      }
+      service
+          .withPropertyValues("matriarch.datasource.members-ssl-bundle=odrers")
+          .run(context -> assertThat(context).getFailure().hasStackTraceContaining("is no bundle"));
+    } finally {
+      member.stop(0);
+    }
   }
 
   @Test
