@@ -333,6 +333,77 @@ class LeaderDataSourceCalmTest {
   }
 
   @Test
+  @DisplayName("takes a tenant with a computed name to the primary, or fails where it is read")
+  void aComputedTenantIsNotLostInSilence() throws Exception {
+    cluster.sql(
+        "node1",
+        """
+        CREATE SCHEMA desk AUTHORIZATION app; SET ROLE app; SET search_path = desk;
+        CREATE FUNCTION note(k text, v text) RETURNS text LANGUAGE sql
+          AS $$ SELECT set_config('desk.' || k, v, false) $$;
+        CREATE FUNCTION recall(k text) RETURNS text LANGUAGE sql
+          AS $$ SELECT current_setting('desk.' || k, true) $$;
+        CREATE FUNCTION enter() RETURNS bigint LANGUAGE sql AS $$
+          SELECT count(desk.note(k, k)) FROM unnest('{tenant,clérk,shop,till,floor}'::text[]) k $$;
+        CREATE FUNCTION shop() RETURNS text LANGUAGE plpgsql
+          AS $$ BEGIN RETURN current_setting('desk.shop', true); END $$;
+        CREATE TABLE bill (tenant text, clerk text DEFAULT current_setting('desk.clérk', true));
+        INSERT INTO bill VALUES ('tenant', 'nobody');
+        ALTER TABLE bill ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+        CREATE POLICY own ON bill USING (tenant = current_setting('desk.tenant', true));
+        CREATE VIEW till AS SELECT current_setting('desk.till', true);
+        CREATE TABLE visit (floor text DEFAULT recall('floor'));
+        RESET ROLE
+        """);
+    await().atMost(ThreeNodes.SOON).until(cluster::allHaveAll);
+    String update = "UPDATE desk.bill SET clerk = DEFAULT RETURNING clerk";
+    List<String> unknown =
+        List.of(
+            "SELECT current_setting('desk.floor', true)",
+            "SELECT current_setting('desk.' || 'floor', true)",
+            "INSERT INTO desk.visit DEFAULT VALUES RETURNING floor");
+    try (RoutingDataSource routed = routing()) {
+      try (Connection connection = routed.getConnection()) {
+        connection.setReadOnly(true);
+        assertThat(ask(connection, "SELECT pg_is_in_recovery(), desk.enter()")).isEqualTo("t");
+        connection.setReadOnly(false);
+        assertThat(ask(connection, update)).isEqualTo("clérk");
+        assertThat(ask(connection, "SELECT desk.shop() || (TABLE desk.till)"))
+            .isEqualTo("shoptill");
+        for (String sql : unknown) {
+          assertThatThrownBy(() -> ask(connection, sql)).hasMessageContaining("function note");
+        }
+        ask(connection, "SELECT set_config('desk.floor', 'floor', false)");
+        assertThat(ask(connection, unknown.get(0))).isEqualTo("floor");
+      }
+      try (Connection next = routed.getConnection()) {
+        assertThat(ask(next, "SELECT count(*) FROM desk.bill")).isEqualTo("0");
+        assertThat(ask(next, "SELECT desk.recall('floor')")).isNullOrEmpty();
+      }
+    }
+
+    UnaryOperator<DataSource> pools =
+        source -> {
+          HikariDataSource pool = pool(source);
+          pool.setMaximumPoolSize(1);
+          pool.setConnectionInitSql("SELECT desk.enter()");
+          return pool;
+        };
+    try (RoutingDataSource routed = routing(pools)) {
+      try (Connection first = routed.getConnection()) {
+        assertThat(ask(first, update)).isEqualTo("clérk");
+      }
+      try (Connection afterReset = routed.getConnection()) {
+        assertThat(ask(afterReset, update)).isEqualTo("clérk");
+        assertThatThrownBy(() -> ask(afterReset, unknown.get(0)))
+            .hasMessageContaining("desk.floor");
+      }
+    }
+    // Dead rows would otherwise be pruned under the snapshot of another test's reader.
+    cluster.sql("node1", "VACUUM");
+  }
+
+  @Test
   @DisplayName("gives no borrower the tenant that a wrapper around the pool has set for another")
   void aWrappersTenantIsNotRestored() throws Exception {
     AtomicReference<String> tenant = new AtomicReference<>("pg_catalog");

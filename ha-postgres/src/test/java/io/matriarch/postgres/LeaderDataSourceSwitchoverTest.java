@@ -437,6 +437,71 @@ class LeaderDataSourceSwitchoverTest {
   }
 
   @Test
+  @DisplayName("loses nothing in silence that only functions, views and triggers name")
+  void storedCodeIsFollowed() throws Exception {
+    cluster.sql(
+        leader,
+        """
+        CREATE SCHEMA deep AUTHORIZATION app; SET ROLE app; SET search_path = deep;
+        CREATE UNLOGGED TABLE cart (x int);
+        CREATE FUNCTION fill() RETURNS void LANGUAGE sql AS 'INSERT INTO deep.cart VALUES (1)';
+        CREATE FUNCTION shop() RETURNS void LANGUAGE sql AS 'SELECT deep.fill()';
+        CREATE VIEW trolley AS TABLE cart;
+        CREATE FUNCTION track() RETURNS trigger LANGUAGE plpgsql
+          AS $$ BEGIN PERFORM deep.fill(); RETURN NULL; END $$;
+        CREATE TABLE customer AS SELECT 1 AS id; ALTER TABLE customer ADD PRIMARY KEY (id);
+        CREATE TABLE wish (id int REFERENCES customer ON DELETE CASCADE);
+        CREATE TRIGGER track AFTER INSERT OR DELETE ON wish EXECUTE FUNCTION track();
+        CREATE FUNCTION add_to(name text) RETURNS void LANGUAGE plpgsql
+          AS $$ BEGIN EXECUTE format('INSERT INTO deep.%I VALUES (1)', name); END $$;
+        CREATE FUNCTION shuffle() RETURNS void LANGUAGE sql AS 'SELECT setseed(0.5)';
+        CREATE FUNCTION deal() RETURNS void LANGUAGE sql AS 'SELECT deep.shuffle()';
+        CREATE FUNCTION note(k text) RETURNS text LANGUAGE sql
+          AS $$ SELECT set_config('deep.' || k, 'ann', false) $$;
+        CREATE FUNCTION greet() RETURNS trigger LANGUAGE plpgsql
+          AS $$ BEGIN PERFORM deep.note('login'), deep.note('mood'); RETURN NULL; END $$;
+        CREATE TABLE door (who text DEFAULT current_setting('deep.login', true));
+        CREATE TRIGGER greet AFTER INSERT ON door EXECUTE FUNCTION greet();
+        RESET ROLE
+        """);
+    kept(() -> cluster.sql(leader, "DROP SCHEMA deep CASCADE"));
+    LeaderDataSource source = kept(dataSource().build());
+    Map<Connection, String> held = new HashMap<>();
+    for (Map.Entry<String, String> loss :
+        Map.of(
+                "SELECT deep.shop()", "table cart",
+                "INSERT INTO deep.trolley VALUES (1)", "table cart",
+                "INSERT INTO deep.wish VALUES (NULL)", "table cart",
+                "DELETE FROM deep.customer", "table cart",
+                "SELECT deep.add_to('cart')", "table cart",
+                "SELECT deep.deal()", "setseed")
+            .entrySet()) {
+      Connection connection = kept(source.getConnection());
+      run(connection, loss.getKey());
+      held.put(connection, loss.getValue());
+    }
+    Connection guest = kept(source.getConnection());
+    run(guest, "INSERT INTO deep.door DEFAULT VALUES");
+    Connection plain = kept(source.getConnection());
+    run(plain, "TABLE orders");
+
+    endSessionsInAChange();
+
+    held.forEach(
+        (connection, reason) ->
+            assertThatThrownBy(() -> run(connection, "SELECT 1"))
+                .hasMessageContaining(reason)
+                .matches(Failovers::isRetryable));
+    String mood = "SELECT current_setting('deep.mood', true)";
+    assertThat(ask(plain, mood)).isNull();
+    assertThat(ask(guest, "SELECT current_setting('deep.login')")).isEqualTo("ann");
+    assertThatThrownBy(() -> run(guest, mood))
+        .hasMessageContaining("deep.mood")
+        .matches(Failovers::isRetryable);
+    assertThat(guest.isValid(30)).as("any pool replaces it").isFalse();
+  }
+
+  @Test
   @DisplayName("keeps what a wrapper below its pool has set up, or is told why it cannot")
   void aWrappersSetUpIsRepeated() throws Exception {
     LeaderDataSource source = kept(dataSource().build());

@@ -30,6 +30,7 @@ final class Borrowing {
   private boolean marked;
   private SqlTraits sent = new SqlTraits();
   private boolean hasSent;
+  private LeftBehind leftBehind;
 
   /**
    * @param origin makes the statement that gets the calls; null if the connection gets them
@@ -105,6 +106,7 @@ final class Borrowing {
   }
 
   void ends() {
+    leftBehind = endless ? leftBehind : null;
     if (!endless && isUsed()) {
       know(sent);
       sent = new SqlTraits();
@@ -118,6 +120,16 @@ final class Borrowing {
     if (knownSettings.size() < MOST_SETTINGS) {
       knownSettings.addAll(sql.settings);
     }
+  }
+
+  /** The first loss counts, since a later move cannot bring anything back. Ignores null. */
+  void leaves(LeftBehind settings) {
+    leftBehind = leftBehind == null ? settings : leftBehind;
+  }
+
+  /** Null unless the holder may have lost custom settings. */
+  LeftBehind leftBehind() {
+    return leftBehind;
   }
 
   boolean isUsed() {

@@ -157,6 +157,7 @@ class Handle implements InvocationHandler {
     boolean commitsForPool = byPool && !connection.hasHoldersWork();
     SqlTraits sql = kind == CallKind.SENDS ? traits(call) : connection.gate.traits.none;
     if (kind == CallKind.SENDS && !byPool) {
+      connection.refuseLostSettings(sql);
       connection.borrowing.sends(sql, connection.link().driver());
     }
     try {

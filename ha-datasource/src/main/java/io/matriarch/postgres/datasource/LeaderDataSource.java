@@ -60,7 +60,8 @@ import javax.sql.DataSource;
  * <ul>
  *   <li>temporary objects, a session's advisory lock, {@code LISTEN}, a cursor {@code WITH HOLD},
  *       {@code PREPARE}, {@code LOAD} or a seed;
- *   <li>rows in an unlogged table, if its statements name that table or a parent of it;
+ *   <li>rows in an unlogged table, if its statements can reach that table, also through functions,
+ *       triggers and views. Dynamic SQL can reach every table;
  *   <li>a custom setting whose name is computed by its statements, or by a function that they call
  *       directly. So counts a function that has both dynamic SQL and a {@code SET} or {@code
  *       set_config}, and a volatile one in a language other than SQL and PL/pgSQL, except those for
@@ -68,11 +69,12 @@ import javax.sql.DataSource;
  *   <li>the driver's own connection, from {@code unwrap} to a class instead of an interface.
  * </ul>
  *
- * <p>No catalog lists custom settings. One moves if a {@code SET} or {@code set_config} spells its
- * name out: in the connection's SQL, the pool's set-up, or a view or function that is at least 10 s
- * old. A function of an extension counts only if it is called directly. Other custom settings stay
- * behind without an error, as do the rows of an unlogged table that only functions, triggers or
- * views name.
+ * <p>No catalog lists custom settings. One moves if its name is spelled out: where the connection's
+ * SQL or the pool's set-up sets it, or where a function, view, policy, default or constraint that
+ * is at least 10 s old sets or reads it. If code that the connection can reach computes a name or
+ * runs dynamic SQL, other settings may stay behind. A later statement that may read one of them
+ * then fails: as lost, or under a {@link RoutingDataSource} with state 55000. Casts and event
+ * triggers are not followed.
  *
  * <p>After a move {@code currval} fails, and so does a statement that is run again without setting
  * its stream, array or other mutable parameter again. SQL that is sent through the driver's {@code

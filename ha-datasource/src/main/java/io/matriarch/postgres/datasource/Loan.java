@@ -29,6 +29,9 @@ final class Loan {
   /** A wrapper around the pool has added to that state, and may do otherwise the next time. */
   private boolean cleanForOneLoan;
 
+  /** The session has only those of its first settings that {@link #clean} names. */
+  private boolean wasReset;
+
   private volatile boolean lent;
   private volatile long neededLsn;
 
@@ -39,7 +42,8 @@ final class Loan {
   }
 
   /** Begins the loan, with the settings that the borrower has made on the other side. */
-  void begin(Map<String, String> settings, Question<Long> mustSee) throws SQLException {
+  void begin(SessionState brought, Question<Long> mustSee) throws SQLException {
+    Map<String, String> settings = brought.settings();
     this.mustSee = mustSee;
     Borrowing borrowing = connection.borrowing;
     boolean asks = clean == null || cleanForOneLoan || borrowing.isUsed() || !settings.isEmpty();
@@ -61,6 +65,8 @@ final class Loan {
             borrowing.ends();
           }
           lent = true;
+          borrowing.leaves(brought.leftBehind());
+          borrowing.leaves(wasReset && !cleanForOneLoan ? clean.leftBehind() : null);
           connection.commits.nextBorrower();
           borrowing.sent().changesSession |= !settings.isEmpty();
           settings.keySet().stream()
@@ -76,21 +82,23 @@ final class Loan {
    *
    * @throws SQLException with state 55000 if the session has more than those
    */
-  Map<String, String> settings() throws SQLException {
+  SessionState settings() throws SQLException {
     boolean used = connection.borrowing.isUsed() || connection.isPinned();
     return locked(
         used ? CallKind.SESSION : CallKind.LOCAL,
         () -> {
+          LeftBehind before = connection.borrowing.leftBehind();
           if (connection.isAtWork()) {
             throw immovable("it is in the middle of a transaction");
           } else if (!used) {
-            return Map.of();
+            return new SessionState(Map.of(), null, before);
           }
           SessionState now = connection.save();
           if (connection.loss(now) != null) {
             throw immovable(connection.loss(now));
           }
-          return now.changesSince(clean);
+          return new SessionState(
+              now.changesSince(clean), null, before != null ? before : now.leftBehind());
         });
   }
 
@@ -138,6 +146,7 @@ final class Loan {
     }
     String more = sent.words.contains("prepare") ? "DEALLOCATE ALL; " : "";
     SessionState.set(driver(), more + RESET, clean.settings());
+    wasReset = true;
     return true;
   }
 
@@ -180,6 +189,10 @@ final class Loan {
 
   long neededLsn() {
     return neededLsn;
+  }
+
+  boolean isLent() {
+    return lent;
   }
 
   boolean isAtWork() {

@@ -165,7 +165,7 @@ final class MovingConnection {
             SqlTraits all =
                 sql.words.isEmpty() ? sql : gate.code(link.driver(), since).addTo(sql, primaryEnds);
             borrowing.know(all);
-            return SessionState.of(link.driver(), borrowing.settingsBeside(all), all.doubt);
+            return SessionState.of(link.driver(), borrowing.settingsBeside(all), all);
           });
     } catch (SQLException e) {
       return SessionState.unknown("its state could not be read: " + e.getMessage());
@@ -176,6 +176,20 @@ final class MovingConnection {
   String loss(SessionState state) {
     boolean unread = state.settings() == null && borrowing.sent().changesSession;
     return borrowing.hasSent() || isPinned() || unread ? state.obstacle() : null;
+  }
+
+  /** Before a statement of the holder, which may read a setting that a move has left behind. */
+  void refuseLostSettings(SqlTraits sql) throws SQLException {
+    LeftBehind left = borrowing.leftBehind();
+    String refusal = left == null ? null : left.refusal(sql, borrowing.sent()).orElse(null);
+    if (refusal == null) {
+      return;
+    } else if (loan.isLent()) {
+      throw new SQLException(refusal, "55000");
+    }
+    // A pool that does not tell of its borrowers would lend the session again and again.
+    link.driver().close();
+    throw commits.uncommitted(new SQLException(refusal, "08006"), link, CallKind.SENDS);
   }
 
   /** Asks the driver with a network timeout. */
@@ -352,6 +366,7 @@ final class MovingConnection {
         throw new SQLException(loss);
       }
       link = open(state, within, networkTimeoutMillis);
+      borrowing.leaves(state.leftBehind());
       if (closed) {
         link.driver().close();
       }
@@ -383,7 +398,8 @@ final class MovingConnection {
       borrowing.setUp(driver);
       root.repeatSetters(driver, false);
       if (state.settings() != null) {
-        SessionState.set(driver, "", state.changesSince(SessionState.of(driver, Set.of(), null)));
+        SessionState.set(
+            driver, "", state.changesSince(SessionState.of(driver, Set.of(), gate.traits.none)));
       }
       root.repeatSetters(driver, true);
       driver.setNetworkTimeout(Runnable::run, networkTimeoutMillis);

@@ -170,7 +170,8 @@ final class RoutedConnection implements InvocationHandler {
     if (borrowed != null && (wantsReplica == onReplica || (wantsReplica && loan.isAtWork()))) {
       return;
     }
-    Map<String, String> settings = borrowed == null ? Map.of() : loan.settings();
+    SessionState settings =
+        borrowed == null ? new SessionState(Map.of(), null, null) : loan.settings();
     giveBack(); // First: threads that hold one and wait for another could block each other.
     try {
       borrowed = borrow();

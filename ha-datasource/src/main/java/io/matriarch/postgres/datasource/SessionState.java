@@ -15,9 +15,10 @@ import org.postgresql.core.BaseConnection;
  *
  * @param settings by name, in the order in which they can be set again; null if they are unknown
  * @param obstacle why no other session can take its place; null if one can
+ * @param leftBehind null unless it may have settings beside these
  */
-record SessionState(Map<String, String> settings, String obstacle) {
-  static final SessionState FRESH = new SessionState(null, null);
+record SessionState(Map<String, String> settings, String obstacle, LeftBehind leftBehind) {
+  static final SessionState FRESH = new SessionState(null, null, null);
 
   // The role comes last, since it may lack the right to set the others.
   private static final String READ =
@@ -55,21 +56,21 @@ record SessionState(Map<String, String> settings, String obstacle) {
       """;
 
   static SessionState unknown(String obstacle) {
-    return new SessionState(null, obstacle);
+    return new SessionState(null, obstacle, null);
   }
 
   /**
    * @param custom the names of the custom settings that it may have
-   * @param doubt as in {@link SqlTraits}
+   * @param sql what it has run
    */
-  static SessionState of(BaseConnection driver, Set<String> custom, String doubt)
+  static SessionState of(BaseConnection driver, Set<String> custom, SqlTraits sql)
       throws SQLException {
     StringBuilder names = new StringBuilder();
     for (String name : custom) {
       names.append(literal(driver, name)).append(',');
     }
     Map<String, String> settings = new LinkedHashMap<>();
-    String obstacle = doubt == null ? null : "it " + doubt;
+    String obstacle = sql.doubt == null ? null : "it " + sql.doubt;
     try (Statement asked = driver.execSQLQuery(READ.formatted(names)).getStatement()) {
       for (ResultSet row = asked.getResultSet(); row.next(); ) {
         String name = row.getString(2);
@@ -81,7 +82,7 @@ record SessionState(Map<String, String> settings, String obstacle) {
         }
       }
     }
-    return new SessionState(settings, obstacle);
+    return new SessionState(settings, obstacle, sql.leftBehind);
   }
 
   /** The settings that lead from the other state to this one. A null value resets. */

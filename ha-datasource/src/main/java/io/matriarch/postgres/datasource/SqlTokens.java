@@ -47,11 +47,15 @@ final class SqlTokens {
 
   /** As PostgreSQL folds a name, which leaves letters beyond ASCII alone and cuts it short. */
   static String fold(String name) {
+    return lowerCase(name.substring(0, Math.min(name.length(), LONGEST_NAME)));
+  }
+
+  static String lowerCase(String name) {
     char[] letters = name.toCharArray();
     for (int i = 0; i < letters.length; i++) {
       letters[i] = letters[i] < 128 ? Character.toLowerCase(letters[i]) : letters[i];
     }
-    return new String(letters, 0, Math.min(letters.length, LONGEST_NAME));
+    return new String(letters);
   }
 
   private int next(int at) {

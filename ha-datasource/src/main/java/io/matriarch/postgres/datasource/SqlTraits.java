@@ -36,6 +36,21 @@ final class SqlTraits {
   /** The custom settings that it may make. */
   final Set<String> settings = new HashSet<>();
 
+  /** The custom settings that it spells out to set them, also for one transaction. */
+  final Set<String> assigned = new HashSet<>();
+
+  /** The custom settings that it spells out to read them, in lower case. */
+  final Set<String> reads = new HashSet<>();
+
+  /** It reads a setting whose name it computes. */
+  boolean readsComputed;
+
+  /** It is a body with dynamic SQL other than a SET. */
+  boolean runsAnySql;
+
+  /** From {@link StoredCode#addTo}; null if all custom settings have known names. */
+  LeftBehind leftBehind;
+
   /** Why the session may have state that nobody can read, such as "runs LOAD"; or null. */
   String doubt;
 
@@ -87,12 +102,15 @@ final class SqlTraits {
   }
 
   SqlTraits add(SqlTraits more) {
-    if (words.size() + settings.size() > MOST_WORDS) {
+    if (words.size() + settings.size() + assigned.size() + reads.size() > MOST_WORDS) {
       doubt("has used more than " + MOST_WORDS + " names");
     } else {
       words.addAll(more.words);
       settings.addAll(more.settings);
+      assigned.addAll(more.assigned);
+      reads.addAll(more.reads);
     }
+    readsComputed |= more.readsComputed;
     changesSession |= more.changesSession;
     mayCommit |= more.mayCommit;
     return more.doubt == null ? this : doubt(more.doubt);
@@ -123,10 +141,16 @@ final class SqlTraits {
       boolean call = tokens.get(i + 1).equals("(");
       if (call && token.equals("set_config")) {
         setConfig(tokens, i);
+      } else if (call && token.equals("current_setting")) {
+        String name = firstArgument(tokens, i);
+        readsComputed |= name == null;
+        addCustom(reads, name);
       } else if (call && OPAQUE.contains(token)) {
         doubt("calls " + token);
       } else if (body && token.equals("execute")) {
         doubt("runs dynamic SQL");
+        String start = tokens.get(tokens.get(i + 2).equals("(") ? i + 3 : i + 1);
+        runsAnySql |= !SqlTokens.lowerCase(start).startsWith("'set ");
       } else if (token.equals(SqlTokens.ESCAPED_NAME)) {
         doubt("has a name with Unicode escapes");
       }
@@ -149,30 +173,55 @@ final class SqlTraits {
     } else if (command.equals("do")) {
       boolean readable = next.startsWith("'") && tokens.get(at + 2).equals(";");
       add(readable ? ofBody(next.substring(1)) : new SqlTraits().doubt("runs a DO block"));
+    } else if (command.equals("show")) {
+      addCustom(reads, dotted(tokens, at + 1));
     } else if (command.equals("set")) {
       boolean qualifies = tokens.get(at + 2).equals(".");
-      if (qualifies || !ENDS_WITH_TRANSACTION.contains(next)) {
-        int part = !qualifies && next.equals("session") ? at + 2 : at + 1;
-        StringBuilder name = new StringBuilder(tokens.get(part));
-        for (; tokens.get(part + 1).equals("."); part += 2) {
-          name.append('.').append(tokens.get(part + 2));
-        }
-        sets(name.toString());
+      boolean local = !qualifies && ENDS_WITH_TRANSACTION.contains(next);
+      String name =
+          dotted(tokens, local || (!qualifies && next.equals("session")) ? at + 2 : at + 1);
+      addCustom(assigned, name);
+      if (!local) {
+        sets(name);
       }
     }
   }
 
+  private static String dotted(SqlTokens tokens, int at) {
+    StringBuilder name = new StringBuilder(tokens.get(at));
+    for (int part = at; tokens.get(part + 1).equals("."); part += 2) {
+      name.append('.').append(tokens.get(part + 2));
+    }
+    return name.toString();
+  }
+
   private void setConfig(SqlTokens tokens, int at) {
+    String name = firstArgument(tokens, at);
+    addCustom(assigned, name);
     int end = tokens.closing(at + 1);
     if (List.of(tokens.get(end - 2), tokens.get(end - 1)).equals(List.of(",", "true"))) {
       return;
     }
-    String name = tokens.get(at + 2);
-    boolean cast = tokens.get(at + 3).equals(":") && tokens.get(at + 5).equals("text");
-    if (name.startsWith("'") && tokens.get(cast ? at + 6 : at + 3).equals(",")) {
-      sets(name.substring(1));
+    if (name != null) {
+      sets(name);
     } else {
       doubt("has computed the name of a setting");
+    }
+  }
+
+  /** Of the call at this index; null unless it is a string. */
+  private static String firstArgument(SqlTokens tokens, int at) {
+    String first = tokens.get(at + 2);
+    boolean cast = tokens.get(at + 3).equals(":") && tokens.get(at + 5).equals("text");
+    String after = tokens.get(cast ? at + 6 : at + 3);
+    return first.startsWith("'") && (after.equals(",") || after.equals(")"))
+        ? first.substring(1)
+        : null;
+  }
+
+  private static void addCustom(Set<String> names, String name) {
+    if (name != null && name.contains(".")) {
+      names.add(SqlTokens.lowerCase(name));
     }
   }
 
