@@ -165,6 +165,16 @@ check_dependencies() {
   check_one_netty "$consumer/path"
 }
 
+# An application's own fabric8 breaks beside any part of another version, so none may come with ours.
+check_no_fabric8() {
+  local inherited classes
+  inherited=$(tr -d ' \n' <"$(published_jars dcs-kubernetes '' | sed 's/jar$/pom/')" | sed 's|<dependency>|\n|g' |
+    grep '^<groupId>io.fabric8<' | grep -v '<scope>test<' || true)
+  [ -z "$inherited" ] || complain "applications inherit fabric8" "$inherited" || return 1
+  classes=$("${java%java}jar" tf "$(published_jars dcs-kubernetes '')" | grep -E '^(META-INF/services/)?io.fabric8' || true)
+  [ -z "$classes" ] || complain "fabric8 under its own name" "$classes"
+}
+
 # check_one_netty FILE: with a class path.
 check_one_netty() {
   local versions
@@ -258,6 +268,8 @@ service_through_failovers() {
   else
     step "$what" quietly "$logs/spring-service-failover.log" "Testing examples/spring-service" consumer_mvn -nsu \
       -f "$consumer/boot/service/pom.xml" -DargLine="${brief_jvm[*]}" -Dtest=OrdersTest surefire:test || true
+    step "that service with a role and ca.crt, on a cluster of init and join" quietly "$logs/spring-service-installed.log" \
+      "Running examples/spring-service" system-tests/install/spring-service "$consumer/boot/service/target/report-service-1.jar" || true
   fi
 }
 
@@ -276,6 +288,7 @@ run_service() {
     complain "not the jackson-annotations that dcs-kubernetes needs" "$1" || return 1
   : >"$log"
   timeout -k 300 "$consumer_seconds" "$java" "${brief_jvm[@]}" "${@:3}" --server.address=127.0.0.1 --server.port=0 \
+    --spring.profiles.active=reports --matriarch.datasource.members= --matriarch.datasource.cluster=none \
     --matriarch.store.type="$2" --matriarch.store.settings.hosts="$(<"$consumer/$2/address")" \
     --matriarch.namespace="$1" --matriarch.elections.report.ttl=2m >"$log" 2>&1 </dev/null &
   pid=$!
@@ -319,6 +332,7 @@ consumer_outside_of_the_build() {
   step "a project outside of the build compiles with what the clone installed" \
     quietly "$logs/consumer.log" "Building examples/consumer" build_consumer || return 0
   step "what it gets: slf4j-api and jackson-core with ha-core, and one Netty" check_dependencies || true
+  step "dcs-kubernetes leaves an application's fabric8 alone" check_no_fabric8 || true
   step "all libraries fit on one module path" check_module_path || true
   step "a Spring Boot service is built and tested with the published packages" \
     quietly "$logs/spring-service.log" "Building examples/spring-service" build_service || return 0

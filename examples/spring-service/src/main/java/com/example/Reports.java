@@ -5,11 +5,13 @@ import io.matriarch.spring.Leadership;
 import io.matriarch.spring.RevokedEvent;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.context.annotation.Profile;
 import org.springframework.context.event.EventListener;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
 @Component
+@Profile("reports")
 class Reports {
   private static final Logger LOG = LoggerFactory.getLogger(Reports.class);
 

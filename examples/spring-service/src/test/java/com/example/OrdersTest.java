@@ -16,6 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.autoconfigure.jdbc.JdbcTest;
 import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.test.context.NestedTestConfiguration;
 import org.springframework.test.context.jdbc.Sql;
@@ -58,7 +59,9 @@ class OrdersTest {
     }
   }
 
-  @Autowired private Orders orders;
+  // Spring 7 fills this field from the nested slice too, which has no such bean.
+  @Autowired @Lazy private Orders orders;
+
   private final Queue<Long> placed = new ConcurrentLinkedQueue<>();
   private final Queue<RuntimeException> failures = new ConcurrentLinkedQueue<>();
 

@@ -11,10 +11,17 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.test.context.ActiveProfiles;
 
 @SpringBootTest(
     webEnvironment = SpringBootTest.WebEnvironment.NONE,
-    properties = {"matriarch.store.type=memory", "matriarch.elections.report.ttl=5m"})
+    properties = {
+      "matriarch.store.type=memory",
+      "matriarch.elections.report.ttl=5m",
+      "matriarch.datasource.members=",
+      "matriarch.datasource.cluster=none"
+    })
+@ActiveProfiles("reports")
 @ExtendWith(OutputCaptureExtension.class)
 class ReportServiceTest {
   @Test
