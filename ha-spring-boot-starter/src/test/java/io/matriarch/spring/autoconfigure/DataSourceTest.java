@@ -126,7 +126,8 @@ class DataSourceTest {
         new Identity(
             new PemFile("certificate", folder.resolve("node.crt")).certificates(),
             new PemFile("key", folder.resolve("node.key")).privateKey("", Optional.empty()));
-    HttpsServer member = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    HttpsServer member =
+        HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     member.setHttpsConfigurator(new HttpsConfigurator(TlsContexts.server(node, Optional.empty())));
     Set<String> asked = ConcurrentHashMap.newKeySet();
     member.createContext(
