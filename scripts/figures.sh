@@ -49,7 +49,7 @@ silent_figures() { figure "$1-silent" timed_faults "${@:2}" --only primary-vanis
 store_figures() { figure "$1-etcd-nodes" timed_faults "${@:2}" --only store-leader-vanishes-too; }
 
 # The package on the machines of docs/install.md.
-built_in_store() { deploy/deb/build && system-tests/install/own-store install failovers failovers failovers; }
+built_in_store() { system-tests/install/own-store install failovers failovers failovers; }
 
 # site_figures AGENT OPTIONS...
 site_figures() {

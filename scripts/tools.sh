@@ -109,6 +109,7 @@ only_figures() {
   need etcdctl pgbackrest postgresql-newest postgresql-upgraded
   work_in_memory
   train_class_archives
+  [[ ! matriarch-built-in =~ ${1:-} || -n $(why_no_machines) ]] || ready_for_machines
   figures "${1:-}"
 }
 
@@ -131,28 +132,27 @@ bench() {
 }
 
 try_install() {
-  need postgresql fault-tools etcd-3.5 etcdctl pgbackrest
-  ensure_built "$logs/build.log"
+  ready_for_machines
+  need etcd-3.5 etcdctl
   step "docs/install-etcd.md as printed, and a failover; see $logs/install.log" \
     quietly "$logs/install.log" "Following docs/install-etcd.md" system-tests/install/trial || true
 }
 
-# try_own_store [CHAPTER]
+# try_own_store [CHAPTER...]
 try_own_store() {
   local log=$logs/own-store${1:+-$1}.log
-  need postgresql fault-tools etcd-3.5 etcdctl pgbackrest
-  ensure_built "$logs/build.log"
-  # The run without a chapter comes first, and leaves its package for the other.
-  [ $# -gt 0 ] || step "the Debian package" quietly "$logs/deb.log" "Building the package" deploy/deb/build || return 0
-  step "the built-in store: ${1:-docs/install.md as printed, faults and replacements}; see $log" \
+  ready_for_machines
+  step "the built-in store: ${*:-docs/install.md as printed, faults and replacements}; see $log" \
     quietly "$log" "Trying the built-in store" system-tests/install/own-store "$@" || true
 }
 
 # try_year [MEGABYTES]
 try_year() {
   [[ $# -le 1 && ${1:-100} =~ ^[1-9][0-9]{2,4}$ ]] || bad_option "--year takes one size in megabytes, from 100 to 99999, not '$*'"
-  is_root || die "--year makes machines and volumes: run it as root"
-  need postgresql{,-newest,-upgraded} fault-tools etcd-3.5 etcdctl pgbackrest{,-newest}
-  ensure_built "$logs/build.log"
+  ready_for_machines
+  # The machines see only the cache, and not a PostgreSQL that is installed here.
+  [ -x "$cache/postgresql-$NEWEST_POSTGRES/bin/postgres" ] || quietly "$logs/postgresql-newest.log" "Fetching PostgreSQL $NEWEST_POSTGRES into $cache" \
+    from_conda_forge "$cache/postgresql-$NEWEST_POSTGRES" "postgresql=$NEWEST_POSTGRES" || true
+  MATRIARCH_UPGRADED_POSTGRES_BIN='' need postgresql-upgraded pgbackrest-newest
   step "a year's operations; see target/verify/year.md" system-tests/install/year "$@" || true
 }
