@@ -93,7 +93,8 @@ main_tests_only() {
 more faults on each store, and larger searches: ./verify --long faults
 older versions, the published jars, the packages, and the lints on unchanged files: ./verify --long releases
 the chart: ./verify --long chart chart-operations
-the guide with etcd and a year's operations: ./verify --long year
+a year's operations: ./verify --long year
+the guide with etcd, and an adopted server: ./verify --long install
 the install guide and the built-in store's life: ./verify --long own-store
 TEXT
 }
@@ -194,22 +195,28 @@ part_chart_operations() {
   try_chart trial_of_changes
 }
 
-part_own_store() {
+# has_machines WHAT: notes that it is skipped if this machine cannot boot others.
+has_machines() {
+  local lack
   need fault-tools
-  if can_have_places && [ "$(own_suite)" = bookworm ] && is_root; then
-    timed "the built-in store" try_own_store
-    timed "an adopted server" try_own_store adopt
-  else
-    note skipped "the built-in store's life: not on this kind of machine: it needs root and namespaces on Debian 12"
-  fi
+  lack=$(why_no_machines)
+  [ -n "$lack" ] || return 0
+  note skipped "$1: not on this kind of machine: the trial needs $lack"
+  return 1
+}
+
+part_own_store() {
+  has_machines "the built-in store's life" || return 0
+  timed "the built-in store" try_own_store
+}
+
+part_install() {
+  has_machines "the guide with etcd and an adopted server" || return 0
+  timed "the guide with etcd" try_install
+  timed "an adopted server" try_own_store adopt
 }
 
 part_year() {
-  need fault-tools
-  if can_have_places && [ "$(own_suite)" = bookworm ] && losetup --find >/dev/null; then
-    timed "the install guide" try_install
-    timed "a year" try_year 500
-  else
-    note skipped "the install guide and a year: not on this kind of machine: they need root, namespaces and loop devices on Debian 12"
-  fi
+  has_machines "a year" || return 0
+  if losetup --find >/dev/null; then timed "a year" try_year 500; else note skipped "a year: not on this kind of machine: the trial needs loop devices"; fi
 }
