@@ -1,2 +1,4 @@
-/** Decides which member backs up, drills or restores, and when. The resource does the work. */
+/**
+ * Chooses the member that drills or restores, and performs what {@code BackupPlanner} decides.
+ */
 package io.matriarch.agent.backup;

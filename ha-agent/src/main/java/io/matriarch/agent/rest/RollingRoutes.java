@@ -1,5 +1,6 @@
 package io.matriarch.agent.rest;
 
+import io.matriarch.core.upgrade.UpgradeRequest;
 import io.matriarch.agent.client.ClusterState;
 import io.matriarch.agent.client.RollingRestart;
 import io.matriarch.agent.rolling.RollingService;
@@ -82,7 +83,11 @@ final class RollingRoutes {
               ? accepted(running.get())
               : Answer.text(409, conflict.get()));
     }
-    Optional<String> obstacle = obstacle(cluster, wanted);
+    Optional<String> obstacle =
+        cluster
+            .view()
+            .flatMap(view -> UpgradeRequest.refusalWhileStopped(Operation.ROLLING_RESTART, view))
+            .or(() -> obstacle(cluster, wanted));
     if (obstacle.isPresent()) {
       return now(Answer.text(412, obstacle.get()));
     }

@@ -113,7 +113,9 @@ public final class Upgrades implements Driver.Driven {
       return CommandResult.notBegun(driver.isClosed() ? "the agent is stopping" : NO_STORE);
     }
     if (!status.leading() || version.isEmpty()) {
-      return CommandResult.notBegun(status.name() + " is not the running leader");
+      return CommandResult.notBegun(
+          UpgradeRequest.refusalWhileStopped(Operation.UPGRADE, status.view().orElseThrow())
+              .orElse(status.name() + " is not the running leader"));
     }
     Optional<String> conflict = Operation.UPGRADE.refusalBeside(Operation.REHEARSAL);
     if ("running".equals(rehearsal.get("state")) && conflict.isPresent()) {

@@ -42,6 +42,9 @@ public enum Operation {
               ROLLING_RESTART,
               "another rolling restart is under way; wait, or cancel it",
               ROLLING_RESTART),
+          // While the run has stopped the servers. The restart would surprise whoever ends it.
+          refuses(RESTORE, "a restore has stopped the cluster; end it first", ROLLING_RESTART),
+          refuses(UPGRADE, "an upgrade has stopped the cluster; wait for it", ROLLING_RESTART),
           // On the member that is to restore.
           refuses(
               COPY,

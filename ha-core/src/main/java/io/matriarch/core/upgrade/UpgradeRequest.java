@@ -154,6 +154,13 @@ public record UpgradeRequest(
                     .map(why -> why + ". " + other.summary()));
   }
 
+  /** Why that operation may not begin, if a run has stopped the cluster. */
+  public static Optional<String> refusalWhileStopped(Operation beginning, ClusterView view) {
+    return UpgradeRun.of(view)
+        .filter(run -> run.phase().standsStill())
+        .flatMap(run -> beginning.refusalBeside(operation(run)));
+  }
+
   private static Operation operation(UpgradeRun run) {
     return run.restore().isPresent() ? Operation.RESTORE : Operation.UPGRADE;
   }

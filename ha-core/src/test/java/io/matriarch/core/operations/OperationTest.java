@@ -23,7 +23,7 @@ class OperationTest {
             . e . x x . x x RESTORE
             . . . . . . . . REHEARSAL
             . . . . x x x x UPGRADE
-            . . . . . . . x ROLLING_RESTART
+            . . . . x . x x ROLLING_RESTART
             """);
   }
 

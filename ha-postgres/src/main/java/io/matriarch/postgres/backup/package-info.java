@@ -1,5 +1,5 @@
 /**
  * Backups with pgBackRest, and the private servers on which they are restored. Only {@code
- * PgBackRest} knows that program.
+ * PgBackRest} calls that program.
  */
 package io.matriarch.postgres.backup;
