@@ -1,5 +1,7 @@
 package io.matriarch.dcs.zookeeper;
 
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.FutureTask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -49,33 +51,30 @@ class ClosedTooEarlyTest {
   @Test
   void closedInTheRightOrderNoClientThreadIsLeft() throws Exception {
     try (TestingServer server = new TestingServer(true)) {
-      try (StoreConnection store = connect(server);
-          LeaderElection election = begin(store, "tidy")) {
-        await("it leads").atMost(SOON).until(() -> election.permit().isPresent());
-        assertThat(threadsOf("tidy")).anyMatch(name -> name.contains("SendThread"));
-        Thread.currentThread().interrupt();
-      }
-
-      assertThat(Thread.interrupted()).isTrue();
-      assertThat(threadsOf("tidy")).isEmpty();
+      FutureTask<List<String>> left =
+          new FutureTask<>(
+              () -> {
+                try (StoreConnection store = connect(server);
+                    LeaderElection election = begin(store, "tidy")) {
+                  await("it leads").atMost(SOON).until(() -> election.permit().isPresent());
+                  assertThat(clientThreads()).anyMatch(name -> name.contains("SendThread"));
+                  Thread.currentThread().interrupt();
+                }
+                assertThat(Thread.interrupted()).isTrue();
+                return clientThreads();
+              });
+      new Thread(new ThreadGroup("tidy"), left).start();
+      assertThat(left.get(2 * SOON.toSeconds(), TimeUnit.SECONDS)).isEmpty();
     }
   }
 
-  /** The client names its threads after the one that made it. */
-  private static List<String> threadsOf(String member) {
+  /** A thread is in the group of the one that made it, which keeps those of other tests out. */
+  private static List<String> clientThreads() {
     return Thread.getAllStackTraces().keySet().stream()
+        .filter(thread -> Thread.currentThread().getThreadGroup().equals(thread.getThreadGroup()))
         .map(Thread::getName)
-        .filter(name -> name.contains("jobs/" + member))
+        .filter(name -> name.matches(".*(Send|Event)Thread.*"))
         .toList();
-  }
-
-  private LeaderElection secondTo(LeaderElection first, StoreConnection store) {
-    await("the first leads").atMost(SOON).until(() -> first.permit().isPresent());
-    return begin(store, "second");
-  }
-
-  private static StoreConnection connect(TestingServer server) {
-    return Stores.connect("zookeeper", Map.of("hosts", server.getConnectString()));
   }
 
   private LeaderElection begin(StoreConnection store, String name) {
