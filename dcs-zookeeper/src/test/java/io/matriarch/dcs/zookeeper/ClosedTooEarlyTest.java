@@ -77,6 +77,15 @@ class ClosedTooEarlyTest {
         .toList();
   }
 
+  private LeaderElection secondTo(LeaderElection first, StoreConnection store) {
+    await("the first leads").atMost(SOON).until(() -> first.permit().isPresent());
+    return begin(store, "second");
+  }
+
+  private static StoreConnection connect(TestingServer server) {
+    return Stores.connect("zookeeper", Map.of("hosts", server.getConnectString()));
+  }
+
   private LeaderElection begin(StoreConnection store, String name) {
     return LeaderElection.on(store)
         .of("jobs")

@@ -57,7 +57,7 @@ public final class BackupService implements Driver.Driven {
 
   // Written under this object's lock.
   private volatile Memory memory = Memory.NONE;
-  private JobThread acting = JobThread.NONE;
+  private JobThread acting = JobThread.none();
 
   public BackupService(OwnNode node, Driver driver, Peers peers, Ticker ticker) {
     this.driver = driver;

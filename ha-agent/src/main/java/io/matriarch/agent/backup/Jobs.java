@@ -167,7 +167,7 @@ final class Jobs {
 
   void awaitEnd(String kind) throws ResourceException {
     try {
-      threads.getOrDefault(kind, JobThread.NONE).awaitEnd(ENDING);
+      threads.getOrDefault(kind, JobThread.none()).awaitEnd(ENDING);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

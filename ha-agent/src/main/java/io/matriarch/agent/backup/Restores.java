@@ -1,5 +1,6 @@
 package io.matriarch.agent.backup;
 
+import io.matriarch.core.backup.RestoreTarget;
 import io.matriarch.agent.peers.Roster;
 import io.matriarch.agent.upgrade.Upgrades;
 import io.matriarch.core.api.CommandResult;
@@ -151,8 +152,10 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
     lines.add(
         "%s replaces its data with the backup %s (%s MB), replays, and pauses."
             .formatted(member, point.backup(), point.bytes() >> 20));
-    lines.add(
-        "Unlogged tables will be empty. Standby clusters and subscriptions must be set up anew.");
+    if (point.target().kind() == RestoreTarget.Kind.NAME) {
+      lines.add("Only that replay shows whether the restore point exists, so try --beside first.");
+    }
+    lines.add("Unlogged tables will be empty. Standby clusters and subscriptions must be set up anew.");
     backups
         .self()
         .attribute("logical_slots")

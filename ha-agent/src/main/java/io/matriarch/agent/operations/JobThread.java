@@ -6,15 +6,17 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Blocking work that the {@link Driver} has started. Thread safe. */
 public final class JobThread {
-  /** Stands for the last job before there was one. It has ended long ago. */
-  public static final JobThread NONE = new JobThread(MonoTime.MIN);
-
   private final AtomicBoolean cancelled = new AtomicBoolean();
   volatile Thread thread;
   volatile MonoTime endedAt;
 
   JobThread(MonoTime endedAt) {
     this.endedAt = endedAt;
+  }
+
+  /** Stands for the last job before there was one. It has ended long ago. */
+  public static JobThread none() {
+    return new JobThread(MonoTime.MIN);
   }
 
   public boolean runs() {

@@ -61,7 +61,7 @@ public final class RollingService implements Driver.Driven {
   private Optional<Run> stored = Optional.empty();
   private Optional<Run> ended = Optional.empty();
   private Optional<Worker> worker = Optional.empty();
-  private JobThread job = JobThread.NONE;
+  private JobThread job = JobThread.none();
 
   public RollingService(OwnNode node, Driver driver, Peers peers, Roster roster, Ticker ticker) {
     this.node = node;

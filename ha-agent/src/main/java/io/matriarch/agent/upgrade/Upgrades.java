@@ -79,7 +79,7 @@ public final class Upgrades implements Driver.Driven {
 
   // Guarded by this.
   private Optional<Attempt> rehearsing = Optional.empty();
-  private JobThread analyzing = JobThread.NONE;
+  private JobThread analyzing = JobThread.none();
 
   public Upgrades(OwnNode node, Driver driver, Peers peers, Roster roster, Ticker ticker) {
     this.node = node;

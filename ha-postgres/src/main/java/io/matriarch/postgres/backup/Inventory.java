@@ -162,7 +162,7 @@ final class Inventory {
                     .thenComparing(Catalog.Backup::start, Comparator.reverseOrder()))
             .map(Catalog.Backup::start),
         spans,
-        spans.isEmpty() ? List.of() : rollbacks(spans.get(0).from(), times),
+        spans.isEmpty() ? List.of() : rollbacks(whole.get(0).timeline(), spans.get(0).from(), times),
         !(failed && spans.isEmpty())
             && (archived > 0 ? reached < segments.start(archived) : index(reached) < length),
         newest.size() < repositories || !backups.containsAll(newest.values()));
@@ -178,12 +178,13 @@ final class Inventory {
         || lineage.continues(new Position(entry.timeline(), entry.backup().stopLsn()));
   }
 
-  private List<Catalog.Rollback> rollbacks(Instant since, Times times)
+  /** A history file may have been archived long after its timeline began, and before any backup. */
+ private List<Catalog.Rollback> rollbacks(long firstTimeline, Instant since, Times times)
       throws IOException, ResourceException, InterruptedException {
     List<Catalog.Rollback> found = new ArrayList<>();
     for (int i = 1; i < timelines.size(); i++) {
       Matcher reason = ROLLBACK.matcher(lineage.history().branches().get(i - 1).reason());
-      if (reason.matches()) {
+      if (reason.matches() && timelines.get(i).timeline() > firstTimeline) {
         times
             .archivedAt(Segments.history(timelines.get(i).timeline()))
             .filter(since::isBefore)

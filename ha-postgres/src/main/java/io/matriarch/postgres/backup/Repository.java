@@ -200,7 +200,9 @@ public final class Repository implements BackupTool {
     call(
         () -> {
           Stanza stanza = stanza(Known.NOTHING);
-          stanza.requireAll(stanza.isCreatedAnew() ? Set.of() : known.repositories());
+          // A backup by hand may have expired all that had the mark. The other members check this one.
+ boolean unmarked = !stanza.isMissing() && known.repositories().containsAll(stanza.marks());
+ stanza.requireAll(unmarked ? Set.of() : known.repositories());
           String own = segments().systemId();
           boolean upgraded =
               stanza.all().stream()
@@ -236,10 +238,10 @@ public final class Repository implements BackupTool {
     Path data = instance.data().path().toAbsolutePath().normalize();
     LocalHistory history = new LocalHistory(data);
     long newest = Segments.timeline(ask("SELECT pg_walfile_name(pg_current_wal_lsn())"));
-    Set<Long> archived = stanza.timelinesInAll();
+    Set<Long> missing = stanza.missingTimelines(newest);
     for (Lineage.Span span : history.lineage(newest).map(Lineage::spans).orElse(List.of())) {
       Path file = history.file(span.timeline());
-      if (!archived.contains(span.timeline()) && Files.exists(file)) {
+      if (missing.contains(span.timeline()) && Files.exists(file)) {
         Path ready = file.resolveSibling("archive_status/" + file.getFileName() + ".ready");
         // The server's own archiver must not meet a second writer of that file.
         if (!Poll.until(() -> Files.notExists(ready), instance.in(ASKING), instance.ticker())) {
@@ -489,11 +491,12 @@ public final class Repository implements BackupTool {
     if (segment.isPresent()) {
       return Optional.of(new DrillResult(point.backup(), segment.get()));
     }
-    // A missing file may belong to a backup on which this one rests.
+    // A bad file may belong to a backup on which this one rests, and not every error names that.
+    String suspect = failure.startsWith("pgbackrest") ? point.backup().replaceFirst("_.*", "") : point.backup();
     Matcher label = RestoreTarget.LABEL.matcher(failure);
     return DAMAGE.matcher(failure).find()
         ? Optional.of(
-            new DrillResult(label.find() ? label.group() : point.backup(), DrillResult.FAILED))
+            new DrillResult(label.find() ? label.group() : suspect, DrillResult.FAILED))
         : Optional.empty();
   }
 

@@ -1,5 +1,6 @@
 package io.matriarch.postgres.backup;
 
+import io.matriarch.core.backup.Job;
 import io.matriarch.core.backup.BackupTool;
 import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.model.Lsn;
@@ -161,12 +162,18 @@ public final class RestoredCopy {
       }
     }
     String log = tail();
+    if (point.isTime() && !log.contains("recovery stopping")) {
+      return Job.WARNING
+          + "the archive has no later commit. If it was lagging, commits after "
+          + lastCommit(log).map(RestorePoint::text).orElse("the backup")
+          + " are missing.";
+    }
     return last("recovery stopping before \\w+ of transaction \\d+, time (.*)", log)
         .map(time -> "The first transaction that is left out ended at " + time + ".")
         .or(
             () ->
                 last("recovery stopping at restore point .*, time (.*)", log)
-                    .map(time -> "The restore point was made at " + time + "."))
+                    .map(time -> "The first restore point of that name after the backup was made at " + time + "."))
         .or(
             () ->
                 lastCommit(log)

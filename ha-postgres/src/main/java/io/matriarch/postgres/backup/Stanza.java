@@ -1,5 +1,6 @@
 package io.matriarch.postgres.backup;
 
+import java.util.stream.LongStream;
 import io.matriarch.core.backup.BackupTool;
 import io.matriarch.core.backup.Catalog;
 import io.matriarch.core.backup.DrillResult;
@@ -48,12 +49,6 @@ record Stanza(PgBackRest tool, List<Info> all) {
 
   boolean isMissing() {
     return present().size() < all.size();
-  }
-
-  /** Somebody has created the stanza, and no backup is in it yet. */
-  boolean isCreatedAnew() {
-    return !isMissing()
-        && all.stream().allMatch(info -> info.mark().isPresent() || info.annotations().isEmpty());
   }
 
   Set<String> marks() {
@@ -120,13 +115,19 @@ record Stanza(PgBackRest tool, List<Info> all) {
     }
   }
 
-  /** The timelines whose history file each repository has. */
-  Set<Long> timelinesInAll() throws IOException, ResourceException, InterruptedException {
-    Set<Long> common = new TreeSet<>(tool.timelines(all.get(0)));
-    for (Info info : all.subList(1, all.size())) {
-      common.retainAll(tool.timelines(info));
+  /**
+   * The timelines up to this one whose history files a repository needs and lacks. Retention
+   * removes those from before its oldest backup.
+   */
+  Set<Long> missingTimelines(long newest)
+      throws IOException, ResourceException, InterruptedException {
+    Set<Long> missing = new TreeSet<>();
+    for (Info info : all) {
+      List<Long> archived = tool.timelines(info);
+      long oldest = info.backups().stream().mapToLong(Inventory.Entry::timeline).min().orElse(newest);
+      LongStream.rangeClosed(Math.min(oldest, newest), newest).filter(it -> !archived.contains(it)).forEach(missing::add);
     }
-    return common;
+    return missing;
   }
 
   /** The text of an archived history file. */

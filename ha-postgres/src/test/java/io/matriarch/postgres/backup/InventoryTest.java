@@ -92,6 +92,18 @@ class InventoryTest {
   }
 
   @Test
+  void aRestoreFromBeforeTheFirstBackupUndoesNoTime() throws Exception {
+    String history = "1\t0/100\trestored to 1970-01-01T00:00:00Z from timeline 1";
+    Inventory inventory = new Inventory(SEGMENTS, new Lineage(2, TimelineHistory.parse(history)));
+    inventory.add(SEGMENTS.name(2, 3 * MB));
+
+    Catalog catalog = inventory.catalog(List.of(backup(2, 3)), 1, 0, name -> Optional.of(minute(9)));
+
+    assertThat(catalog.gaps()).isEmpty();
+    assertThat(catalog.needsBackup()).isFalse();
+  }
+
+  @Test
   void aFailedBackupIsPassedOverAndReplacedOnce() throws Exception {
     Inventory.Entry good = backup(1, Drill.PASSED);
     Inventory.Entry bad = backup(3, Drill.FAILED);
@@ -220,6 +232,8 @@ class InventoryTest {
             Repository.blame(
                 point, "pg_amcheck failed: heap table \"t\", block 5", Optional.empty()))
         .contains(new DrillResult(point.backup(), DrillResult.FAILED));
+    assertThat(Repository.blame(point, "pgbackrest restore failed: [029]: lz4 error", Optional.empty()))
+        .contains(new DrillResult(full, DrillResult.FAILED));
     for (String own :
         List.of(
             "pgbackrest restore failed: [049]: unable to connect",

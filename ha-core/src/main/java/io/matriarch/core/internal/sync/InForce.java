@@ -13,8 +13,7 @@ import java.util.Optional;
 
 /** Tells programs what synchronous replication has achieved on this node. No rule depends on it. */
 public final class InForce {
-  private static final Optional<String> CHANGING =
-      Optional.of("the leader is still changing the server's setting or the synchronous set");
+  private static final String CHANGING = "the leader is still changing the server's setting or the synchronous set";
 
   private InForce() {}
 
@@ -51,10 +50,10 @@ public final class InForce {
     // An order that is under way could undo what the last look has shown.
     Optional<Confirmations> seen = SyncPlanner.confirmations(s);
     if (seen.isEmpty() || !SyncPlanner.seesOwnSteps(s.state()) || SyncPlanner.next(s).isPresent()) {
-      return CHANGING;
+      return Optional.of(CHANGING);
     }
     if (s.state().config().synchronous().mode() == Mode.OFF) {
-      return seen.get().standbys().isEmpty() ? Optional.empty() : CHANGING;
+      return seen.get().standbys().isEmpty() ? Optional.empty() : Optional.of(CHANGING);
     }
     return obstacle(s, seen.get());
   }
