@@ -404,6 +404,86 @@ class LeaderDataSourceCalmTest {
   }
 
   @Test
+  @DisplayName("changes sides after dynamic SQL that sets nothing, and fails if it was given a SET")
+  void dynamicSqlIsNoSetter() throws Exception {
+    cluster.sql("node1", "CREATE DATABASE plain OWNER app");
+    LeaderDataSource source =
+        cluster.dataSource().database("plain").loginTimeout(ThreeNodes.SOON).build();
+    try (Connection owner = source.getConnection();
+        Statement statement = owner.createStatement()) {
+      statement.execute(
+          """
+          CREATE TABLE item AS SELECT 1 AS n;
+          CREATE FUNCTION search(col text) RETURNS SETOF int LANGUAGE plpgsql
+            AS $$ BEGIN RETURN QUERY EXECUTE format('SELECT %I FROM item', col); END $$;
+          CREATE FUNCTION run(sql text) RETURNS int LANGUAGE plpgsql
+            AS $$ BEGIN EXECUTE sql; RETURN 1; END $$;
+          CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+            EXECUTE 'SELECT ' || current_setting('server_version_num'); RETURN NEW; END $$;
+          CREATE TRIGGER keep BEFORE UPDATE ON item FOR EACH ROW EXECUTE FUNCTION keep()
+          """);
+    }
+    await().atMost(ThreeNodes.SOON).until(cluster::allHaveAll);
+    try (RoutingDataSource routed = source.routing(1L << 30, LeaderDataSourceCalmTest::pool)) {
+      awaitReplica(routed);
+      try (Connection connection = routed.getConnection()) {
+        connection.setReadOnly(true);
+        assertThat(ask(connection, "SELECT pg_is_in_recovery(), search('n')")).isEqualTo("t");
+        connection.setReadOnly(false);
+        assertThat(ask(connection, "UPDATE item SET n = 2 RETURNING n")).isEqualTo("2");
+        assertThat(ask(connection, "SELECT current_setting('app.none', true)")).isNull();
+      }
+      awaitReplica(routed);
+      try (Connection connection = routed.getConnection()) {
+        connection.setReadOnly(true);
+        assertThat(ask(connection, "SELECT pg_is_in_recovery(), run('SET app.x = 1')"))
+            .isEqualTo("t");
+        connection.setReadOnly(false);
+        assertThat(ask(connection, "UPDATE item SET n = 3 RETURNING n")).isEqualTo("3");
+        assertThatThrownBy(() -> ask(connection, "SELECT current_setting('app.x', true)"))
+            .hasMessageContaining("function run");
+      }
+    }
+  }
+
+  @Test
+  @DisplayName("leaves each server the settings of its own configuration")
+  void aServersSettingStays() throws Exception {
+    for (String node : List.of("node1", "node2", "node3")) {
+      try (Connection admin = cluster.connect(node);
+          Statement statement = admin.createStatement()) {
+        statement.execute("SET site.node = ''"); // ALTER SYSTEM takes only a known name.
+        statement.execute("ALTER SYSTEM SET site.node = " + node);
+        statement.execute("RESET site.node; SELECT pg_reload_conf()");
+        await().atMost(ThreeNodes.SOON).until(() -> ask(admin, "SHOW site.node").equals(node));
+      }
+    }
+    cluster.sql(
+        "node1",
+        """
+        CREATE TABLE origin (node text DEFAULT current_setting('site.node'));
+        GRANT ALL ON origin TO app;
+        CREATE FUNCTION mark(k text) RETURNS text LANGUAGE sql
+          AS $$ SELECT set_config('site.' || k, 'mine', false) $$;
+        CREATE FUNCTION visit(k text) RETURNS text LANGUAGE sql AS 'SELECT mark(k)'
+        """);
+    await().atMost(ThreeNodes.SOON).until(cluster::allHaveAll);
+    try (RoutingDataSource routed = routing()) {
+      for (String read : List.of("count(*) FROM origin", "visit('other')", "visit('node')")) {
+        awaitReplica(routed);
+        try (Connection connection = routed.getConnection()) {
+          connection.setReadOnly(true);
+          assertThat(ask(connection, "SELECT pg_is_in_recovery(), " + read)).isEqualTo("t");
+          connection.setReadOnly(false);
+          assertThat(ask(connection, "INSERT INTO origin DEFAULT VALUES RETURNING node"))
+              .as(read)
+              .isEqualTo(read.equals("visit('node')") ? "mine" : "node1");
+        }
+      }
+    }
+  }
+
+  @Test
   @DisplayName("gives no borrower the tenant that a wrapper around the pool has set for another")
   void aWrappersTenantIsNotRestored() throws Exception {
     AtomicReference<String> tenant = new AtomicReference<>("pg_catalog");

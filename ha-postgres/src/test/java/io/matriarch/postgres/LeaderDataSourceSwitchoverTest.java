@@ -484,6 +484,9 @@ class LeaderDataSourceSwitchoverTest {
     run(guest, "INSERT INTO deep.door DEFAULT VALUES");
     Connection plain = kept(source.getConnection());
     run(plain, "TABLE orders");
+    Connection regular = kept(source.getConnection());
+    run(regular, "SELECT set_config('deep.mood', 'brief', true)");
+    run(regular, "INSERT INTO deep.door DEFAULT VALUES");
 
     endSessionsInAChange();
 
@@ -494,6 +497,7 @@ class LeaderDataSourceSwitchoverTest {
                 .matches(Failovers::isRetryable));
     String mood = "SELECT current_setting('deep.mood', true)";
     assertThat(ask(plain, mood)).isNull();
+    assertThat(ask(regular, mood)).isEqualTo("ann");
     assertThat(ask(guest, "SELECT current_setting('deep.login')")).isEqualTo("ann");
     assertThatThrownBy(() -> run(guest, mood))
         .hasMessageContaining("deep.mood")

@@ -583,7 +583,9 @@ public final class ClusterClient implements AutoCloseable {
   }
 
   /**
-   * Replaces mode, number of standbys, strictness and sites at once. Nothing restarts.
+   * Replaces mode, number of standbys, strictness, sites and {@code maximum_lag_on_syncnode} at
+   * once. The last is removed unless the value has {@link SynchronousReplication#withMaximumLag};
+   * to keep it, derive the value from {@link #synchronousReplication}. Nothing restarts.
    *
    * @param value e.g. {@code SynchronousReplication.quorum(1).withStrict(true)}
    * @return as {@link #patchConfig}: done once it is stored. {@link #awaitSynchronousReplication}
@@ -598,6 +600,10 @@ public final class ClusterClient implements AutoCloseable {
    * Blocks until the leader has seen this replication in force on its server. Commits then wait for
    * as many standbys as it names, and the store lists those for a failover. Strict replication is
    * also in force while no standby streams and all commits wait. Asks five times a second.
+   *
+   * <p>If standbys are lost later, strict mode guarantees one of them, not the number that was asked
+   * for. The leader does not see a {@code synchronous_commit} that a session, {@code ALTER DATABASE}
+   * or {@code ALTER ROLE} sets; with {@code off} or {@code local}, those commits wait for nobody.
    *
    * @param value as given to {@link #setSynchronousReplication} or to a node's builder
    * @param timeout the wait for a leader, for standbys and for answers. A call that is under way

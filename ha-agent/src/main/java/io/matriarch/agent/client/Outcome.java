@@ -188,6 +188,9 @@ public final class Outcome {
         + ": "
         + (status.isPresent() && (reasons.isEmpty() || isPage(message))
             ? "status code " + status.getAsInt()
-            : String.join("; ", reasons));
+            : String.join("; ", reasons))
+        + (status.orElse(0) == 401
+            ? "; give the client the credentials that the members have under restapi.authentication"
+            : "");
   }
 }

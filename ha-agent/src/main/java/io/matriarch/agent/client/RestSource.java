@@ -45,10 +45,20 @@ final class RestSource implements Source {
         // A proxy whose member has just ended answers 502 too, so the others are asked first.
         withoutConfig = Optional.of(cluster);
       } catch (ClusterException failure) {
-        failures.add(failure.getMessage());
+        failures.add(withRemedy(address, failure.getMessage()));
       }
     }
     return withoutConfig.orElseThrow(() -> new ClusterException(String.join("; ", failures)));
+  }
+
+  /** A first contact with an API that has TLS fails in one of these two ways. */
+  private static String withRemedy(String address, String failure) {
+    if (address.startsWith("http://") && failure.endsWith("closed the connection")) {
+      return failure + " (if the API has TLS, begin the address with https://)";
+    }
+    return failure.contains("PKIX path building failed")
+        ? failure + ", so trust the authority of its certificate, such as the cluster's ca.crt"
+        : failure;
   }
 
   /** {@code /cluster} comes first: it makes the member read the store, which renews its copy. */

@@ -97,6 +97,19 @@ class ClusterClientTest {
   }
 
   @Test
+  void aFirstContactThatFailsNamesTheRemedy() throws Exception {
+    cluster.answer("a GET /cluster", StubCluster.HANG_UP, "");
+    cluster.answer("POST /reload", 401, "no auth header received");
+
+    try (ClusterClient plain = cluster.fromRest("a").build()) {
+      assertThatThrownBy(plain::read).hasMessageContainingAll("closed the connection", "https://");
+    }
+    Outcome refused = client.reload(member("a"));
+    assertThat(refused.message()).isEqualTo("no auth header received");
+    assertThat(refused.toString()).contains("no auth header", "restapi.authentication");
+  }
+
+  @Test
   void historyIsTypedAndSkipsBrokenEntries() throws Exception {
     String history =
         "[[1,96,\"old\"],7,[\"x\"],[2,4096,\"new\",\"2099-01-01T00:00:00+00:00\",\"a\"]]";

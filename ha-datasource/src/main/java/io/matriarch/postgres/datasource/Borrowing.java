@@ -20,6 +20,7 @@ final class Borrowing {
   private final List<Step> setUp = new ArrayList<>();
   private final SqlTraits setUpSql = new SqlTraits();
   private final Set<String> knownSettings = new HashSet<>();
+  private final Set<String> guessedSettings = new HashSet<>();
 
   /** Part of what was sent. Most borrowings end before anybody asks for their words. */
   private final Set<SqlTraits> unmerged = new HashSet<>();
@@ -120,6 +121,9 @@ final class Borrowing {
     if (knownSettings.size() < MOST_SETTINGS) {
       knownSettings.addAll(sql.settings);
     }
+    if (guessedSettings.size() < MOST_SETTINGS) {
+      guessedSettings.addAll(sql.guessed);
+    }
   }
 
   /** The first loss counts, since a later move cannot bring anything back. Ignores null. */
@@ -154,6 +158,13 @@ final class Borrowing {
   Set<String> settingsBeside(SqlTraits sql) {
     Set<String> all = new HashSet<>(sql.settings);
     all.addAll(knownSettings);
+    return all;
+  }
+
+  /** The same for {@link SqlTraits#guessed}. */
+  Set<String> guessedBeside(SqlTraits sql) {
+    Set<String> all = new HashSet<>(sql.guessed);
+    all.addAll(guessedSettings);
     return all;
   }
 }

@@ -1,5 +1,7 @@
 package io.matriarch.postgres.datasource;
 
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Ticker;
 import java.sql.SQLException;
@@ -19,12 +21,15 @@ import org.postgresql.core.BaseConnection;
  * as it is idle. Thread safe; only {@link #await} and {@link #code} block.
  */
 final class Gate {
+  private static final long OTHER_READING_MILLIS = 2000;
+
   final SqlTraits.Cache traits = new SqlTraits.Cache();
 
   private final Ticker ticker;
   private final Duration longestHold;
   private final Signal changes = new Signal();
   private final AtomicLong calls = new AtomicLong();
+  private final Semaphore reader = new Semaphore(1);
 
   // Weak, so that the driver can still clean up a connection that the program has leaked.
   private final Set<MovingConnection> connections = Collections.newSetFromMap(new WeakHashMap<>());
@@ -78,17 +83,38 @@ final class Gate {
   }
 
   /**
-   * All connections share one reading.
+   * All connections share one reading, and wait for one that is under way.
    *
    * @param sinceNanos the reading must be newer than this {@code nanoTime}
    */
   StoredCode code(BaseConnection driver, long sinceNanos) throws SQLException {
     StoredCode known = code;
-    if (known == null || !known.wasReadAfter(sinceNanos)) {
-      known = new StoredCode(driver);
-      code = known;
+    if (known != null && known.wasReadAfter(sinceNanos)) {
+      return known;
     }
-    return known;
+    boolean alone = awaitReader(Math.min(OTHER_READING_MILLIS, driver.getNetworkTimeout() / 2));
+    try {
+      known = code;
+      if (known == null || !known.wasReadAfter(sinceNanos)) {
+        known = new StoredCode(driver);
+        code = known;
+      }
+      return known;
+    } finally {
+      if (alone) {
+        reader.release();
+      }
+    }
+  }
+
+  /** The other reader's server may be dead, so this one goes on after the limit. */
+  private boolean awaitReader(long millis) {
+    try {
+      return reader.tryAcquire(millis, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
   }
 
   boolean isHolding() {

@@ -71,10 +71,11 @@ import javax.sql.DataSource;
  *
  * <p>No catalog lists custom settings. One moves if its name is spelled out: where the connection's
  * SQL or the pool's set-up sets it, or where a function, view, policy, default or constraint that
- * is at least 10 s old sets or reads it. If code that the connection can reach computes a name or
- * runs dynamic SQL, other settings may stay behind. A later statement that may read one of them
- * then fails: as lost, or under a {@link RoutingDataSource} with state 55000. Casts and event
- * triggers are not followed.
+ * is at least 10 s old sets it. If code that the connection can reach computes a name or runs
+ * dynamic SQL, the settings that such objects read by name move too, unless they have the server's
+ * own value. Others may stay behind, and a later statement that may read one of them fails: as
+ * lost, or under a {@link RoutingDataSource} with state 55000. Casts and event triggers are not
+ * followed, nor is a {@code SET} that dynamic SQL takes from a parameter or a table.
  *
  * <p>After a move {@code currval} fails, and so does a statement that is run again without setting
  * its stream, array or other mutable parameter again. SQL that is sent through the driver's {@code

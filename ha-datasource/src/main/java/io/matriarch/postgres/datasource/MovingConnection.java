@@ -165,7 +165,8 @@ final class MovingConnection {
             SqlTraits all =
                 sql.words.isEmpty() ? sql : gate.code(link.driver(), since).addTo(sql, primaryEnds);
             borrowing.know(all);
-            return SessionState.of(link.driver(), borrowing.settingsBeside(all), all);
+            return SessionState.of(
+                link.driver(), borrowing.settingsBeside(all), borrowing.guessedBeside(all), all);
           });
     } catch (SQLException e) {
       return SessionState.unknown("its state could not be read: " + e.getMessage());
@@ -399,7 +400,7 @@ final class MovingConnection {
       root.repeatSetters(driver, false);
       if (state.settings() != null) {
         SessionState.set(
-            driver, "", state.changesSince(SessionState.of(driver, Set.of(), gate.traits.none)));
+            driver, "", state.changesSince(SessionState.of(driver, Set.of(), Set.of(), gate.traits.none)));
       }
       root.repeatSetters(driver, true);
       driver.setNetworkTimeout(Runnable::run, networkTimeoutMillis);

@@ -20,7 +20,8 @@ import org.postgresql.core.BaseConnection;
 record SessionState(Map<String, String> settings, String obstacle, LeftBehind leftBehind) {
   static final SessionState FRESH = new SessionState(null, null, null);
 
-  // The role comes last, since it may lack the right to set the others.
+  // The role comes last, since it may lack the right to set the others. A local reset shows
+  // the value that a guessed setting has from the server, and the second call takes the reset back.
   private static final String READ =
       """
       WITH listed AS (SELECT name, setting, source FROM pg_catalog.pg_settings)
@@ -42,6 +43,11 @@ record SessionState(Map<String, String> settings, String obstacle, LeftBehind le
       SELECT 0, name, setting FROM listed WHERE source = 'session'
          AND name NOT IN ('transaction_isolation', 'transaction_read_only', 'transaction_deferrable')
       UNION ALL
+      SELECT 0, n, v FROM pg_catalog.unnest(ARRAY[%s NULL]::pg_catalog.text[]) n
+           , pg_catalog.current_setting(n, true) v
+       WHERE CASE WHEN v IS NULL OR n IN (SELECT pg_catalog.lower(name) FROM listed) THEN false
+                  ELSE pg_catalog.set_config(n, NULL, true) <> pg_catalog.set_config(n, v, true) END
+      UNION ALL
       SELECT place, n, pg_catalog.current_setting(n, true)
         FROM pg_catalog.unnest(ARRAY[%s 'session_authorization', 'role']) WITH ORDINALITY u(n, place)
        WHERE pg_catalog.lower(n) NOT IN (SELECT pg_catalog.lower(name) FROM listed)
@@ -61,17 +67,17 @@ record SessionState(Map<String, String> settings, String obstacle, LeftBehind le
 
   /**
    * @param custom the names of the custom settings that it may have
+   * @param guessed more names, in lower case. They count only with another value than the server's
+   *     own, because the next server may have a different one
    * @param sql what it has run
    */
-  static SessionState of(BaseConnection driver, Set<String> custom, SqlTraits sql)
+  static SessionState of(
+      BaseConnection driver, Set<String> custom, Set<String> guessed, SqlTraits sql)
       throws SQLException {
-    StringBuilder names = new StringBuilder();
-    for (String name : custom) {
-      names.append(literal(driver, name)).append(',');
-    }
+    String read = READ.formatted(literals(driver, guessed), literals(driver, custom));
     Map<String, String> settings = new LinkedHashMap<>();
     String obstacle = sql.doubt == null ? null : "it " + sql.doubt;
-    try (Statement asked = driver.execSQLQuery(READ.formatted(names)).getStatement()) {
+    try (Statement asked = driver.execSQLQuery(read).getStatement()) {
       for (ResultSet row = asked.getResultSet(); row.next(); ) {
         String name = row.getString(2);
         String value = row.getString(3);
@@ -122,6 +128,15 @@ record SessionState(Map<String, String> settings, String obstacle, LeftBehind le
     if (!settings.isEmpty()) {
       driver.execSQLQuery(first + SET.formatted(rows)).getStatement().close();
     }
+  }
+
+  /** Each is followed by a comma. */
+  private static String literals(BaseConnection driver, Set<String> texts) throws SQLException {
+    StringBuilder all = new StringBuilder();
+    for (String text : texts) {
+      all.append(literal(driver, text)).append(',');
+    }
+    return all.toString();
   }
 
   private static String literal(BaseConnection driver, String text) throws SQLException {

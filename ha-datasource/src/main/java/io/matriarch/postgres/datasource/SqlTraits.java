@@ -1,5 +1,6 @@
 package io.matriarch.postgres.datasource;
 
+import java.util.regex.Pattern;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,9 @@ final class SqlTraits {
           "temp temporary pg_temp hold pg_settings pg_advisory_lock pg_advisory_lock_shared"
               + " pg_try_advisory_lock pg_try_advisory_lock_shared");
 
+  private static final Pattern QUOTED_SET =
+      Pattern.compile("(?i)'\\s*(?:set\\s+(?:session\\s+)?[\\w\"]+\\.|select\\s+set_config)");
+
   /** PostgreSQL's own functions that keep unlisted state, or run a text as SQL. */
   private static final Set<String> OPAQUE =
       words("setseed query_to_xml query_to_xml_and_xmlschema ts_stat ts_rewrite");
@@ -44,6 +48,12 @@ final class SqlTraits {
 
   /** It reads a setting whose name it computes. */
   boolean readsComputed;
+
+  /** It has a string that would make a custom setting if dynamic SQL ran it. */
+  boolean quotesSet;
+
+  /** From {@link StoredCode#addTo}: custom settings that code may have made without naming them. */
+  final Set<String> guessed = new HashSet<>();
 
   /** It is a body with dynamic SQL other than a SET. */
   boolean runsAnySql;
@@ -111,6 +121,7 @@ final class SqlTraits {
       reads.addAll(more.reads);
     }
     readsComputed |= more.readsComputed;
+    quotesSet |= more.quotesSet;
     changesSession |= more.changesSession;
     mayCommit |= more.mayCommit;
     return more.doubt == null ? this : doubt(more.doubt);
@@ -154,6 +165,7 @@ final class SqlTraits {
       } else if (token.equals(SqlTokens.ESCAPED_NAME)) {
         doubt("has a name with Unicode escapes");
       }
+      quotesSet |= token.startsWith("'") && QUOTED_SET.matcher(token).lookingAt();
       changesSession |= CHANGING_WORDS.contains(token);
       if (runsCode && !token.startsWith("'") && !token.equals(";")) {
         words.add(token);

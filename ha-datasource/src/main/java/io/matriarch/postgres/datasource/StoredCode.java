@@ -28,12 +28,15 @@ final class StoredCode {
   private static final Pattern SET =
       Pattern.compile("(?i)\\bset\\s+(?:session\\s+)?(\\w+(?:\\.\\w+)+)");
   private static final Pattern SHOW = Pattern.compile("\\bshow\\s+[\\w\"]+\\.");
+  private static final Pattern READS_CUSTOM =
+      Pattern.compile("current_setting(?!\\s*\\(\\s*'+\\w+'+\\s*(?:::text\\s*)?[,)])");
   private static final Set<String> WRITES =
       Set.of("insert", "update", "delete", "merge", "copy", "truncate");
 
   // initdb gives out the OIDs below 16384, and pg_depend omits calls of its functions. They are
   // found in the trees of expressions, because pg_get_expr would wait for a lock on each table.
-  // 2077 and 3294 are current_setting, 2078 is set_config, and 1599 is setseed.
+  // 2077 and 3294 are current_setting, 2078 is set_config, and 1599 is setseed. The trees are
+  // cut without a regular expression, which costs the server several times as much.
   private static final String READ =
       """
       WITH named (class, id, word) AS (
@@ -80,9 +83,15 @@ final class StoredCode {
         UNION SELECT pg_catalog.split_part(name, '.', 1) FROM pg_catalog.pg_settings
          WHERE name LIKE '%.%') extensions (prefix)
       UNION ALL
-      SELECT found[1], word, found[2], on_write, false FROM part JOIN named ON named.id = owner
-           , pg_catalog.regexp_matches(tree, $r$:funcid (2077|3294|2078|1599) [^{]*(?:[{]CONST [^[}]*[[]([-0-9 ]*))?$r$, 'g') found
-       WHERE tree ~ ':funcid (2077|3294|2078|1599) '
+      SELECT pg_catalog.left(piece, 4), word
+           , CASE WHEN pg_catalog.split_part(piece, '{', 2) LIKE 'CONST %' THEN NULLIF(
+               pg_catalog.split_part(pg_catalog.split_part(pg_catalog.split_part(
+                 piece, '}', 1), '[', 2), ']', 1), '') END
+           , on_write, false
+        FROM part JOIN named ON named.id = owner
+           , pg_catalog.unnest(pg_catalog.string_to_array(tree, ':funcid ')) piece
+       WHERE pg_catalog.strpos(tree, ':funcid ') > 0
+         AND pg_catalog.left(piece, 5) IN ('2077 ', '3294 ', '2078 ', '1599 ')
       UNION ALL
       SELECT lanname, proname || '(', body
            , NOT EXISTS (SELECT FROM pg_catalog.pg_depend
@@ -119,18 +128,20 @@ final class StoredCode {
       return language.equals("sql") || language.equals("plpgsql");
     }
 
-    /** Much cheaper than {@link #traits}. */
+    boolean isCompiled() {
+      return language.equals("c") || language.equals("internal");
+    }
+
+    /** Whether it may read a custom setting. Much cheaper than {@link #traits}. */
     boolean mayRead() {
       String lower = text.toLowerCase(Locale.ROOT);
-      return lower.contains("current_setting")
+      return (lower.contains("current_setting") && READS_CUSTOM.matcher(lower).find())
           || (lower.contains("show") && SHOW.matcher(lower).find());
     }
 
     /** It may name any table or function. */
     boolean isDynamic() {
-      return isSql()
-          ? traits().runsAnySql
-          : suspect && !language.equals("c") && !language.equals("internal");
+      return isSql() ? traits().runsAnySql : suspect && !isCompiled();
     }
 
     /** Most code is never reached, and so never read. */
@@ -155,12 +166,16 @@ final class StoredCode {
   private record Reach(Set<Code> code, Set<String> unlogged) {}
 
   private final Set<String> settings = new HashSet<>();
+  private final Set<String> reads = new HashSet<>();
   private final Map<String, List<Code>> code = new HashMap<>();
   private final Map<String, List<Link>> links = new HashMap<>();
   private final Map<String, String> unlogged = new HashMap<>();
 
-  /** The code that reads settings which are not among {@link #settings}. */
+  /** The code that reads settings which are not among {@link #reads}. */
   private final Set<Code> readsOthers = new HashSet<>();
+
+  /** The code that may make settings which are not among {@link #settings}. */
+  private final Set<Code> setsOthers = new HashSet<>();
 
   private final long readAtNanos = System.nanoTime();
 
@@ -221,6 +236,9 @@ final class StoredCode {
         new Code("an expression of " + owner, "sql", call.formatted(argument), onWrite, false);
     add(code, owner, one);
     settings.addAll(one.traits().settings);
+    if (one.traits().doubt != null) {
+      setsOthers.add(one);
+    }
   }
 
   private void addFunction(
@@ -231,6 +249,11 @@ final class StoredCode {
     if (own && suspect) { // Only a superuser may be able to read an extension's settings.
       settings.addAll(one.traits().settings);
       SET.matcher(text).results().forEach(found -> settings.add(found.group(1)));
+    }
+    if (suspect
+        && !one.isCompiled()
+        && (own ? one.traits().doubt != null : SqlTokens.lowerCase(text).contains("set_config"))) {
+      setsOthers.add(one);
     }
   }
 
@@ -245,7 +268,7 @@ final class StoredCode {
       if (extensions.contains(name.substring(0, name.indexOf('.')))) {
         readsOthers.add(one);
       } else {
-        settings.add(name);
+        reads.add(name);
       }
     }
   }
@@ -268,14 +291,19 @@ final class StoredCode {
       }
     }
     Reach reach = reach(sent);
+    boolean guesses = false;
     String unnamed = null;
     for (Code one : reach.code) {
       SqlTraits traits = one.traits();
       all.settings.addAll(traits.settings);
       if (traits.words.contains("setseed(")) {
         all.doubt("may have run " + one.title + ", which calls setseed");
-      } else if (traits.doubt != null && unnamed == null) {
-        unnamed = one.title + ", which " + traits.doubt;
+      } else if (traits.doubt != null) {
+        guesses = true;
+        // Dynamic SQL without a SET of its own must call a setter, or be given one.
+        if (unnamed == null && (one.suspect || !setsOthers.isEmpty() || sent.quotesSet)) {
+          unnamed = one.title + ", which " + traits.doubt;
+        }
       }
       if (one.isDynamic()) {
         reach.unlogged.addAll(unlogged.values());
@@ -287,9 +315,15 @@ final class StoredCode {
               + reach.unlogged.iterator().next()
               + ", which is unlogged, and so empty on the next primary");
     }
+    if (guesses) {
+      all.guessed.addAll(reads);
+      all.guessed.addAll(sent.reads);
+      all.guessed.addAll(sent.assigned);
+    }
     if (unnamed != null) {
-      all.settings.addAll(sent.reads);
-      all.leftBehind = new LeftBehind(unnamed, all.settings, this);
+      Set<String> asked = new HashSet<>(all.settings);
+      asked.addAll(all.guessed);
+      all.leftBehind = new LeftBehind(unnamed, asked, this);
     }
     return all;
   }

@@ -4,26 +4,37 @@ import io.matriarch.agent.client.ClusterClient;
 import io.matriarch.agent.client.Outcome;
 import io.matriarch.core.config.SynchronousReplication;
 import java.io.PrintStream;
+import java.nio.file.Path;
 import java.time.Duration;
 
-/** Has a running cluster acknowledge no commit without a standby: {@code Protect API_URL}. */
+/**
+ * Has a cluster of {@code matriarch init} acknowledge no commit without a standby: {@code Protect
+ * https://HOST:8008}, with {@code ca.crt} in the folder and the API's password in {@code
+ * API_PASSWORD}.
+ */
 public final class Protect {
   private Protect() {}
 
   public static void main(String[] arguments) throws Exception {
-    protect(arguments[0], System.out);
+    try (ClusterClient client =
+        ClusterClient.builder()
+            .members(arguments[0])
+            .trust(Path.of("ca.crt"))
+            .credentials("operator", System.getenv("API_PASSWORD"))
+            .build()) {
+      protect(client, System.out);
+    }
   }
 
-  static void protect(String api, PrintStream out) throws Exception {
+  static void protect(ClusterClient client, PrintStream out) throws Exception {
     var strict = SynchronousReplication.quorum(1).withStrict(true);
-    try (ClusterClient client = ClusterClient.builder().members(api).build()) {
-      client.watchDurability(now -> out.println("commits: " + now));
-      Outcome stored = client.setSynchronousReplication(strict);
-      if (!stored.isDone()) {
-        throw new IllegalStateException(stored.toString());
-      }
-      client.awaitSynchronousReplication(strict, Duration.ofMinutes(1));
-      out.println("no commit is acknowledged without a standby");
+    client.watchDurability(now -> out.println("commits: " + now));
+    Outcome stored = client.setSynchronousReplication(strict);
+    stored.notes().forEach(out::println);
+    if (!stored.isDone()) {
+      throw new IllegalStateException(stored.toString());
     }
+    client.awaitSynchronousReplication(strict, Duration.ofMinutes(1));
+    out.println("no commit is acknowledged without a standby");
   }
 }

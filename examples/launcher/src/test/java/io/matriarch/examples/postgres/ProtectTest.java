@@ -74,9 +74,10 @@ class ProtectTest {
     assertNotInForce(ON, "only 0 of 1 standbys");
     awaitHeard(Durability.ONE_DISK);
 
-    Protect.protect(
-        members.apis().get(0),
-        new PrintStream(OutputStream.nullOutputStream(), true, StandardCharsets.UTF_8));
+    try (ClusterClient byApi = ClusterClient.builder().members(members.apis().get(0)).build()) {
+      Protect.protect(
+          byApi, new PrintStream(OutputStream.nullOutputStream(), true, StandardCharsets.UTF_8));
+    }
     FutureTask<Void> first = blockedInsert(1);
     awaitHeard(Durability.BLOCKED);
 
