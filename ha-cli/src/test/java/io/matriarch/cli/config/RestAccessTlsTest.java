@@ -95,6 +95,16 @@ class RestAccessTlsTest {
   }
 
   @Test
+  void a_program_that_trusts_nobody_is_told_what_to_trust() throws Exception {
+    serve(member, false);
+    String api = "https://127.0.0.1:" + server.getAddress().getPort();
+
+    try (ClusterClient client = ClusterClient.builder().members(api).build()) {
+      assertThatThrownBy(client::read).hasMessageContaining("ca.crt");
+    }
+  }
+
+  @Test
   void a_file_that_is_missing_is_named_with_its_key() throws Exception {
     serve(member, false);
     RestAccess broken =
