@@ -601,9 +601,10 @@ public final class ClusterClient implements AutoCloseable {
    * as many standbys as it names, and the store lists those for a failover. Strict replication is
    * also in force while no standby streams and all commits wait. Asks five times a second.
    *
-   * <p>If standbys are lost later, strict mode guarantees one of them, not the number that was asked
-   * for. The leader does not see a {@code synchronous_commit} that a session, {@code ALTER DATABASE}
-   * or {@code ALTER ROLE} sets; with {@code off} or {@code local}, those commits wait for nobody.
+   * <p>If standbys are lost later, strict mode guarantees one of them, not the number that was
+   * asked for. The leader does not see a {@code synchronous_commit} that a session, {@code ALTER
+   * DATABASE} or {@code ALTER ROLE} sets; with {@code off} or {@code local}, those commits wait for
+   * nobody.
    *
    * @param value as given to {@link #setSynchronousReplication} or to a node's builder
    * @param timeout the wait for a leader, for standbys and for answers. A call that is under way

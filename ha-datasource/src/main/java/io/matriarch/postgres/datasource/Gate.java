@@ -1,7 +1,5 @@
 package io.matriarch.postgres.datasource;
 
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Ticker;
 import java.sql.SQLException;
@@ -12,6 +10,8 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.postgresql.core.BaseConnection;

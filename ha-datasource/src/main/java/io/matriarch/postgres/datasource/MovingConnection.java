@@ -400,7 +400,9 @@ final class MovingConnection {
       root.repeatSetters(driver, false);
       if (state.settings() != null) {
         SessionState.set(
-            driver, "", state.changesSince(SessionState.of(driver, Set.of(), Set.of(), gate.traits.none)));
+            driver,
+            "",
+            state.changesSince(SessionState.of(driver, Set.of(), Set.of(), gate.traits.none)));
       }
       root.repeatSetters(driver, true);
       driver.setNetworkTimeout(Runnable::run, networkTimeoutMillis);

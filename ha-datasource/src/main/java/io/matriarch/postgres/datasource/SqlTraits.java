@@ -1,12 +1,12 @@
 package io.matriarch.postgres.datasource;
 
-import java.util.regex.Pattern;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
 
 /**
  * What SQL can do to its session. No catalog lists a custom setting such as {@code app.tenant}, so
