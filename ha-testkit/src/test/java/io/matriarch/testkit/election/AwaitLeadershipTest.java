@@ -74,12 +74,12 @@ class AwaitLeadershipTest {
   void aFollowerHearsOfEachLeaderAndOfAStoreThatIsAway() throws Exception {
     List<Optional<String>> heard = new CopyOnWriteArrayList<>();
     LeaderElection a = election().as("a").start();
-    a.awaitLeadership(SOON).orElseThrow();
+    assertThat(a.awaitLeadership(SOON)).isPresent();
     try (LeaderElection b = election().as("b").ttl(Match.TTL).onLeaderChange(heard::add).start()) {
       await().atMost(SOON).until(() -> heard.equals(List.of(Optional.of("a"))));
 
       a.close();
-      b.awaitLeadership(SOON).orElseThrow();
+      assertThat(b.awaitLeadership(SOON)).isPresent();
       await().atMost(SOON).until(() -> heard.get(heard.size() - 1).equals(Optional.of("b")));
 
       store.down(true);
@@ -98,7 +98,7 @@ class AwaitLeadershipTest {
   @Test
   void onlyTheLastParticipantRemovesTheKeys() throws Exception {
     LeaderElection a = election().start();
-    a.awaitLeadership(SOON).orElseThrow();
+    assertThat(a.awaitLeadership(SOON)).isPresent();
     LeaderElection b = election().start();
     awaitKeys(2);
     var documents = store.image().documents();
@@ -114,7 +114,7 @@ class AwaitLeadershipTest {
   @Test
   void aPauseOutlivesTheLastParticipant() throws Exception {
     try (LeaderElection election = election().start()) {
-      election.awaitLeadership(SOON).orElseThrow();
+      assertThat(election.awaitLeadership(SOON)).isPresent();
       awaitKeys(1);
       store.write("config", "{\"pause\":true}");
     }

@@ -50,7 +50,7 @@ class ElectionThreadsTest {
       start(LeaderElection.on(memory).of("job-" + i));
     }
     for (LeaderElection election : elections) {
-      election.awaitLeadership(SOON).orElseThrow();
+      assertThat(election.awaitLeadership(SOON)).isPresent();
     }
     await()
         .atMost(Duration.ofSeconds(20))
@@ -69,7 +69,7 @@ class ElectionThreadsTest {
 
   @Test
   void theSharedThreadsKeepNoClosedElection() throws Exception {
-    start(LeaderElection.on(memory).of("lasting")).awaitLeadership(SOON).orElseThrow();
+    assertThat(start(LeaderElection.on(memory).of("lasting")).awaitLeadership(SOON)).isPresent();
     WeakReference<LeaderElection> closed = new WeakReference<>(ledAndClosed());
 
     await()
@@ -83,7 +83,7 @@ class ElectionThreadsTest {
 
   private LeaderElection ledAndClosed() throws Exception {
     try (LeaderElection election = LeaderElection.on(memory).of("brief").start()) {
-      election.awaitLeadership(SOON).orElseThrow();
+      assertThat(election.awaitLeadership(SOON)).isPresent();
       return election;
     }
   }
@@ -110,13 +110,13 @@ class ElectionThreadsTest {
               .onLeaderChange(leader -> block(entered)));
     }
     for (LeaderElection election : elections) {
-      election.awaitLeadership(SOON).orElseThrow();
+      assertThat(election.awaitLeadership(SOON)).isPresent();
     }
 
     CountDownLatch heard = new CountDownLatch(1);
     LeaderElection other =
         start(LeaderElection.on(memory).of("other").onLeaderChange(leader -> heard.countDown()));
-    other.awaitLeadership(SOON).orElseThrow();
+    assertThat(other.awaitLeadership(SOON)).isPresent();
 
     // A tenth of a second for each blocked callback in turn would be 15 s.
     assertThat(heard.await(5, TimeUnit.SECONDS)).isTrue();

@@ -1,5 +1,6 @@
 package io.matriarch.system.agent;
 
+import java.util.ArrayList;
 import static io.matriarch.system.agent.BackedUpCluster.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -197,9 +198,9 @@ class RestorableEndToEnd {
   }
 
   private String awaitSaid(String command, String text) throws Exception {
-    String[] said = {""};
-    Wait.until(text, SOON, () -> (said[0] = herd.run(command + " || true")).contains(text));
-    return said[0];
+    List<String> said = new ArrayList<>();
+    Wait.until(text, SOON, () -> said.add(herd.run(command + " || true")) && said.get(said.size() - 1).contains(text));
+    return said.get(said.size() - 1);
   }
 
   /** Returns the copy's address. */
