@@ -1,12 +1,12 @@
 package io.matriarch.agent.backup;
 
-import io.matriarch.core.backup.RestoreTarget;
 import io.matriarch.agent.peers.Roster;
 import io.matriarch.agent.upgrade.Upgrades;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.backup.BackupTool;
 import io.matriarch.core.backup.RestorePoint;
+import io.matriarch.core.backup.RestoreTarget;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
@@ -155,7 +155,8 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
     if (point.target().kind() == RestoreTarget.Kind.NAME) {
       lines.add("Only that replay shows whether the restore point exists, so try --beside first.");
     }
-    lines.add("Unlogged tables will be empty. Standby clusters and subscriptions must be set up anew.");
+    lines.add(
+        "Unlogged tables will be empty. Standby clusters and subscriptions must be set up anew.");
     backups
         .self()
         .attribute("logical_slots")

@@ -162,7 +162,9 @@ final class Inventory {
                     .thenComparing(Catalog.Backup::start, Comparator.reverseOrder()))
             .map(Catalog.Backup::start),
         spans,
-        spans.isEmpty() ? List.of() : rollbacks(whole.get(0).timeline(), spans.get(0).from(), times),
+        spans.isEmpty()
+            ? List.of()
+            : rollbacks(whole.get(0).timeline(), spans.get(0).from(), times),
         !(failed && spans.isEmpty())
             && (archived > 0 ? reached < segments.start(archived) : index(reached) < length),
         newest.size() < repositories || !backups.containsAll(newest.values()));
@@ -179,7 +181,7 @@ final class Inventory {
   }
 
   /** A history file may have been archived long after its timeline began, and before any backup. */
- private List<Catalog.Rollback> rollbacks(long firstTimeline, Instant since, Times times)
+  private List<Catalog.Rollback> rollbacks(long firstTimeline, Instant since, Times times)
       throws IOException, ResourceException, InterruptedException {
     List<Catalog.Rollback> found = new ArrayList<>();
     for (int i = 1; i < timelines.size(); i++) {

@@ -179,7 +179,8 @@ record PgBackRest(Instance instance, String stanza, Duration patience) {
             .map(result)
             .anyMatch(DrillResult.FAILED::equals);
     Catalog.Drill drill =
-        own.equals(DrillResult.PASSED) && !restsOnAFailure ? Catalog.Drill.PASSED
+        own.equals(DrillResult.PASSED) && !restsOnAFailure
+            ? Catalog.Drill.PASSED
             : !own.isEmpty() || restsOnAFailure
                 ? Catalog.Drill.FAILED
                 : mark(label).equals(at(backup, "annotation", MARK))

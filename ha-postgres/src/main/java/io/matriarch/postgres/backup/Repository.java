@@ -200,9 +200,11 @@ public final class Repository implements BackupTool {
     call(
         () -> {
           Stanza stanza = stanza(Known.NOTHING);
-          // A backup by hand may have expired all that had the mark. The other members check this one.
- boolean unmarked = !stanza.isMissing() && known.repositories().containsAll(stanza.marks());
- stanza.requireAll(unmarked ? Set.of() : known.repositories());
+          // A backup by hand may have expired all that had the mark. The other members check this
+          // one.
+          boolean unmarked =
+              !stanza.isMissing() && known.repositories().containsAll(stanza.marks());
+          stanza.requireAll(unmarked ? Set.of() : known.repositories());
           String own = segments().systemId();
           boolean upgraded =
               stanza.all().stream()
@@ -492,11 +494,11 @@ public final class Repository implements BackupTool {
       return Optional.of(new DrillResult(point.backup(), segment.get()));
     }
     // A bad file may belong to a backup on which this one rests, and not every error names that.
-    String suspect = failure.startsWith("pgbackrest") ? point.backup().replaceFirst("_.*", "") : point.backup();
+    String suspect =
+        failure.startsWith("pgbackrest") ? point.backup().replaceFirst("_.*", "") : point.backup();
     Matcher label = RestoreTarget.LABEL.matcher(failure);
     return DAMAGE.matcher(failure).find()
-        ? Optional.of(
-            new DrillResult(label.find() ? label.group() : suspect, DrillResult.FAILED))
+        ? Optional.of(new DrillResult(label.find() ? label.group() : suspect, DrillResult.FAILED))
         : Optional.empty();
   }
 

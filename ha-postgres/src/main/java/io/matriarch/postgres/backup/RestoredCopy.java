@@ -1,7 +1,7 @@
 package io.matriarch.postgres.backup;
 
-import io.matriarch.core.backup.Job;
 import io.matriarch.core.backup.BackupTool;
+import io.matriarch.core.backup.Job;
 import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.Position;
@@ -173,7 +173,11 @@ public final class RestoredCopy {
         .or(
             () ->
                 last("recovery stopping at restore point .*, time (.*)", log)
-                    .map(time -> "The first restore point of that name after the backup was made at " + time + "."))
+                    .map(
+                        time ->
+                            "The first restore point of that name after the backup was made at "
+                                + time
+                                + "."))
         .or(
             () ->
                 lastCommit(log)

@@ -1,6 +1,5 @@
 package io.matriarch.postgres.backup;
 
-import java.util.stream.LongStream;
 import io.matriarch.core.backup.BackupTool;
 import io.matriarch.core.backup.Catalog;
 import io.matriarch.core.backup.DrillResult;
@@ -24,6 +23,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 
 /**
  * A cluster's stanza in all repositories, as of one read. It is judged without any file of a
@@ -124,8 +124,11 @@ record Stanza(PgBackRest tool, List<Info> all) {
     Set<Long> missing = new TreeSet<>();
     for (Info info : all) {
       List<Long> archived = tool.timelines(info);
-      long oldest = info.backups().stream().mapToLong(Inventory.Entry::timeline).min().orElse(newest);
-      LongStream.rangeClosed(Math.min(oldest, newest), newest).filter(it -> !archived.contains(it)).forEach(missing::add);
+      long oldest =
+          info.backups().stream().mapToLong(Inventory.Entry::timeline).min().orElse(newest);
+      LongStream.rangeClosed(Math.min(oldest, newest), newest)
+          .filter(it -> !archived.contains(it))
+          .forEach(missing::add);
     }
     return missing;
   }

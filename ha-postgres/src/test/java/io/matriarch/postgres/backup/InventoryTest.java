@@ -97,7 +97,8 @@ class InventoryTest {
     Inventory inventory = new Inventory(SEGMENTS, new Lineage(2, TimelineHistory.parse(history)));
     inventory.add(SEGMENTS.name(2, 3 * MB));
 
-    Catalog catalog = inventory.catalog(List.of(backup(2, 3)), 1, 0, name -> Optional.of(minute(9)));
+    Catalog catalog =
+        inventory.catalog(List.of(backup(2, 3)), 1, 0, name -> Optional.of(minute(9)));
 
     assertThat(catalog.gaps()).isEmpty();
     assertThat(catalog.needsBackup()).isFalse();
@@ -232,7 +233,9 @@ class InventoryTest {
             Repository.blame(
                 point, "pg_amcheck failed: heap table \"t\", block 5", Optional.empty()))
         .contains(new DrillResult(point.backup(), DrillResult.FAILED));
-    assertThat(Repository.blame(point, "pgbackrest restore failed: [029]: lz4 error", Optional.empty()))
+    assertThat(
+            Repository.blame(
+                point, "pgbackrest restore failed: [029]: lz4 error", Optional.empty()))
         .contains(new DrillResult(full, DrillResult.FAILED));
     for (String own :
         List.of(

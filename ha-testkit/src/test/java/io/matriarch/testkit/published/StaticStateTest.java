@@ -17,11 +17,13 @@ class StaticStateTest {
   /**
    * Linux frees a process's locks on a file as soon as one of its channels to it is closed: tests
    * reserve ports through one. PostgreSQL's driver makes socket factories itself, from a text: what
-   * is meant has to lie somewhere. A connection is an SPI, and cannot hold the threads that its elections share.
- */
+   * is meant has to lie somewhere. A connection is an SPI, and cannot hold the threads that its
+   * elections share.
+   */
   private static final List<String> UNAVOIDABLE =
-      List.of("ThreadPools.BY_CONNECTION: IdentityHashMap<StoreConnection, ThreadPools>",
- "LoopbackPorts.RESERVED: FileChannel",
+      List.of(
+          "ThreadPools.BY_CONNECTION: IdentityHashMap<StoreConnection, ThreadPools>",
+          "LoopbackPorts.RESERVED: FileChannel",
           "TenureSocketFactory.CONNECTING: Map<String, LeaderSockets>");
 
   @Test

@@ -1,6 +1,5 @@
 package io.matriarch.system.agent;
 
-import java.util.ArrayList;
 import static io.matriarch.system.agent.BackedUpCluster.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,6 +11,7 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -199,7 +199,10 @@ class RestorableEndToEnd {
 
   private String awaitSaid(String command, String text) throws Exception {
     List<String> said = new ArrayList<>();
-    Wait.until(text, SOON, () -> said.add(herd.run(command + " || true")) && said.get(said.size() - 1).contains(text));
+    Wait.until(
+        text,
+        SOON,
+        () -> said.add(herd.run(command + " || true")) && said.get(said.size() - 1).contains(text));
     return said.get(said.size() - 1);
   }
 

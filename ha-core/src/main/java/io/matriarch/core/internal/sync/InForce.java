@@ -13,7 +13,8 @@ import java.util.Optional;
 
 /** Tells programs what synchronous replication has achieved on this node. No rule depends on it. */
 public final class InForce {
-  private static final String CHANGING = "the leader is still changing the server's setting or the synchronous set";
+  private static final String CHANGING =
+      "the leader is still changing the server's setting or the synchronous set";
 
   private InForce() {}
 

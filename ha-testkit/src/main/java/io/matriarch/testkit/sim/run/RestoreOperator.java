@@ -89,7 +89,11 @@ final class RestoreOperator {
     }
     cluster
         .world()
-        .note(TraceLine.WORLD, "ORDER", order.name().hashCode(), () -> order + ": " + to.run().summary());
+        .note(
+            TraceLine.WORLD,
+            "ORDER",
+            order.name().hashCode(),
+            () -> order + ": " + to.run().summary());
     if (order == RestoreOrder.BEGIN || order == RestoreOrder.RETARGET) {
       targeted.accept(backups.upTo(to.run().restore().orElseThrow().point()));
     }
