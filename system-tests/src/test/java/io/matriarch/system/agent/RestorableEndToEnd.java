@@ -181,9 +181,9 @@ class RestorableEndToEnd {
             herd.sql("SELECT last_archived_wal >= '" + segment + "' FROM pg_stat_archiver")
                 .equals("t"));
     DemoNode node = herd.primary();
-    herd.endsBroken("its only server has lost its control file");
+    herd.endsBroken("its only server has lost its WAL");
     herd.kill(node);
-    herd.run("rm -r " + local + "/* " + node.spec().dataDirectory() + "/global/pg_control");
+    herd.run("rm -r " + local + "/* " + node.spec().dataDirectory() + "/pg_wal/0*");
     herd.start(node);
     String last =
         awaitSaid("matriarchctl backups", "Restorable: 2")
