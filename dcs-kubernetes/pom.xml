@@ -71,6 +71,14 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <!-- The other models, for the test with fabric8's own client. -->
+    <dependency>
+      <groupId>io.fabric8</groupId>
+      <artifactId>kubernetes-client-api</artifactId>
+      <version>8.0.0</version>
+      <type>pom</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
