@@ -1,6 +1,5 @@
 package io.matriarch.agent.rest;
 
-import io.matriarch.core.upgrade.UpgradeRequest;
 import io.matriarch.agent.client.ClusterState;
 import io.matriarch.agent.client.RollingRestart;
 import io.matriarch.agent.rolling.RollingService;
@@ -14,6 +13,7 @@ import io.matriarch.core.operations.Operation;
 import io.matriarch.core.rolling.Run;
 import io.matriarch.core.rolling.Run.State;
 import io.matriarch.core.rolling.StoredRun;
+import io.matriarch.core.upgrade.UpgradeRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;

@@ -104,7 +104,8 @@ class BackupsEndToEnd {
           herd.run("matriarchctl restore --to '" + early + "'")
               .replaceFirst("(?s).*: (psql [^\n]*).*", "$1");
       assertThat(herd.refused(look + " -c 'TABLE orders'")).contains("does not exist");
-      assertThat(herd.refused("matriarchctl restart demo --rolling --force")).contains("a restore has stopped");
+      assertThat(herd.refused("matriarchctl restart demo --rolling --force"))
+          .contains("a restore has stopped");
       assertThat(herd.run("matriarchctl list")).contains("has paused").doesNotContain("crashed");
       assertThat(herd.run("matriarchctl check || true"))
           .contains("has paused", "CRITICAL restore-unfinished")
