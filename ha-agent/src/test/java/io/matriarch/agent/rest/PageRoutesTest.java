@@ -172,11 +172,15 @@ class PageRoutesTest {
     Statuses status = Statuses.replica();
     Recorded.member(status, "c", "{}");
     node.status = status.build();
-    Semaphore reads = new Semaphore(0);
+    Semaphore notes = new Semaphore(0);
     InvocationHandler counting =
         (proxy, method, arguments) -> {
           Object result = method.invoke(node, arguments);
-          reads.release();
+          // The agent's other services read the node too, and note nothing.
+          if (StackWalker.getInstance()
+              .walk(calls -> calls.anyMatch(call -> call.getMethodName().equals("noteAndWatch")))) {
+            notes.release();
+          }
           return result;
         };
     Object view =
@@ -184,8 +188,8 @@ class PageRoutesTest {
             NodeView.class.getClassLoader(), new Class<?>[] {NodeView.class}, counting);
     server = RestServer.start(section.build(), (NodeView) view, ticker);
     http = Http.to(server);
-    reads.drainPermits();
-    assertThat(reads.tryAcquire(1, TimeUnit.MINUTES)).isTrue();
+    // The first note is complete once the second begins.
+    assertThat(notes.tryAcquire(2, 1, TimeUnit.MINUTES)).isTrue();
 
     node.status = status.with(s -> s.inView = false).build();
 
