@@ -75,7 +75,7 @@ upgrade_and_finish() { upgrade_major && upgrade_command --finish; }
 trial_of_major_upgrade() {
   trial_pods=3 trial_values+=,backup.keepFull=9,resources.limits.memory=1Gi
   trial_step "helm install on 15; in one zone the node is the site" install_for_an_application &&
-    trial_step "the application writes with its Secret's URL" application_writes "$(application_secret uri)" &&
+    trial_step "the application writes with its Secret's URL" application_writes "$(application_secret libpq-uri)" &&
     trial_step "WAL is on its own volume" wal_has_its_volume &&
     trial_step "the metrics show a failing backup, and its recovery" backup_fails_visibly &&
     trial_step "PgBouncer shows a renewed certificate" renew_certificate &&

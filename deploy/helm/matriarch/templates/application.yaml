@@ -15,7 +15,10 @@
 {{- $mode := ternary "?sslmode=require" "" $.Values.tls.enabled }}
 {{- $keys := dict "username" $owner "password" $password "dbname" .database "host" $host "port" (toString $port) }}
 {{- $_ := set $keys "uri" (printf "postgresql://%s:%s@%s:%v/%s%s" $owner $escaped $host $port .database $mode) }}
-{{- $_ := set $keys "jdbc-uri" (printf "jdbc:postgresql://%s:%v/%s?user=%s&password=%s%s" $host $port .database $owner $escaped (replace "?" "&" $mode)) }}
+{{- /* Drivers other than libpq send options that they do not know to the server, which refuses them. */}}
+{{- $timeouts := "connect_timeout=2&tcp_user_timeout=2000&keepalives_idle=1&keepalives_interval=1" }}
+{{- $_ := set $keys "libpq-uri" (print $keys.uri (ternary "&" "?" $.Values.tls.enabled) $timeouts) }}
+{{- $_ := set $keys "jdbc-uri" (printf "jdbc:postgresql://%s:%v/%s?user=%s&password=%s%s&connectTimeout=2&tcpKeepAlive=true" $host $port .database $owner $escaped (replace "?" "&" $mode)) }}
 {{- if $.Values.pgbouncer.enabled }}
 {{- $_ := set $keys "pgbouncer-uri" (printf "postgresql://%s:%s@%s-pgbouncer.%s.svc:%v/%s%s" $owner $escaped $name $.Release.Namespace $.Values.service.pgbouncer.port .database $mode) }}
 {{- end }}

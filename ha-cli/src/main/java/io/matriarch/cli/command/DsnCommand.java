@@ -2,9 +2,13 @@ package io.matriarch.cli.command;
 
 import io.matriarch.agent.client.Member;
 import io.matriarch.cli.CtlException;
+import io.matriarch.cli.cluster.ConnectionString;
 import io.matriarch.core.model.Endpoint;
+import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 @Command(name = "dsn", description = "Prints where to connect to.")
 final class DsnCommand implements Runnable {
@@ -13,16 +17,52 @@ final class DsnCommand implements Runnable {
   @Mixin private ClusterOption cluster = new ClusterOption();
   @Mixin private MemberPick pick = new MemberPick();
 
+  @Option(
+      names = "--for",
+      paramLabel = "DRIVER",
+      description = "libpq or jdbc: an application's string, with all hosts, TLS and timeouts.")
+  private Optional<ConnectionString> driver = Optional.empty();
+
   DsnCommand(Session session) {
     this.session = session;
   }
 
   @Override
   public void run() {
+    if (driver.isPresent()) {
+      printForApplications(driver.get());
+      return;
+    }
     Endpoint address =
         pick.in(cluster.read(session))
             .flatMap(Member::server)
             .orElseThrow(() -> new CtlException("Can not find a suitable member"));
     session.terminal().line("host=%s port=%d".formatted(address.host(), address.port()));
+  }
+
+  private void printForApplications(ConnectionString string) {
+    if (pick.role().isPresent() || pick.member().isPresent()) {
+      throw new CtlException("--for names all members; leave --role and --member out");
+    }
+    List<Member> members =
+        cluster.read(session).members().stream().filter(it -> it.server().isPresent()).toList();
+    if (members.isEmpty()) {
+      throw new CtlException("no member publishes its address; start the agents first");
+    }
+    // No member publishes whether its server has TLS, so its API stands for it.
+    boolean tls = members.stream().anyMatch(member -> member.apiUrl().startsWith("https:"));
+    session
+        .terminal()
+        .line(string.of(members.stream().flatMap(it -> it.server().stream()).toList(), tls));
+    session
+        .terminal()
+        .error(
+            "The string names only the members that are there now (%s). Add your role and database, and %s.\n%s"
+                .formatted(
+                    String.join(", ", members.stream().map(it -> it.name().value()).toList()),
+                    tls
+                        ? "copy ca.crt to the application"
+                        : "sslmode=verify-full if the servers have certificates",
+                    string.limit()));
   }
 }

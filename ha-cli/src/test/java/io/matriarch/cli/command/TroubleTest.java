@@ -299,6 +299,23 @@ class TroubleTest {
     return batman.store().image().documents().get(key).value();
   }
 
+  @Test
+  void an_application_gets_all_hosts_and_is_told_what_is_left_to_it() {
+    FakeTerminal libpq = run(0, "dsn", "--for", "libpq");
+    assertThat(libpq.printed())
+        .matches("host=[^ ,]+,[^ ,]+,[^ ,]+ port=\\d+,\\d+,\\d+ target_session_attrs=read-write .*\n")
+        .contains("tcp_user_timeout=")
+        .doesNotContain("sslmode");
+    assertThat(libpq.errors()).contains("(pg0, pg1, pg2)", "sslmode=verify-full");
+
+    batman.member("pg1", batman.replica(1, RecordedMembers.POSITION, "").replace("http:", "https:"));
+    assertThat(run(0, "dsn", "--for", "jdbc").printed())
+        .startsWith("jdbc:postgresql://")
+        .endsWith("&sslmode=verify-full&sslrootcert=ca.crt\n");
+    assertThat(run(1, "dsn", "--for", "jdbc", "-r", "replica").errors())
+        .contains("leave --role and --member out");
+  }
+
   private FakeTerminal run(int exit, String... arguments) {
     FakeTerminal terminal = new FakeTerminal();
     assertThat(batman.run(terminal, arguments)).as(terminal.shown()).isEqualTo(exit);

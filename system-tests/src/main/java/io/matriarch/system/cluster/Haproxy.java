@@ -44,6 +44,7 @@ public final class Haproxy implements AutoCloseable {
             .redirectOutput(directory.resolve("haproxy.log").toFile());
     List<Integer> ports = Ports.free(2);
     Map<String, String> environment = builder.environment();
+    environment.put("REST_SCHEME", "http");
     environment.put("PRIMARY_BIND", "127.0.0.1:" + ports.get(0));
     environment.put("REPLICA_BIND", "127.0.0.1:" + ports.get(1));
     for (int i = 1; i <= NODES; i++) {

@@ -76,18 +76,22 @@ class MonitoringEndToEnd {
     }
   }
 
-  /** A server that stops ends its sessions by itself, so here only the agent goes. */
+  /** To HAProxy, an agent that is gone looks like one that is too busy to answer. */
   @Test
-  void haproxyEndsTheSessionsOfAServerThatIsNoLongerThePrimary() throws Exception {
+  void haproxyServesAPrimaryWhoseAgentDoesNotAnswer() throws Exception {
     DemoNode primary = cluster.awaitPrimary(SOON);
     try (Haproxy haproxy = haproxy()) {
       routes(haproxy, primary);
-      try (Connection direct = cluster.database().unhurried().node(primary.spec(), "test");
-          Connection proxied = connect(haproxy.primaryPort())) {
+      try (Connection proxied = connect(haproxy.primaryPort())) {
         ProcessHandle.of(primary.agentPid()).orElseThrow().destroyForcibly();
+        Path log = mixed.directory().resolve("haproxy.log");
+        Wait.until(
+            "HAProxy misses the agent",
+            SOON,
+            () -> Files.readString(log).contains("'agents' has no server available"));
 
-        Wait.until("the end of the session", SOON, () -> !proxied.isValid(30));
-        assertThat(direct.isValid(30)).isTrue();
+        assertThat(proxied.isValid(30)).isTrue();
+        assertThat(reached(haproxy.primaryPort(), 1)).containsExactly(primary.spec().sqlPort());
       } finally {
         primary.awaitExit(SOON);
         primary.start();
