@@ -42,9 +42,10 @@ public final class Haproxy implements AutoCloseable {
         new ProcessBuilder(command)
             .redirectErrorStream(true)
             .redirectOutput(directory.resolve("haproxy.log").toFile());
-    List<Integer> ports = Ports.free(2);
+    List<Integer> ports = Ports.free(3);
     Map<String, String> environment = builder.environment();
     environment.put("REST_SCHEME", "http");
+    environment.put("OWN_PORT", ports.get(2).toString());
     environment.put("PRIMARY_BIND", "127.0.0.1:" + ports.get(0));
     environment.put("REPLICA_BIND", "127.0.0.1:" + ports.get(1));
     for (int i = 1; i <= NODES; i++) {
