@@ -533,7 +533,9 @@ final class PostgresReporter {
         new TreeMap<>(),
         OptionalInt.empty(),
         Optional.empty(),
-        role == Role.REPLICA && promotion.isSet()
+        state == DataState.INACCESSIBLE && instance.data().isDamaged()
+            ? Map.of(ResourceReport.FAILED_START, "global/pg_control or PG_VERSION is missing or blank")
+            : role == Role.REPLICA && promotion.isSet()
             ? Map.of(ResourceReport.PROMOTING, true)
             : phase.alive() && instance.postmaster().isInFastShutdown()
                 ? Map.of(ResourceReport.STOPPING, true)

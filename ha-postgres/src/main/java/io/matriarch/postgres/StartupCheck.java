@@ -1,5 +1,7 @@
 package io.matriarch.postgres;
 
+import io.matriarch.postgres.os.OsUser;
+import io.matriarch.postgres.control.DataDirectory;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.peer.PeerGateway;
@@ -47,7 +49,9 @@ final class StartupCheck {
   static void server(ReplicatedResource resource, PostgresConfig config, Call call)
       throws StartRefusedException {
     ResourceReport report = resource.observe(call);
-    if (report.data() == DataState.INACCESSIBLE) {
+    // Only a running agent can replace damaged data.
+    if (report.data() == DataState.INACCESSIBLE
+        && !new DataDirectory(config.dataDir(), OsUser.forThisProcess(config.osUser())).isDamaged()) {
       throw new StartRefusedException(
           "postgresql.data_dir: " + report.problem().orElse("the data cannot be used"));
     }

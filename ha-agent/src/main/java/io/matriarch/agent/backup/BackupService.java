@@ -1,5 +1,6 @@
 package io.matriarch.agent.backup;
 
+import io.matriarch.core.model.NodeName;
 import io.matriarch.agent.operations.Driver;
 import io.matriarch.agent.operations.Driver.Wait;
 import io.matriarch.agent.operations.JobThread;
@@ -69,6 +70,10 @@ public final class BackupService implements Driver.Driven {
 
   LocalMember self() {
     return self;
+  }
+
+  public NodeName member() {
+    return self.status().name();
   }
 
   public Copies copies() {

@@ -35,7 +35,7 @@ public final class Copies {
         switch (use) {
           case DRILL -> Operation.DRILL;
           case BESIDE -> Operation.COPY;
-          case IN_PLACE -> Operation.RESTORE;
+          case IN_PLACE, ASIDE -> Operation.RESTORE;
         };
     self.jobs().refuseBeside(Job.BESIDE, beginning.refusalBeside(Operation.COPY));
     self.tool().review(point, use);

@@ -1,5 +1,6 @@
 package io.matriarch.agent.backup;
 
+import io.matriarch.core.upgrade.RestoreChange;
 import io.matriarch.agent.operations.Driver;
 import io.matriarch.agent.status.SyncMembership;
 import io.matriarch.core.backup.BackupSchedule;
@@ -81,7 +82,9 @@ public final class CopyOrders {
 
   /** Notes the newest drill and repositories of any member, and returns the copies. */
   public synchronized List<Job> gather() throws ResourceException {
-    List<Map<String, Object>> answers = self.askAll();
+    // Without the store no member is known, not even this one.
+    List<Map<String, Object>> answers =
+        self.status().view().isEmpty() ? List.of(self.jobs().encode()) : self.askAll();
     for (Map<String, Object> answer : answers) {
       self.jobs().learn(OwnRepositories.in(answer));
     }
@@ -138,22 +141,29 @@ public final class CopyOrders {
     return job;
   }
 
-  /** Has a member restore a read-only copy; by default the one that has a copy. */
-  public Job beside(RestoreOrder order) throws ResourceException, TaskCancelled {
+  /**
+   * Has a member restore a read-only copy; by default the one that has a copy.
+   *
+   * @param here this member makes it, since the caller can reach no other
+   */
+  public Job beside(RestoreOrder order, boolean here) throws ResourceException, TaskCancelled {
     self.requireSchedule();
     Optional<NodeName> holder = gather().stream().map(job -> NodeName.of(job.member())).findFirst();
     Instant now = ticker.wallClock();
-    long archived = 0;
-    try {
-      archived = self.leads() ? self.tool().seal() : 0;
-    } catch (ResourceException e) {
-      LOG.warn("the copy can have only what is archived already: {}", e.getMessage());
-    }
-    RestorePoint point = locate(order, archived, now);
-    return self.status().view().isEmpty()
-            && order.member().orElse(self.status().name()).equals(self.status().name())
+    RestorePoint point = locate(order, sealIfPossible(), now);
+    return (here || self.status().view().isEmpty()) && order.member().orElse(self.status().name()).equals(self.status().name())
         ? own.begin(Use.BESIDE, point)
         : order(choose(point, Use.BESIDE, order.member().or(() -> holder)), Job.BESIDE, point);
+  }
+
+  /** As {@link io.matriarch.core.backup.BackupTool#seal}; 0 unless this primary could do that. */
+  long sealIfPossible() throws TaskCancelled {
+    try {
+      return self.leads() ? self.tool().seal() : 0;
+    } catch (ResourceException e) {
+      LOG.warn("the copy can have only what is archived already: {}", e.getMessage());
+      return 0;
+    }
   }
 
   /**
@@ -196,6 +206,27 @@ public final class CopyOrders {
         .toList();
   }
 
+  /** A replica could restore while this primary is the spare. */
+  boolean hasReplica(ClusterView view) {
+    return !candidates(view, Use.IN_PLACE).isEmpty();
+  }
+
+  /** The first member that may lead and whose review passes, the last leader before the others. */
+  MemberRecord chooseAlone(ClusterView view, RestorePoint point, Use use, Optional<NodeName> named)
+      throws ResourceException {
+    Optional<NodeName> last = RestoreChange.lastLeader(view);
+    Optional<NodeName> only = named.or(() -> RestoreChange.runningPrimary(view));
+    return firstToPass(
+        view.members().values().stream()
+            .filter(member -> only.map(member.name()::equals).orElse(!member.tags().nofailover()))
+            .sorted(Comparator.comparing(member -> !last.equals(Optional.of(member.name()))))
+            .toList(),
+        point,
+        use,
+        only.map(name -> name + " is no member; see matriarchctl list")
+            .orElse("every member has the tag nofailover; name one with --member"));
+  }
+
   /** The first member whose review passes. */
   MemberRecord choose(RestorePoint point, Use use, Optional<NodeName> named)
       throws ResourceException {
@@ -206,6 +237,16 @@ public final class CopyOrders {
             : candidates(view, use).stream()
                 .filter(member -> named.map(member.name()::equals).orElse(true))
                 .toList();
+    return firstToPass(
+        members,
+        point,
+        use,
+        named.map(name -> name + " is no running replica that may lead; see matriarchctl list")
+            .orElse("no replica runs; name the leader with --member"));
+  }
+
+  private MemberRecord firstToPass(List<MemberRecord> members, RestorePoint point, Use use, String none)
+      throws ResourceException {
     List<String> refusals = new ArrayList<>();
     for (MemberRecord member : members) {
       try {
@@ -216,13 +257,7 @@ public final class CopyOrders {
       }
     }
     throw new ResourceException(
-        !refusals.isEmpty()
-            ? refusals.get(0)
-            : named.isPresent()
-                ? named.get() + " is no running replica that may lead; see matriarchctl list"
-                : use == Use.IN_PLACE
-                    ? "a restore needs a running replica that may lead, while the primary keeps the old data; add one, or give --beside"
-                    : "no replica runs; name the leader with --member");
+        refusals.isEmpty() ? none : refusals.get(0));
   }
 
   private Job order(MemberRecord member, String kind, RestorePoint point) throws ResourceException {

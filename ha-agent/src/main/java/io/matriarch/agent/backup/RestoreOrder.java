@@ -5,9 +5,14 @@ import io.matriarch.core.model.NodeName;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** What an operator wants restored. The agents choose each part that is empty. */
+/**
+ * What an operator wants restored. The agents choose each part that is empty.
+ *
+ * @param noWayBack a member that restores alone gives its data up
+ */
 public record RestoreOrder(
     RestoreTarget target,
     OptionalLong timeline,
     Optional<String> backup,
-    Optional<NodeName> member) {}
+    Optional<NodeName> member,
+    boolean noWayBack) {}

@@ -1,5 +1,7 @@
 package io.matriarch.agent.backup;
 
+import io.matriarch.core.model.Versioned;
+import io.matriarch.core.upgrade.Restore;
 import io.matriarch.agent.peers.Roster;
 import io.matriarch.agent.upgrade.Upgrades;
 import io.matriarch.core.api.CommandResult;
@@ -34,6 +36,9 @@ import java.util.function.Function;
 public record Restores(BackupService backups, Upgrades runs, Roster roster, Ticker ticker) {
   public static final String ROUTE = "ha/restore";
 
+  /** In the answer to a ping: this agent knows of a member that restores alone. */
+  public static final String ALONE = "restores_alone";
+
   /** The stored run, and how far this member is with it. */
   public Map<String, Object> progress() {
     Map<String, Object> json = new TreeMap<>();
@@ -67,8 +72,8 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
   }
 
   /**
-   * Begins a restore on the leader, or gives the one under way another target on any member with
-   * data.
+   * Begins a restore on the running primary, or on any member if there is none. Any member gives
+   * the one under way another target.
    *
    * @param planOnly nothing is stored, and the text tells what would happen
    */
@@ -87,6 +92,9 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
     Instant now = ticker.wallClock();
     long id =
         Math.max(now.toEpochMilli(), UpgradeRun.stored(view).map(last -> last.id() + 1).orElse(1L));
+    if (!backups.self().leads() ? RestoreChange.runningPrimary(view).isEmpty() : !backups.orders().hasReplica(view)) {
+      return startAlone(view, id, order, planOnly, now);
+    }
     backups.self().requireLeader();
     backups.orders().gather();
     RestorePoint point = backups.orders().locate(order, backups.self().tool().seal(), now);
@@ -103,20 +111,41 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
                 .orElse(OptionalInt.empty())
                 .orElseThrow(() -> new ResourceException("the primary does not answer; try again"))
             / 10_000;
-    Function<ClusterView, UpgradeChange> begin =
-        read -> RestoreChange.begin(read, id, version, status.name(), member, point);
-    if (begin.apply(view) instanceof UpgradeChange.Refused refused) {
+    return begin(read -> RestoreChange.begin(read, id, version, status.name(), member, point), view, planOnly, now);
+  }
+
+  private CommandResult startAlone(ClusterView view, long id, RestoreOrder order, boolean planOnly, Instant now)
+      throws ResourceException, TaskCancelled {
+    LocalMember self = backups.self();
+    self.requireSchedule();
+    for (MemberRecord member : view.members().values()) {
+      if (!self.call(member, Map.of("action", "ping")).containsKey(ALONE)) {
+        throw new ResourceException(member.name() + " runs an older agent, which needs a running primary and a replica for a restore; update it first");
+      }
+    }
+    backups.orders().gather();
+    int version = self.tool().version(view.initialize().map(Versioned::value).filter(it -> !it.isEmpty())
+        .orElseThrow(() -> new ResourceException("the store lacks the cluster's system identifier")));
+    RestorePoint point = backups.orders().locate(order, backups.orders().sealIfPossible(), now);
+    BackupTool.Use use = order.noWayBack() ? BackupTool.Use.IN_PLACE : BackupTool.Use.ASIDE;
+    NodeName member = backups.orders().chooseAlone(view, point, use, order.member()).name();
+    return begin(read -> RestoreChange.beginAlone(read, id, version, member, point, order.noWayBack()), view, planOnly, now);
+  }
+
+  private CommandResult begin(Function<ClusterView, UpgradeChange> begin, ClusterView view, boolean planOnly, Instant now)
+      throws ResourceException {
+    UpgradeChange change = begin.apply(view);
+    if (change instanceof UpgradeChange.Refused refused) {
       throw new ResourceException(String.join("; ", refused.reasons()));
     }
-    return planOnly
-        ? CommandResult.done(String.join("\n", plan(view, member, point, now)))
-        : runs.change(begin);
+    Restore restore = ((UpgradeChange.To) change).run().restore().orElseThrow();
+    return planOnly ? CommandResult.done(String.join("\n", plan(view, restore, now))) : runs.change(begin);
   }
 
   private CommandResult retarget(UpgradeRun run, RestoreOrder order, boolean planOnly)
       throws ResourceException, TaskCancelled {
-    long wanted = order.timeline().orElse(run.end().epoch());
-    // The primary has archived a commit after the time that the run's id stands for.
+    long wanted = order.timeline().orElse(run.isAlone() ? 0 : run.end().epoch());
+    // A spare has archived a commit after the time that the run's id stands for.
     RestorePoint point =
         backups
             .self()
@@ -126,7 +155,7 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
                 order.target(),
                 order.backup(),
                 Optional.of(Instant.ofEpochMilli(run.id()))
-                    .filter(any -> wanted == run.end().epoch()));
+                    .filter(any -> !run.isAlone() && wanted == run.end().epoch()));
     return planOnly
         ? CommandResult.done(
             "%s goes to %s instead, and pauses again."
@@ -134,7 +163,9 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
         : change(now -> RestoreChange.retarget(now, point));
   }
 
-  private List<String> plan(ClusterView view, NodeName member, RestorePoint point, Instant now) {
+  private List<String> plan(ClusterView view, Restore restore, Instant now) {
+    NodeName member = restore.leader();
+    RestorePoint point = restore.point();
     NodeStatus status = backups.self().status();
     Duration lost = Duration.between(point.time(), now);
     List<String> lines = new ArrayList<>();
@@ -147,8 +178,18 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
                 lost.toMinutesPart(),
                 lost.toSecondsPart()));
     lines.add(
-        "Writes stop until you promote or abort. %s keeps the present data until you finish."
-            .formatted(status.name()));
+        "Writes stop until you promote or abort. "
+            + switch (restore.wayBack()) {
+              case SPARE -> status.name() + " keeps the present data until you finish.";
+              case ASIDE -> member + " sets its present data aside, and keeps them until you finish.";
+              case NONE -> member + " GIVES ITS PRESENT DATA UP, and no abort brings them back.";
+            });
+    if (restore.isAlone() && view.members().size() > 1) {
+      lines.add("The other members keep their data, and follow only when you finish.");
+    }
+    if (!backups.self().leads()) {
+      lines.add("No primary runs, so the archive may lack the last commits. A failover to a replica may keep more; see matriarchctl check.");
+    }
     lines.add(
         "%s replaces its data with the backup %s (%s MB), replays, and pauses."
             .formatted(member, point.backup(), point.bytes() >> 20));
@@ -164,7 +205,7 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
     if (status.config().synchronous().strict()) {
       lines.add(
           "In strict mode, commits wait "
-              + (view.members().size() > 2
+              + (view.members().size() > 2 && !restore.isAlone()
                   ? "until a replica has followed."
                   : "until you finish, since no other replica is left."));
     }

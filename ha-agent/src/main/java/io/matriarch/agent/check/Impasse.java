@@ -1,5 +1,6 @@
 package io.matriarch.agent.check;
 
+import io.matriarch.core.backup.BackupSchedule;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
@@ -30,6 +31,12 @@ record Impasse(Observations seen, Forecast forecast) {
     }
     if (seen.standsStillForRestore()) {
       return seen.upgrade().map(UpgradeRun::summary);
+    }
+    if (hasBackups() && forecast.candidates().isEmpty() && !seen.config().paused()
+        && seen.leader().filter(MemberFacts::cannotStart).isPresent()) {
+      return Optional.of(
+          "The leader %s cannot start, and no member takes over: mend the cause that matriarchctl why shows.%s"
+              .formatted(seen.leaderName().orElseThrow(), wayBack()));
     }
     if (seen.leaderName().isPresent()
         || !forecast.candidates().isEmpty()
@@ -86,12 +93,25 @@ record Impasse(Observations seen, Forecast forecast) {
     }
     // These may still win or vote, so no loss is offered yet.
     List<MemberFacts> coming =
-        members(m -> m.answers() && !m.stuck() && (!m.serverRuns() || m.lacksStore()));
+        members(m -> m.answers() && !m.stuck() && !(hasBackups() && m.cannotStart()) && (!m.serverRuns() || m.lacksStore()));
     if (!coming.isEmpty()) {
       return "Nobody leads yet: the cluster waits for %s to get ready, and matriarchctl why shows the progress."
           .formatted(Words.names(coming, "and"));
     }
-    return "Nobody takes over " + waiting(view) + "; " + goingOn() + ".";
+    return "Nobody takes over " + waiting(view) + "; " + goingOn() + "." + wayBack();
+  }
+
+  private boolean hasBackups() {
+    return BackupSchedule.of(seen.config().text()).isPresent() && !seen.standbyCluster();
+  }
+
+  private String wayBack() {
+    if (!hasBackups()) {
+      return "";
+    }
+    return seen.upgrade().filter(run -> run.restore().isPresent()).isPresent()
+        ? " A restore has not ended, so matriarchctl restore %s --abort returns to the former data.".formatted(seen.cluster())
+        : " To go on from the backups instead, run matriarchctl restore %s --to latest.".formatted(seen.cluster());
   }
 
   private boolean isEmpty(ClusterView view) {

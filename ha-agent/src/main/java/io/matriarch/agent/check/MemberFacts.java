@@ -82,6 +82,11 @@ public record MemberFacts(
     return signals().has(Signal.STUCK);
   }
 
+  /** Its last start has failed, or its data are too damaged for one. */
+  boolean cannotStart() {
+    return !serverRuns() && signals().has(Signal.FAILED_START);
+  }
+
   boolean runsPatroni() {
     return !published.native_();
   }

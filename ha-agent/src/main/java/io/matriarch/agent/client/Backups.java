@@ -159,8 +159,11 @@ public final class Backups {
       return new Target(time, OptionalLong.empty(), Optional.empty());
     }
 
-    private Map<String, Object> body(String action) {
+    private Map<String, Object> body(String action, boolean noWayBack) {
       Map<String, Object> body = new HashMap<>(Map.of("action", action, "to", to));
+      if (noWayBack) {
+        body.put("no_way_back", true);
+      }
       backup.ifPresent(label -> body.put("backup", label));
       timeline.ifPresent(number -> body.put("timeline", number));
       member.ifPresent(name -> body.put("member", name.value()));
@@ -170,8 +173,25 @@ public final class Backups {
 
   private final Supplier<Route> route;
 
+  private final Optional<String> agent;
+
   Backups(Supplier<Route> route) {
+    this(route, Optional.empty());
+  }
+
+  private Backups(Supplier<Route> route, Optional<String> agent) {
     this.route = route;
+    this.agent = agent;
+  }
+
+  /**
+   * {@return the same, except that {@link #list}, {@link #restoreBeside} and {@link #removeCopies}
+   * call only this agent, and need no store} A copy is made on its machine. Does not block.
+   *
+   * @param address of the agent's REST API
+   */
+  public Backups onAgent(String address) {
+    return new Backups(route, Optional.of(address));
   }
 
   /**
@@ -190,7 +210,8 @@ public final class Backups {
         .forEach(
             line ->
                 problems.add(line.replace(Job.WARNING, "pgBackRest said at the last backup: ")));
-    if (Boolean.TRUE.equals(json.get("late"))) {
+    // The reason why there is no first backup says it all.
+    if (Boolean.TRUE.equals(json.get("late")) && !(json.containsKey("failure") && lines(json.get("backups")).isEmpty())) {
       problems.add("a backup is overdue");
     }
     return new Listing(
@@ -260,7 +281,7 @@ public final class Backups {
    */
   public Progress restoreBeside(Target target, Consumer<? super Progress> progress)
       throws ClusterException, InterruptedException {
-    return run(target.body(Job.BESIDE), progress);
+    return run(target.body(Job.BESIDE, false), progress);
   }
 
   /**
@@ -270,6 +291,10 @@ public final class Backups {
    * @throws ClusterException a member has not confirmed it; the others have removed theirs
    */
   public List<NodeName> removeCopies() throws ClusterException {
+    if (agent.isPresent()) {
+      Map<String, Object> json = document(send(BACKUPS, Map.of("action", "remove")));
+      return ClusterState.name(json.get("member")).filter(any -> Boolean.TRUE.equals(json.get("removed"))).stream().toList();
+    }
     List<NodeName> removed = new ArrayList<>();
     List<String> failures = new ArrayList<>();
     for (Member member : route.get().read().members()) {
@@ -293,18 +318,39 @@ public final class Backups {
    * @param target what to restore
    */
   public Outcome planRestore(Target target) {
-    return send(RESTORE, target.body("plan"));
+    return planRestore(target, false);
   }
 
   /**
-   * <b>Stops the primary</b>, and has a replica restore and pause. Before the promotion, another
-   * call changes the target.
+   * {@return as {@link #planRestore(Target)}}
+   *
+   * @param target what to restore
+   * @param noWayBack as for {@link #startRestore(Target, boolean)}
+   */
+  public Outcome planRestore(Target target, boolean noWayBack) {
+    return send(RESTORE, target.body("plan", noWayBack));
+  }
+
+  /**
+   * <b>Stops the primary</b>, and has a replica restore and pause. Without a running primary and a
+   * replica, one member sets its data aside and restores alone. Before the promotion, another call
+   * changes the target.
    *
    * @param target what to restore
    * @return done once the order is stored
    */
   public Outcome startRestore(Target target) {
-    return send(RESTORE, target.body("start"));
+    return startRestore(target, false);
+  }
+
+  /**
+   * {@return as {@link #startRestore(Target)}}
+   *
+   * @param target what to restore
+   * @param noWayBack a member that restores alone <b>gives its data up</b>, and needs no room for them
+   */
+  public Outcome startRestore(Target target, boolean noWayBack) {
+    return send(RESTORE, target.body("start", noWayBack));
   }
 
   /** {@return done once the order is stored that makes the paused copy the primary} */
@@ -397,7 +443,7 @@ public final class Backups {
     String kind = String.valueOf(order.get("action"));
     return await(
         () ->
-            get(route.get().read(), begun.member(), BACKUPS)
+            jobsOf(begun.member())
                 .flatMap(
                     json ->
                         job(json.get(kind), kind.equals(Job.BESIDE) ? json.get("address") : null))
@@ -408,6 +454,12 @@ public final class Backups {
         progress);
   }
 
+  private Optional<Map<String, Object>> jobsOf(NodeName member) throws ClusterException {
+    return agent.isPresent()
+        ? Json.object(route.get().rest().get(agent.get(), BACKUPS))
+        : get(route.get().read(), member, BACKUPS);
+  }
+
   private static Progress await(
       LongOperations.Look<Progress> look, Consumer<? super Progress> progress)
       throws ClusterException, InterruptedException {
@@ -416,6 +468,11 @@ public final class Backups {
 
   /** Calls the leader first, and last the member whose data a restore has taken. */
   private Outcome send(String path, Map<String, Object> body) {
+    if (agent.isPresent() && path.equals(BACKUPS)) {
+      Map<String, Object> order = new HashMap<>(body);
+      order.put("here", true);
+      return route.get().rest().send(agent.get(), new RestCalls.Request("POST", path, Optional.of(order), ORDER));
+    }
     try {
       ClusterState cluster = route.get().read();
       Optional<NodeName> restoring = run(cluster).map(UpgradeRun::leader);

@@ -46,12 +46,12 @@ final class BackupRoutes {
         Route.get(BackupService.ROUTE, request -> Answer.json(backups.document())),
         post(
             BackupService.ROUTE,
-            Set.of("action", "full", "to", "timeline", "backup", "member"),
+            Set.of("action", "full", "to", "timeline", "backup", "member", "here"),
             this::backups),
         post(Copies.ROUTE, Set.of("action", "use", "point"), this::work),
         Route.get(Restores.ROUTE, request -> Answer.json(restores.progress())),
         post(
-            Restores.ROUTE, Set.of("action", "to", "timeline", "backup", "member"), this::restore));
+            Restores.ROUTE, Set.of("action", "to", "timeline", "backup", "member", "no_way_back"), this::restore));
   }
 
   private Route post(String path, Set<String> keys, Action action) {
@@ -86,8 +86,8 @@ final class BackupRoutes {
           case "list" -> backups.list();
           case "backup" -> backups.backUp(UpgradeRoutes.flag(body, "full")).encode();
           case "drill" -> backups.orders().drill(member(body)).encode();
-          case "beside" -> backups.orders().beside(order(body)).encode();
-          case "remove" -> Map.<String, Object>of("removed", backups.copies().removeCopy());
+          case "beside" -> backups.orders().beside(order(body), UpgradeRoutes.flag(body, "here")).encode();
+          case "remove" -> Map.<String, Object>of("removed", backups.copies().removeCopy(), "member", backups.member().value());
           default -> throw refused("action: write list, backup, drill, beside or remove");
         });
   }
@@ -100,7 +100,9 @@ final class BackupRoutes {
       }
       case "review" -> backups.copies().review(point(body), use(body.get("use")));
       case "ended" -> backups.orders().gather();
-      case "ping" -> {}
+      case "ping" -> {
+        return Answer.json(Map.of(Restores.ALONE, true));
+      }
       default -> throw refused("action: write ping, review, drill, beside or ended");
     }
     return Answer.json(Map.of());
@@ -125,7 +127,7 @@ final class BackupRoutes {
     }
     try {
       RestoreTarget target = RestoreTarget.parse(Objects.toString(body.get("to"), ""));
-      return new RestoreOrder(target, timeline(body), backup, member(body));
+      return new RestoreOrder(target, timeline(body), backup, member(body), UpgradeRoutes.flag(body, "no_way_back"));
     } catch (IllegalArgumentException e) {
       throw refused("to: " + e.getMessage());
     }
@@ -151,7 +153,7 @@ final class BackupRoutes {
     return Stream.of(Use.values())
         .filter(use -> use.name().equalsIgnoreCase(String.valueOf(name)))
         .findFirst()
-        .orElseThrow(() -> refused("use: write drill, beside or in_place"));
+        .orElseThrow(() -> refused("use: write drill, beside, in_place or aside"));
   }
 
   private static RestorePoint point(Map<String, Object> body) {

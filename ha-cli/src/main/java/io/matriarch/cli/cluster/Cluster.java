@@ -1,5 +1,6 @@
 package io.matriarch.cli.cluster;
 
+import io.matriarch.core.model.RunState;
 import io.matriarch.agent.client.Assessment;
 import io.matriarch.agent.client.ClusterClient;
 import io.matriarch.agent.client.ClusterException;
@@ -100,21 +101,25 @@ public record Cluster(String name, OptionalInt group, ClusterClient client, Clus
   }
 
   /**
-   * What to wait for and how to go on, if nobody leads and no member is about to. Asks the members
+   * What to wait for and how to go on, if no leader can start and no member is about to lead. Asks the members
    * only then.
    */
   public Optional<String> impasse() {
-    if (leaderName().isPresent()
+    if ((leaderName().isPresent() && !leaderIsDown())
         || members().stream().noneMatch(member -> published(member).native_())) {
       return Optional.empty();
     }
     try {
       return Optional.of(client.assess(state))
-          .filter(report -> report.leader().isEmpty() && report.candidates().isEmpty())
+          .filter(report -> (report.leader().isEmpty() || leaderIsDown()) && report.candidates().isEmpty())
           .map(Assessment::verdict);
     } catch (ClusterException noReport) {
       return Optional.empty();
     }
+  }
+
+  private boolean leaderIsDown() {
+    return leader().filter(it -> it.failedStart().isPresent() && published(it).state() != RunState.RUNNING).isPresent();
   }
 
   /** The store has nothing under this name. */

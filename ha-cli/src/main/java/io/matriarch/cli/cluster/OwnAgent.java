@@ -1,5 +1,6 @@
 package io.matriarch.cli.cluster;
 
+import io.matriarch.agent.client.ClusterClientBuilder;
 import io.matriarch.agent.client.Assessment;
 import io.matriarch.agent.client.ClusterClient;
 import io.matriarch.agent.client.ClusterException;
@@ -137,12 +138,23 @@ public final class OwnAgent {
     return overview.orElseThrow();
   }
 
+  public String scope() {
+    return config.scope().orElseThrow();
+  }
+
+  /** A client that may give this agent orders; the caller closes it. */
+  public ClusterClient client() {
+    ClusterClientBuilder builder = builder(address);
+    config.access().username().ifPresent(name -> builder.credentials(name, config.access().password()));
+    return builder.build();
+  }
+
   private ClusterClient client(String... addresses) {
-    return ClusterClient.builder()
-        .members(addresses)
-        .scope(config.scope().orElseThrow())
-        .tls(config.access()::tls)
-        .build();
+    return builder(addresses).build();
+  }
+
+  private ClusterClientBuilder builder(String... addresses) {
+    return ClusterClient.builder().members(addresses).scope(scope()).tls(config.access()::tls);
   }
 
   private static String text(Map<String, Object> member, String field) {

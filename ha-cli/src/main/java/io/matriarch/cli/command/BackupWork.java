@@ -1,5 +1,7 @@
 package io.matriarch.cli.command;
 
+import io.matriarch.agent.client.ClusterClient;
+import io.matriarch.cli.cluster.OwnAgent;
 import io.matriarch.agent.client.Backups;
 import io.matriarch.agent.client.ClusterException;
 import io.matriarch.cli.CtlException;
@@ -30,10 +32,34 @@ abstract class BackupWork implements Runnable {
 
   abstract void run(Cluster cluster, Backups backups) throws ClusterException, InterruptedException;
 
+  /** With these options, the node's own agent can do the work alone. */
+  boolean worksWithoutStore() {
+    return false;
+  }
+
+  /** Only if it {@link #worksWithoutStore}. */
+  void runWithoutStore(String scope, Backups ofAgent) throws ClusterException, InterruptedException {
+    throw new IllegalStateException("this command needs the store");
+  }
+
+  private void askInstead(OwnAgent agent, String why) throws ClusterException, InterruptedException {
+    session.terminal().error("Warning: %s; only the agent at %s is asked".formatted(why, agent.address()));
+    try (ClusterClient client = agent.client()) {
+      runWithoutStore(agent.scope(), client.backups().onAgent(agent.address()));
+    }
+  }
+
   @Override
   public void run() {
-    Cluster cluster = named.read(session);
+    Optional<OwnAgent> agent = named.agent(session).filter(any -> worksWithoutStore());
     try {
+      Cluster cluster;
+      try {
+        cluster = agent.isEmpty() ? named.read(session) : named.read(session, agent.get()::lacksStore);
+      } catch (CtlException unread) {
+        askInstead(agent.orElseThrow(() -> unread), unread.getMessage());
+        return;
+      }
       run(cluster, cluster.client().backups());
     } catch (ClusterException failed) {
       throw new CtlException(failed.getMessage());

@@ -18,7 +18,17 @@ final class BackupsCommand extends BackupWork {
   }
 
   @Override
+  boolean worksWithoutStore() {
+    return true;
+  }
+
+  @Override
   void run(Cluster cluster, Backups backups) throws ClusterException {
+    runWithoutStore(cluster.name(), backups);
+  }
+
+  @Override
+  void runWithoutStore(String scope, Backups backups) throws ClusterException {
     Backups.Listing all = backups.list();
     boolean several = all.backups().stream().anyMatch(backup -> backup.repository() != 1);
     all.backups()

@@ -1,5 +1,6 @@
 package io.matriarch.cli.command;
 
+import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.agent.client.Backups;
 import io.matriarch.agent.client.ClusterException;
 import io.matriarch.agent.client.Outcome;
@@ -66,6 +67,9 @@ final class RestoreCommand extends BackupWork {
   @Option(names = "--abort", description = "Return to the former data.")
   private boolean abort;
 
+  @Option(names = "--no-way-back", description = "A member that restores alone gives its data up, and needs no room for them.")
+  private boolean noWayBack;
+
   @Option(names = "--force", description = "Do not ask.")
   private boolean force;
 
@@ -73,8 +77,10 @@ final class RestoreCommand extends BackupWork {
     super(session);
   }
 
-  @Override
-  void run(Cluster cluster, Backups backups) throws ClusterException, InterruptedException {
+  private void checkOptions() {
+    if (noWayBack && (to.isEmpty() || beside)) {
+      throw new CtlException("--no-way-back needs --to, and no --beside");
+    }
     if (Stream.of(to.isPresent(), remove, promote, finish, abort).filter(given -> given).count()
         > 1) {
       throw new CtlException("give only one of --to, --remove, --promote, --finish and --abort");
@@ -86,20 +92,46 @@ final class RestoreCommand extends BackupWork {
               ? "--remove needs --beside"
               : "--beside, --timeline, --backup and --member need --to TIME");
     }
+    }
+
+  @Override
+  boolean worksWithoutStore() {
+    return beside && member.isEmpty();
+  }
+
+  @Override
+  void runWithoutStore(String scope, Backups ofAgent) throws ClusterException, InterruptedException {
+    checkOptions();
     if (remove) {
-      List<NodeName> members = backups.removeCopies();
-      members.forEach(name -> say("The copy on " + name + " is removed."));
-      if (members.isEmpty()) {
-        say("No member has a copy.");
-      }
+      remove(ofAgent, "This member has no copy.");
+    } else {
+      beside(scope, Optional.empty(), ofAgent.restoreBeside(target(Optional.empty()), this::show));
+    }
+  }
+
+  private void remove(Backups backups, String none) throws ClusterException {
+    List<NodeName> members = backups.removeCopies();
+    members.forEach(name -> say("The copy on " + name + " is removed."));
+    if (members.isEmpty()) {
+      say(none);
+    }
+  }
+
+  @Override
+  void run(Cluster cluster, Backups backups) throws ClusterException, InterruptedException {
+    checkOptions();
+    if (remove) {
+      remove(backups, "No member has a copy.");
     } else if (beside) {
-      beside(cluster, backups.restoreBeside(target(cluster), this::show));
+      Backups.Progress copy = backups.restoreBeside(target(member(cluster, member)), this::show);
+      beside(cluster.name(), primary(cluster), copy);
     } else if (to.isPresent()) {
-      Outcome plan = backups.planRestore(target(cluster));
+      Backups.Target target = target(member(cluster, member));
+      Outcome plan = backups.planRestore(target, noWayBack);
       Outcomes.require(plan);
       say(plan.message());
       confirm("Restore " + cluster.name() + " now?");
-      Outcomes.require(backups.startRestore(target(cluster)));
+      Outcomes.require(backups.startRestore(target, noWayBack));
       say(
           "The restore goes on without this terminal. To see it: matriarchctl restore "
               + cluster.name());
@@ -130,9 +162,13 @@ final class RestoreCommand extends BackupWork {
               : "Any write since the promotion is lost. Return to the former data?");
       Outcomes.require(backups.abortRestore());
       tell(follow(backups, Backups.State.FAILED));
-      awaitPrimary(cluster);
+      if (cluster.client().read().view().flatMap(UpgradeRun::of).filter(run -> run.isAlone() && !run.hasCleanEnd()).isPresent()) {
+        say("No primary had run before the restore, so none may run now; see matriarchctl check.");
+      } else {
+        awaitPrimary(cluster);
+      }
     } else if (finish) {
-      confirm("The former primary gives its data up. Finish the restore?");
+      confirm("The former data are given up. Finish the restore?");
       Outcome finished = backups.finishRestore();
       Outcomes.require(finished);
       say(finished.message());
@@ -141,27 +177,25 @@ final class RestoreCommand extends BackupWork {
     }
   }
 
-  private Backups.Target target(Cluster cluster) {
+  private Backups.Target target(Optional<NodeName> restoring) {
     try {
       return new Backups.Target(
           RestoreTarget.parse(to.orElseThrow()).toString(),
           timeline.map(OptionalLong::of).orElse(OptionalLong.empty()),
-          member(cluster, member),
-          backup);
+          restoring, backup);
     } catch (IllegalArgumentException e) {
       throw new CtlException("--to: " + e.getMessage());
     }
   }
 
-  private void beside(Cluster cluster, Backups.Progress copy) throws ClusterException {
+  private void beside(String scope, Optional<MemberRecord> running, Backups.Progress copy) {
     succeed(copy);
     String address =
         copy.address()
             .orElseThrow(
                 () -> new CtlException("the copy has stopped since; run this command again"));
     String primary =
-        primary(cluster)
-            .flatMap(MemberRecord::asSource)
+        running.flatMap(MemberRecord::asSource)
             .map(at -> "-h " + at.host() + " -p " + at.port())
             .orElse("-h PRIMARY");
     say(
@@ -175,7 +209,7 @@ final class RestoreCommand extends BackupWork {
     say(
         "psql may ask for the superuser's password, which is in the agent's file. Views and foreign keys that were dropped with the table are not fetched.");
     say("To remove the copy:");
-    say("  matriarchctl restore " + cluster.name() + " --beside --remove");
+    say("  matriarchctl restore " + scope + " --beside --remove");
   }
 
   private Backups.Progress follow(Backups backups, Backups.State wanted)

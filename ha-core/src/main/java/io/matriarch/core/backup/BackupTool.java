@@ -18,7 +18,9 @@ public interface BackupTool {
   enum Use {
     DRILL,
     BESIDE,
-    IN_PLACE
+    IN_PLACE,
+    /** In place, while the member's former data are kept beside it. */
+    ASIDE
   }
 
   /**
@@ -71,6 +73,9 @@ public interface BackupTool {
    */
   Catalog catalog(Known known, long timeline, long archived)
       throws ResourceException, TaskCancelled;
+
+  /** The major version of the backups. Throws if they are those of another cluster. */
+  int version(String systemId) throws ResourceException, TaskCancelled;
 
   /** On the primary: backs up into each repository, and returns the warnings of that. */
   List<String> backUp(boolean full, Consumer<String> progress)

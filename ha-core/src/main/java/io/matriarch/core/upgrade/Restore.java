@@ -12,6 +12,10 @@ import java.util.Optional;
  * restores. The system identifier stays, so a copy's history tells whether it is from before the
  * restore.
  *
+ * <p>Without a running primary and a replica, one member restores {@linkplain #isAlone alone}. Any
+ * copy may then have commits that the archive lacks, so all others keep theirs until the end.
+ *
+ * @param primary who led last; the restoring member if the store does not tell
  * @param reached the restored copy has paused at the point
  * @param branch the restored timeline and the LSN at which it begins; empty before the commit
  */
@@ -21,8 +25,24 @@ public record Restore(
     NodeName leader,
     RestorePoint point,
     boolean reached,
-    Optional<Position> branch)
+    Optional<Position> branch,
+    WayBack wayBack)
     implements UpgradeRun.Kind {
+
+  /** Where the former data wait until the restore is finished. */
+  public enum WayBack {
+    /** On the stopped primary. */
+    SPARE,
+    /** On every member. The restoring one sets its data aside. */
+    ASIDE,
+    /** On the other members, if there are any. The restoring one gives its data up. */
+    NONE
+  }
+
+  /** A restore with a spare. */
+  public Restore(int version, NodeName primary, NodeName leader, RestorePoint point, boolean reached, Optional<Position> branch) {
+    this(version, primary, leader, point, reached, branch, WayBack.SPARE);
+  }
 
   /**
    * A timeline that a restore has begun.
@@ -52,12 +72,16 @@ public record Restore(
     }
   }
 
+  public boolean isAlone() {
+    return wayBack != WayBack.SPARE;
+  }
+
   public Restore at(RestorePoint target, boolean paused) {
-    return new Restore(version, primary, leader, target, paused, branch);
+    return new Restore(version, primary, leader, target, paused, branch, wayBack);
   }
 
   public Restore branched(Position start) {
-    return new Restore(version, primary, leader, point, reached, Optional.of(start));
+    return new Restore(version, primary, leader, point, reached, Optional.of(start), wayBack);
   }
 
   /** A rewind would fetch so much WAL from the archive that a clone is cheaper. */
@@ -69,7 +93,7 @@ public record Restore(
 
   @Override
   public Optional<NodeName> spare() {
-    return Optional.of(primary);
+    return isAlone() ? Optional.empty() : Optional.of(primary);
   }
 
   @Override
@@ -98,8 +122,7 @@ public record Restore(
                   .formatted(leader);
       case PROMOTING -> "waits for %s to begin a new timeline.".formatted(leader);
       case COMMITTED -> "is committed, and waits for %s to lead.".formatted(leader);
-      default ->
-          "is in force, and keeps %s stopped as the way back, until matriarchctl restore --finish."
+      default -> isAlone() ? "is in force on %s, and no other member follows until matriarchctl restore --finish gives the former data up.".formatted(leader) : "is in force, and keeps %s stopped as the way back, until matriarchctl restore --finish."
               .formatted(primary);
     };
   }

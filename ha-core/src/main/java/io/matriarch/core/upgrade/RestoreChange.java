@@ -1,5 +1,11 @@
 package io.matriarch.core.upgrade;
 
+import io.matriarch.core.wire.SyncCodec;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.RunState;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.model.LeaderRecord;
+import io.matriarch.core.model.Versioned;
 import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.NodeName;
@@ -21,13 +27,42 @@ public final class RestoreChange {
       NodeName primary,
       NodeName member,
       RestorePoint point) {
+    return begin(view, id, new Restore(version, primary, member, point, false, Optional.empty()));
+  }
+
+  /** The run in which the member restores alone. No other member may be the running primary. */
+  public static UpgradeChange beginAlone(
+      ClusterView view, long id, int version, NodeName member, RestorePoint point, boolean noWayBack) {
+    return begin(view, id, new Restore(version, lastLeader(view).orElse(member), member, point, false, Optional.empty(),
+        noWayBack ? Restore.WayBack.NONE : Restore.WayBack.ASIDE));
+  }
+
+  /** The holder of the lock may have yet to earn its place in the sync document. */
+  public static Optional<NodeName> lastLeader(ClusterView view) {
+    return view.sync()
+        .map(Versioned::value)
+        .flatMap(SyncCodec::decode)
+        .map(SyncCodec.Sync::leader)
+        .filter(name -> !name.isBlank() && !name.contains("/"))
+        .map(NodeName::of)
+        .or(() -> view.leader().map(LeaderRecord::holder));
+  }
+
+  /** The leader, if its record shows a running primary. */
+  public static Optional<NodeName> runningPrimary(ClusterView view) {
+    return view.leader()
+        .flatMap(lock -> view.member(lock.holder()))
+        .filter(leader -> leader.role() == Role.PRIMARY && leader.state() == RunState.RUNNING)
+        .map(MemberRecord::name);
+  }
+
+  private static UpgradeChange begin(ClusterView view, long id, Restore restore) {
     Optional<UpgradeRun> last = UpgradeRun.of(view);
     if (last.filter(run -> run.id() == id).isPresent()) {
       return new UpgradeChange.To(last.get());
     }
     UpgradeRun run =
-        UpgradeRun.begun(
-            id, new Restore(version, primary, member, point, false, Optional.empty()), view);
+        UpgradeRun.begun(id, restore, view);
     List<String> refusals =
         UpgradeRequest.ofStore(run, view)
             .map(List::of)

@@ -26,6 +26,15 @@ public interface RestoreSteps extends UpgradableResource.Steps {
       throws ResourceException, TaskCancelled;
 
   /**
+   * On a member that restores alone, whatever state its data are in: stops its server, and leaves
+   * {@link RunCodec#copyMark}.
+   *
+   * @param keep the data are set aside until the finish, and an undo or a return puts them back
+   */
+  void take(UpgradableResource.Order order, boolean keep, TaskContext task)
+      throws ResourceException, TaskCancelled;
+
+  /**
    * On a replica: gives its data up for a copy that pauses at the point, and that no report shows.
    * Writes {@link RunCodec#copyMark} first.
    */

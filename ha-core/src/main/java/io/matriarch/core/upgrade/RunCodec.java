@@ -26,6 +26,7 @@ import java.util.TreeMap;
 public final class RunCodec {
   private static final String SPARE = "restore-spare";
   private static final String COPY = "restore-copy:";
+  private static final String WAY_BACK = "way_back";
   private static final String TIMELINE = "\\d{1,18}/\\d{1,18}";
   private static final Map<Phase, Phase> OF_RESTORE =
       Map.of(Phase.REPLAYING, Phase.CONVERTING, Phase.PROMOTING, Phase.LINKING);
@@ -68,7 +69,7 @@ public final class RunCodec {
     json.put("from", fields.from());
     json.put("to", fields.version());
     json.put("leader", run.leader().value());
-    json.put("spare", run.spare().map(NodeName::value).orElse(""));
+    json.put("spare", run.restore().map(Restore::primary).or(run::spare).map(NodeName::value).orElse(""));
     json.put("replicas", fields.replicas().stream().map(NodeName::value).toList());
     if (fields.allowNoReplica()) {
       json.put("allow_no_replica", true);
@@ -87,9 +88,11 @@ public final class RunCodec {
     json.put("analyzed", fields.analyzed());
     json.put("notes", fields.notes());
     if (run.kind() instanceof Restore it) {
-      json.put(
-          "restore",
-          new TreeMap<>(Map.of("point", it.point().encode(), "branch", spell(it.branch()))));
+      Map<String, Object> own = new TreeMap<>(Map.of("point", it.point().encode(), "branch", spell(it.branch())));
+      if (it.isAlone()) {
+        own.put(WAY_BACK, it.wayBack().name().toLowerCase(Locale.ROOT));
+      }
+      json.put("restore", own);
     }
     json.put("earlier", run.earlier().stream().map(RunCodec::spell).toList());
     json.values().removeAll(List.of("", List.of(), Map.of()));
@@ -166,7 +169,8 @@ public final class RunCodec {
         fields.ready().contains(fields.leader()),
         branch.isEmpty()
             ? Optional.empty()
-            : Optional.of(branch(branch).orElseThrow(IllegalArgumentException::new)));
+            : Optional.of(branch(branch).orElseThrow(IllegalArgumentException::new)),
+        Restore.WayBack.valueOf(text(json.getOrDefault(WAY_BACK, "spare")).toUpperCase(Locale.ROOT)));
   }
 
   private static Optional<Position> branch(String text) {

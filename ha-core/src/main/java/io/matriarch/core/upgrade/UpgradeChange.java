@@ -56,12 +56,7 @@ public sealed interface UpgradeChange {
     if (run.phase() != Phase.OPEN) {
       return run.phase() == Phase.FINISHED ? new To(run) : refused(run.summary());
     }
-    boolean serves =
-        view.leader()
-            .flatMap(lock -> view.member(lock.holder()))
-            .filter(leader -> leader.role() == Role.PRIMARY && leader.state() == RunState.RUNNING)
-            .isPresent();
-    return serves
+    return RestoreChange.runningPrimary(view).isPresent() || hasNoWayBack(run, view)
         ? new To(run.withPhase(Phase.FINISHED))
         : refused(
             "no primary runs on %s, so the way back is kept".formatted(run.kind().data(true)));
@@ -78,7 +73,7 @@ public sealed interface UpgradeChange {
     if (!run.isNewInForce()) {
       return new To(run.phase().isBeforeCommit() ? run.abandoned("an operator took it back") : run);
     }
-    if (run.phase().hasEnded() || run.spare().isEmpty()) {
+    if (run.phase().hasEnded() || (run.spare().isEmpty() && !run.isAlone())) {
       return refused(
           run.kind() instanceof Upgrade upgrade
               ? "no member has version " + upgrade.from() + " any more; restore a backup"
@@ -87,12 +82,19 @@ public sealed interface UpgradeChange {
     if (ClusterConfig.parse(view.config().orElseThrow().value()).paused()) {
       return refused("the cluster is paused; resume it");
     }
-    if (ofSpare
-        .filter(mark -> mark.run() == run.id() && mark.stage() == UpgradeMark.Stage.HELD)
+    if (hasNoWayBack(run, view)) {
+      return refused("the former data were given up, and no other member is there; run matriarchctl restore --finish");
+    }
+    if (!run.isAlone() && ofSpare.filter(mark -> mark.run() == run.id() && mark.stage() == UpgradeMark.Stage.HELD)
         .isEmpty()) {
       return refused("the spare " + run.spare().get() + " does not answer, or has lost its data");
     }
     return new To(run.withPhase(Phase.RETURNING));
+  }
+
+  private static boolean hasNoWayBack(UpgradeRun run, ClusterView view) {
+    return run.restore().filter(restore -> restore.wayBack() == Restore.WayBack.NONE).isPresent()
+        && view.members().keySet().stream().allMatch(run.leader()::equals);
   }
 
   private static UpgradeChange refused(String why) {

@@ -168,7 +168,15 @@ public record UpgradeRequest(
   static List<String> ofCluster(UpgradeRun run, ClusterView view) {
     ClusterConfig config = ClusterConfig.parse(view.config().orElseThrow().value());
     List<String> lines = new ArrayList<>();
-    if (view.leader().filter(lock -> lock.holder().equals(run.primary())).isEmpty()) {
+    if (run.isAlone()) {
+      RestoreChange.runningPrimary(view)
+          .filter(name -> !name.equals(run.leader()))
+          .ifPresent(name -> lines.add(name + " is the running primary; try again"));
+      // No lease binds that primary, so only its own agent can stop it.
+      view.unguardedPrimary()
+          .filter(name -> view.members().keySet().stream().noneMatch(it -> it.value().equals(name)))
+          .ifPresent(name -> lines.add(name + " led during a pause, and its primary may still run; start its agent, or make sure that it is down and run matriarchctl failover"));
+    } else if (view.leader().filter(lock -> lock.holder().equals(run.primary())).isEmpty()) {
       lines.add(run.primary() + " is not the leader; try again");
     }
     if (config.paused()) {

@@ -218,7 +218,17 @@ public record UpgradeRun(
 
   /** The member's data is the way back. */
   public boolean keepsSpare(NodeName member) {
-    return !phase.hasEnded() && spare().equals(Optional.of(member));
+    return !phase.hasEnded() && (isAlone() ? !member.equals(leader()) : spare().equals(Optional.of(member)));
+  }
+
+  /** It is a restore that one member makes {@linkplain Restore#isAlone alone}. */
+  public boolean isAlone() {
+    return restore().filter(Restore::isAlone).isPresent();
+  }
+
+  /** The leader has stopped cleanly for this run, so {@link #end} is where its WAL ends. */
+  public boolean hasCleanEnd() {
+    return end.epoch() > 0;
   }
 
   public boolean isEarlierThan(UpgradeRun other) {
@@ -238,10 +248,9 @@ public record UpgradeRun(
     return kind.title()
         + " "
         + switch (phase) {
-          case STOPPING -> "stops " + primary() + ".";
+          case STOPPING -> isAlone() ? "waits for %s to stop, and for any other leader.".formatted(leader()) : "stops " + primary() + ".";
           case CONVERTING, LINKING, REPLAYING, PROMOTING, COMMITTED, OPEN -> kind.doing(phase);
-          case RETURNING ->
-              "is being taken back, and waits for %s to lead."
+          case RETURNING -> isAlone() ? "is being taken back." : "is being taken back, and waits for %s to lead."
                   .formatted(spare().map(NodeName::value).orElse(""));
           case RETURNED -> "was taken back.";
           case FINISHED -> "is finished.";

@@ -58,6 +58,7 @@ import org.slf4j.LoggerFactory;
 public final class Repository implements BackupTool {
   private static final Logger LOG = LoggerFactory.getLogger(Repository.class);
   private static final Duration ASKING = Duration.ofSeconds(15);
+  private static final String GIVE_UP = "give its present data up with --no-way-back";
   private static final long LARGEST_RESERVE = 8L << 30;
 
   /**
@@ -263,7 +264,7 @@ public final class Repository implements BackupTool {
           Stanza stanza = stanza(known);
           Optional<Segments> own = Optional.empty();
           try {
-            own = Optional.of(segments());
+            own = instance.data().isDamaged() ? own : Optional.of(segments());
           } catch (ResourceException broken) {
             LOG.debug("the repository is read without a control file: {}", broken.getMessage());
           }
@@ -271,6 +272,16 @@ public final class Repository implements BackupTool {
             stanza.requireOf(own.get().systemId());
           }
           return stanza.catalog(timeline, archived, own.map(Segments::bytes));
+        });
+  }
+
+  @Override
+  public int version(String systemId) throws ResourceException, TaskCancelled {
+    return call(
+        () -> {
+          Stanza stanza = stanza(Known.NOTHING);
+          stanza.requireOf(systemId);
+          return stanza.version();
         });
   }
 
@@ -377,7 +388,8 @@ public final class Repository implements BackupTool {
   public void review(RestorePoint point, Use use) throws ResourceException, TaskCancelled {
     call(
         () -> {
-          List<String> ofBackup = stanza(Known.NOTHING).tool().tablespaces(point.backup());
+          Stanza stanza = stanza(Known.NOTHING);
+          List<String> ofBackup = stanza.tool().tablespaces(point.backup());
           Path data = Replacement.of(instance).directory();
           Map<String, Path> tablespaces = tablespaces(data);
           Path folder = copy(use).folder();
@@ -387,7 +399,14 @@ public final class Repository implements BackupTool {
             // A drill gives way.
             room += Directories.bytes(drill);
           }
-          if (use == Use.IN_PLACE) {
+          if (isInPlace(use)) {
+            instance.programs().of(stanza.version(), instance.in(ASKING));
+            if (Files.exists(data) && !instance.data().isEmpty() && !instance.data().holdsData() && !instance.data().isDamaged()) {
+              throw new ResourceException(data + " holds files, and no PostgreSQL data; move them away");
+            }
+            if (use == Use.ASIDE && !ofBackup.containsAll(tablespaces.keySet())) {
+              throw new ResourceException("a tablespace is newer than the backup, and replay would overwrite its files; " + GIVE_UP);
+            }
             Path wal = data.resolve("pg_wal");
             if (Files.isSymbolicLink(wal)
                 ? !Files.readSymbolicLink(wal).isAbsolute()
@@ -395,11 +414,11 @@ public final class Repository implements BackupTool {
               throw new ResourceException(
                   "pg_wal is a mount point or a relative link; make it an absolute link");
             }
-            room += Directories.bytes(data);
+            room += use == Use.ASIDE ? 0 : Directories.bytes(data);
             for (Path tablespace : tablespaces.values()) {
               room +=
-                  Directories.bytes(tablespace)
-                      + (Files.getFileStore(tablespace).equals(Files.getFileStore(data))
+                  (use == Use.ASIDE ? 0 : Directories.bytes(tablespace))
+                      + (Files.notExists(tablespace) || Files.getFileStore(tablespace).equals(Files.getFileStore(data))
                           ? 0
                           : Disk.freeBytes(tablespace));
             }
@@ -414,18 +433,22 @@ public final class Repository implements BackupTool {
                   room,
                   OptionalLong.of(
                       point.bytes()
-                          + (use == Use.IN_PLACE ? FreeSpace.BESIDE : 2 * reserve(folder))));
+                          + (isInPlace(use) ? FreeSpace.BESIDE : 2 * reserve(folder))));
           if (space.isShort()) {
             throw new ResourceException(
                 space.objection(OptionalLong.empty()).orElseThrow()
-                    + (use == Use.IN_PLACE ? "" : ", or set backup.copy_dir"));
+                    + (use == Use.ASIDE ? ", or " + GIVE_UP : isInPlace(use) ? "" : ", or set backup.copy_dir"));
           }
           return null;
         });
   }
 
+  private static boolean isInPlace(Use use) {
+    return use == Use.IN_PLACE || use == Use.ASIDE;
+  }
+
   /** Where the tablespaces of a data directory are, by OID. */
-  static Map<String, Path> tablespaces(Path data) throws IOException {
+  public static Map<String, Path> tablespaces(Path data) throws IOException {
     Map<String, Path> places = new TreeMap<>();
     if (Files.notExists(data.resolve("pg_tblspc"))) {
       return places;
@@ -532,8 +555,8 @@ public final class Repository implements BackupTool {
   /** Touches nothing. */
   public RestoredCopy copy(Use use) throws IOException, ResourceException {
     Path usual = DataPlace.of(Replacement.of(instance).directory()).name(name(use));
-    if (use == Use.IN_PLACE || Files.exists(usual)) {
-      return new RestoredCopy(instance, usual, use == Use.IN_PLACE);
+    if (isInPlace(use) || Files.exists(usual)) {
+      return new RestoredCopy(instance, usual, isInPlace(use));
     }
     String own =
         (instance.config().scope() + "-" + instance.config().name() + "." + name(use))
@@ -553,7 +576,7 @@ public final class Repository implements BackupTool {
   }
 
   private static String name(Use use) {
-    return "matriarch-" + (use == Use.IN_PLACE ? "restore" : use.name().toLowerCase(Locale.ROOT));
+    return "matriarch-" + (isInPlace(use) ? "restore" : use.name().toLowerCase(Locale.ROOT));
   }
 
   @Override

@@ -83,6 +83,15 @@ record Stanza(PgBackRest tool, List<Info> all) {
     return all.size() == 1 ? "its repository" : "repo" + info.repository();
   }
 
+  int version() throws ResourceException {
+    return present().stream()
+        .map(Info::version)
+        .filter(version -> version.matches("\\d{1,4}"))
+        .map(Integer::valueOf)
+        .findFirst()
+        .orElseThrow(() -> new ResourceException("there is no backup to restore; see matriarchctl backups"));
+  }
+
   void requireOf(String systemId) throws ResourceException {
     if (present().stream().anyMatch(info -> !info.systemId().equals(systemId))) {
       throw new ResourceException(

@@ -1,5 +1,7 @@
 package io.matriarch.postgres.control;
 
+import java.nio.file.NoSuchFileException;
+import java.io.InputStream;
 import io.matriarch.core.resource.ResourceReport.DataState;
 import io.matriarch.postgres.os.OsUser;
 import java.io.IOException;
@@ -75,6 +77,10 @@ public final class DataDirectory {
       if (isEmpty()) {
         return Finding.of(DataState.EMPTY);
       }
+      if (isDamaged()) {
+        return Finding.inaccessible(
+            "data directory " + path + " is damaged: global/pg_control or PG_VERSION is missing or blank; run matriarchctl reinit if another member leads, or else matriarchctl restore --to latest");
+      }
       if (!holdsData()) {
         return Finding.inaccessible(
             "data directory "
@@ -125,7 +131,7 @@ public final class DataDirectory {
     return true;
   }
 
-  private boolean isEmpty() throws IOException {
+  public boolean isEmpty() throws IOException {
     try (Stream<Path> entries = Files.list(path)) {
       return entries.noneMatch(DataPlace::isData);
     }
@@ -160,6 +166,21 @@ public final class DataDirectory {
   /** True if there are data of a server, usable or not. */
   public boolean holdsData() {
     return Files.exists(path.resolve(CONTROL_FILE));
+  }
+
+  /** True if a server had its data here, and they have lost a file that identifies them. */
+  public boolean isDamaged() {
+    if (!Files.isDirectory(path.resolve("base")) || !Files.isDirectory(path.resolve("pg_xact"))) {
+      return false;
+    }
+    try (InputStream control = Files.newInputStream(path.resolve(CONTROL_FILE))) {
+      byte[] systemId = control.readNBytes(Long.BYTES);
+      return Arrays.equals(systemId, new byte[systemId.length]) || Files.size(path.resolve("PG_VERSION")) == 0;
+    } catch (NoSuchFileException lost) {
+      return true;
+    } catch (IOException unknown) {
+      return false;
+    }
   }
 
   /** True if the server would start as a replica. */

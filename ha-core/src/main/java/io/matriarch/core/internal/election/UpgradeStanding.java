@@ -41,6 +41,11 @@ public final class UpgradeStanding {
     return mark(s).filter(mark -> mark.run() == run.id() && mark.stage() == stage).isPresent();
   }
 
+  /** The own disk is at some stage of this run. */
+  public static boolean isMarked(Situation s, UpgradeRun run) {
+    return mark(s).filter(mark -> mark.run() == run.id()).isPresent();
+  }
+
   public static boolean standsStill(Situation s) {
     return run(s).filter(run -> run.phase().standsStill() && !hasOpened(s, run)).isPresent();
   }
@@ -87,7 +92,8 @@ public final class UpgradeStanding {
 
   /** The data waits for an operator: nobody is to keep WAL for it, or to count on it. */
   public static boolean isSetAside(Situation s) {
-    return hasOtherVersion(s) && run(s).map(run -> run.keepsSpare(s.self())).orElse(true);
+    return (hasOtherVersion(s) || run(s).filter(run -> run.isAlone() && run.isNewInForce()).isPresent())
+        && run(s).map(run -> run.keepsSpare(s.self())).orElse(true);
   }
 
   /** The first commits on the new version wait for this member, though it does not stream yet. */
@@ -129,8 +135,10 @@ public final class UpgradeStanding {
 
   /** This node has the data that the cluster goes on with. */
   public static boolean maySettle(Situation s, UpgradeRun run) {
-    boolean chosen =
-        run.phase() == Phase.RETURNING
+    if (run.isAlone() && run.phase() == Phase.RETURNING) {
+      return isMarked(s, run) && !s.report().orElseThrow().running().alive();
+    }
+    boolean chosen = run.phase() == Phase.RETURNING
             ? run.keepsSpare(s.self()) && isAt(s, run, UpgradeMark.Stage.HELD)
             : run.phase() == Phase.COMMITTED
                 && isAt(s, run, UpgradeMark.Stage.ACTIVE)

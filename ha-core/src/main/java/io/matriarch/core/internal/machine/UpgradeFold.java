@@ -60,7 +60,9 @@ final class UpgradeFold {
 
   private static boolean isOvertaken(TaskSpec spec, Situation s) {
     if (spec instanceof TaskSpec.Upgrade task) {
+      // A member may also be held for a return.
       return task.work().isBeforeCommit()
+          && !(task.work() == TaskSpec.Upgrade.Work.HOLD && UpgradeStanding.run(s).filter(UpgradeRun::isAlone).isPresent())
           && UpgradeStanding.run(s)
               .filter(run -> run.id() == task.order().run() && run.phase().isBeforeCommit())
               .filter(run -> run.restore().map(Restore::point).equals(task.point()))
@@ -68,7 +70,8 @@ final class UpgradeFold {
     }
     return !(spec instanceof TaskSpec.Stop)
         && UpgradeStanding.run(s)
-            .filter(run -> run.phase() == UpgradeRun.Phase.RETURNING)
+            // The start of a broken server may never end.
+            .filter(run -> run.phase() == UpgradeRun.Phase.RETURNING || (run.isAlone() && (run.phase().isBeforeCommit() || run.keepsSpare(s.self()))))
             .isPresent();
   }
 

@@ -2,6 +2,7 @@ package io.matriarch.core.internal.maintenance;
 
 import static io.matriarch.core.internal.election.UpgradeStanding.isAt;
 
+import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.election.Identity;
@@ -75,7 +76,7 @@ public final class UpgradeWriter implements WritePlanner {
 
   private static Optional<UpgradeRun> beforeCommit(Situation s, UpgradeRun run) {
     // An upgrade needs its primary until the commit, and a restore only until that has stopped.
-    if ((run.kind() instanceof Upgrade || run.phase() == Phase.STOPPING)
+    if ((run.kind() instanceof Upgrade || (run.phase() == Phase.STOPPING && !run.isAlone()))
         && (run.primary().equals(s.self())
             ? s.lease().isEmpty()
             : s.leader().filter(lock -> lock.holder().equals(run.primary())).isEmpty())) {
@@ -85,7 +86,7 @@ public final class UpgradeWriter implements WritePlanner {
     if (!isIdle(s)) {
       return Optional.empty();
     }
-    if (!s.self().equals(run.phase() == Phase.STOPPING ? run.primary() : run.leader())) {
+    if (!s.self().equals(run.phase() == Phase.STOPPING && !run.isAlone() ? run.primary() : run.leader())) {
       return run.upgrade().flatMap(upgrade -> follow(s, run, upgrade));
     }
     return UpgradeStanding.failure(s)
@@ -113,8 +114,7 @@ public final class UpgradeWriter implements WritePlanner {
 
   private static Optional<UpgradeRun> restore(Situation s, UpgradeRun run, Restore restore) {
     return switch (run.phase()) {
-      case STOPPING ->
-          isAt(s, run, Stage.HELD) ? stopped(s, run, Phase.REPLAYING) : Optional.empty();
+      case STOPPING -> restore.isAlone() ? stoppedAlone(s, run) : isAt(s, run, Stage.HELD) ? stopped(s, run, Phase.REPLAYING) : Optional.empty();
       case REPLAYING ->
           Optional.of(run.withKind(restore.at(restore.point(), true)))
               .filter(any -> !restore.reached() && UpgradeStanding.isAtTarget(s, run));
@@ -124,6 +124,20 @@ public final class UpgradeWriter implements WritePlanner {
               .flatMap(RunCodec::branch)
               .map(start -> run.withKind(restore.branched(start)).withPhase(Phase.COMMITTED));
     };
+  }
+
+  /** Unless the leader has stopped cleanly, the end is its last published LSN, on no timeline. */
+  private static Optional<UpgradeRun> stoppedAlone(Situation s, UpgradeRun run) {
+    ResourceReport report = s.report().orElseThrow();
+    if (report.running().alive() || s.otherLeader().isPresent()) {
+      return Optional.empty();
+    }
+    Position end =
+        report
+            .position()
+            .filter(any -> s.lease().isPresent() && report.cleanShutdown() && report.role() == Role.PRIMARY)
+            .orElse(new Position(0, s.view().orElseThrow().status().position()));
+    return Optional.of(run.withEnd(end).withPhase(Phase.REPLAYING));
   }
 
   private static Optional<UpgradeRun> stopped(Situation s, UpgradeRun run, Phase next) {
@@ -213,9 +227,9 @@ public final class UpgradeWriter implements WritePlanner {
             run ->
                 LeaderBeacon.EMPTY
                     .withPosition(
-                        run.restore().flatMap(any -> s.position()).orElse(run.end()).offset())
+                        run.restore().filter(it -> run.isNewInForce() || !it.isAlone()).flatMap(any -> s.position()).orElse(run.end()).offset())
                     .withRequired(
-                        Optional.of(run.isNewInForce() ? new Position(0, 0) : run.end()),
+                        Optional.of(run.isNewInForce() || !run.hasCleanEnd() ? new Position(0, 0) : run.end()),
                         List.of()));
   }
 
@@ -227,9 +241,7 @@ public final class UpgradeWriter implements WritePlanner {
     return UpgradeStanding.run(s)
         .filter(run -> run.phase() != Phase.STOPPING && run.phase().isBeforeCommit())
         .filter(
-            run ->
-                run.primary().equals(s.self())
-                    && s.state().config().synchronous().mode() == Mode.OFF)
+            run -> run.primary().equals(s.self()) && run.hasCleanEnd() && s.state().config().synchronous().mode() == Mode.OFF)
         .map(
             run ->
                 before
@@ -292,7 +304,8 @@ public final class UpgradeWriter implements WritePlanner {
             .map(NodeName::value)
             .sorted()
             .toList();
-    return Optional.of(new Sync(s.self().value(), standbys, 0))
+    NodeName leader = run.isAlone() && !run.isNewInForce() ? run.primary() : s.self();
+    return Optional.of(new Sync(leader.value(), standbys, 0))
         .filter(any -> s.state().config().synchronous().mode() != Mode.OFF);
   }
 

@@ -204,6 +204,8 @@ public sealed interface TaskSpec {
       CONVERT,
       RECEIVE,
       HOLD,
+      SET_ASIDE,
+      GIVE_UP,
       REPLAY,
       PROMOTE,
       ACTIVATE,

@@ -56,6 +56,10 @@ public final class UpgradeTasks {
       UpgradeRun run = stored.orElseThrow();
       return Optional.of(run.phase().isBeforeCommit() ? beforeCommit(run) : settle(run));
     }
+    Optional<Plan> alone = stored.filter(UpgradeRun::isAlone).flatMap(this::afterRestoringAlone);
+    if (alone.isPresent()) {
+      return alone;
+    }
     if (UpgradeStanding.isRolledBack(s)) {
       return rejoin();
     }
@@ -69,6 +73,9 @@ public final class UpgradeTasks {
   }
 
   private Plan beforeCommit(UpgradeRun run) {
+    if (run.isAlone() && run.keepsSpare(s.self())) {
+      return makeWay(run);
+    }
     if (UpgradeStanding.failure(s).isPresent()) {
       return hold("reporting a failure");
     }
@@ -102,6 +109,9 @@ public final class UpgradeTasks {
     if (mark.filter(own -> own.run() < run.id()).isPresent()) {
       return removeMark();
     }
+    if (run.isAlone() && !isAt(s, run, Stage.HELD) && !isAt(s, run, Stage.CONVERTED)) {
+      return takeOwnData(run);
+    }
     if (run.keepsSpare(s.self())) {
       if (mayRun()) {
         return task(
@@ -128,6 +138,47 @@ public final class UpgradeTasks {
       return work(Work.PROMOTE);
     }
     return UpgradeStanding.isAtTarget(s, run) ? hold("paused at the target") : work(Work.REPLAY);
+  }
+
+  /** Nobody needs the lock before the commit, so an abort leaves the election as it was. */
+  private Plan makeWay(UpgradeRun run) {
+    if (s.state().resource().mayWrite() || (s.lease().isPresent() && mayRun())) {
+      return stop();
+    }
+    return s.lease().isPresent() ? release() : hold("waiting for " + run.leader());
+  }
+
+  private Plan takeOwnData(UpgradeRun run) {
+    if (mayRun()) {
+      return task(new TaskSpec.Stop(StopMode.FAST), "stopping the server");
+    }
+    if (run.phase() == Phase.STOPPING) {
+      return hold("waiting until no other member leads");
+    }
+    return work(run.restore().orElseThrow().wayBack() == Restore.WayBack.ASIDE ? Work.SET_ASIDE : Work.GIVE_UP);
+  }
+
+  /** Empty once this node's data are those that count, or are free to follow them. */
+  private Optional<Plan> afterRestoringAlone(UpgradeRun run) {
+    if (run.keepsSpare(s.self())) {
+      return Optional.of(standAside());
+    }
+    boolean returned = run.phase() == Phase.RETURNED;
+    if (!UpgradeStanding.isMarked(s, run) || (!returned && run.leader().equals(s.self()))) {
+      return Optional.empty();
+    }
+    if (mayRun()) {
+      return Optional.of(stop());
+    }
+    // The lock was taken to rewrite the store, and no election has given it.
+    boolean resumes = returned && run.primary().equals(s.self()) && run.hasCleanEnd();
+    if (s.lease().isPresent() && (!resumes || UpgradeStanding.failure(s).isPresent())) {
+      return Optional.of(release());
+    }
+    if (!resumes && (s.view().isEmpty() || (s.leader().isPresent() && s.otherLeader().isEmpty()))) {
+      return Optional.of(hold("waiting for my leader key to go"));
+    }
+    return Optional.of(work(returned ? Work.GO_BACK : Work.UNDO));
   }
 
   /** Under a running leader the ordinary rules rewind the copy. Without one it must not run. */
@@ -197,6 +248,13 @@ public final class UpgradeTasks {
   private Plan settle(UpgradeRun run) {
     if (mayRun()) {
       return stop();
+    }
+    if (run.isAlone()
+        && run.phase() == Phase.RETURNING
+        && mark.isEmpty()
+        && s.report().orElseThrow().data() == ResourceReport.DataState.PRESENT) {
+      // Any member may rewrite the store, since the restoring one may be lost.
+      return work(Work.HOLD);
     }
     String data = run.kind().data(run.isNewInForce());
     if (!UpgradeStanding.maySettle(s, run)) {

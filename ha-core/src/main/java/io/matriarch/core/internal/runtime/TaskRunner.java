@@ -186,6 +186,8 @@ final class TaskRunner implements AutoCloseable {
       case RECEIVE -> receive(steps, spec, task);
       case ACTIVATE -> steps.activate(spec.order(), spec.standbys(), task);
       case HOLD -> restoring(steps).hold(spec.order(), task);
+      case SET_ASIDE -> restoring(steps).take(spec.order(), true, task);
+      case GIVE_UP -> restoring(steps).take(spec.order(), false, task);
       case REPLAY -> restoring(steps).restore(spec.order(), spec.point().orElseThrow(), task);
       case PROMOTE -> restoring(steps).promote(spec.order(), spec.point().orElseThrow(), task);
       case UNDO -> steps.undo(task);

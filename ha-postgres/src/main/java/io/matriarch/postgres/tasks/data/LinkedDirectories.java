@@ -64,7 +64,7 @@ public final class LinkedDirectories {
    *
    * @param current what is in use, and keeps what it links to
    */
-  static void delete(Path data, Path current) throws IOException {
+  public static void delete(Path data, Path current) throws IOException {
     Set<Path> used = data.equals(current) ? Set.of() : of(current);
     Set<Path> targets = of(data);
     Path noted = notes(data);
@@ -181,7 +181,7 @@ public final class LinkedDirectories {
   }
 
   /** The directory itself or, where the former data are in it, one beside it or inside. */
-  private Path free(Path wanted) throws IOException {
+  public Path free(Path wanted) throws IOException {
     Path free = wanted;
     boolean fixed = !isFree(wanted) && DataPlace.of(wanted.toRealPath()).isFixed();
     for (int n = 2; !isFree(free); n++) {

@@ -32,17 +32,22 @@ import java.util.stream.Stream;
 /**
  * Restores a backup over this member's data. PostgreSQL's own entries move into a private folder,
  * are restored there, and move back. So the restore needs no room for a second copy, and the member
- * keeps its configuration and certificates. One task at a time.
+ * keeps its configuration and certificates. A member that restores alone may keep those entries as
+ * {@link FormerData} instead. One task at a time.
  */
 final class InPlaceRestore {
   /**
    * {@code PG_VERSION} stays, because it chooses the programs. Without the first, no server starts.
    */
-  private static final List<String> MOVED =
+  static final List<String> MOVED =
       Stream.concat(
               Workspace.ENTRIES.stream().filter(name -> !name.equals("PG_VERSION")),
               Stream.of(Workspace.WAL, Workspace.TABLESPACES))
           .toList();
+
+  /** A member that has lost these files takes those of the backup. */
+  private static final List<String> CONFIGURATION =
+      List.of("postgresql.conf", "postgresql.base.conf", "pg_hba.conf", "pg_ident.conf");
 
   private final Instance instance;
   private final MarkFile marks;
@@ -76,6 +81,17 @@ final class InPlaceRestore {
     }
   }
 
+  void take(Order order, boolean keep, TaskContext task)
+      throws IOException, ResourceException, TaskCancelled, InterruptedException {
+    if (!marks.isAt(order.run(), Stage.HELD)) {
+      stop.run(StopMode.FAST, task);
+      instance.data().create(Replacement.of(instance).directory());
+      copy().remove();
+      new FormerData(instance).begin(keep);
+      marks.write(RunCodec.copyMark(order.run(), Optional.empty()));
+    }
+  }
+
   private RestoredCopy takeData(Order order, TaskContext task)
       throws IOException, ResourceException, TaskCancelled, InterruptedException {
     marks.pausedAt(Optional::empty);
@@ -87,17 +103,19 @@ final class InPlaceRestore {
       if (!instance.data().holdsData() || instance.workMark().forbidsUse()) {
         throw new ResourceException("it is being cloned; try again when it streams");
       }
-      stop.run(StopMode.FAST, task);
-      copy.remove();
-      marks.write(RunCodec.copyMark(order.run(), Optional.empty()));
+      take(order, false, task);
     }
     beforeExchange.run();
+    FormerData former = new FormerData(instance);
     instance.epochs().replacing(true);
     try {
+      former.setAside();
       instance.epochs().forget();
     } finally {
       instance.epochs().replacing(false);
     }
+    instance.workMark().remove();
+    instance.data().write(data.resolve("PG_VERSION"), order.version() + "\n");
     instance.data().create(copy.folder());
     if (Files.notExists(copy.data())) {
       instance.data().create(copy.data());
@@ -111,14 +129,22 @@ final class InPlaceRestore {
       }
     }
     Disk.sync(data);
+    if (former.exists()) {
+      former.link(copy.data());
+    }
     return copy;
   }
 
   void activate(Order order, String text)
       throws IOException, ResourceException, TaskCancelled, InterruptedException {
     marks.write(order.run(), Stage.ACTIVATING, text);
-    giveData();
     Path data = instance.data().path();
+    for (String name : CONFIGURATION) {
+      if (!exists(data.resolve(name)) && exists(copy().data().resolve(name))) {
+        Disk.move(copy().data().resolve(name), data.resolve(name));
+      }
+    }
+    giveData();
     for (String name : Trees.names(data)) {
       if (name.matches(Workspace.NOTES)) {
         Directories.delete(data.resolve(name));
@@ -135,11 +161,20 @@ final class InPlaceRestore {
     marks.write(order.run(), Stage.ACTIVE, text);
   }
 
-  /** Leaves no data, so that the member is cloned. */
+  /** Puts back what was set aside, or else leaves no data, so that the member is cloned. */
   void discard() throws IOException, ResourceException, TaskCancelled, InterruptedException {
     marks.pausedAt(Optional::empty);
-    giveData();
-    Replacement.of(instance).clear();
+    FormerData former = new FormerData(instance);
+    if (former.exists()) {
+      copy().end();
+      progress = "";
+      beforeExchange.run();
+      former.putBack(copy().data());
+      copy().remove();
+    } else {
+      giveData();
+      Replacement.of(instance).clear();
+    }
   }
 
   private void giveData()

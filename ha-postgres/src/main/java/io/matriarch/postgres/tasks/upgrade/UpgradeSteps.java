@@ -146,6 +146,11 @@ public final class UpgradeSteps implements RestoreSteps {
   }
 
   @Override
+  public void take(Order order, boolean keep, TaskContext task) throws ResourceException, TaskCancelled {
+    locked(workspaceLock, work -> inPlace.take(order, keep, task));
+  }
+
+  @Override
   public void restore(Order order, RestorePoint point, TaskContext task)
       throws ResourceException, TaskCancelled {
     locked(
@@ -487,6 +492,7 @@ public final class UpgradeSteps implements RestoreSteps {
           }
           discard(work);
           marks.remove();
+          new FormerData(instance).end();
         });
   }
 
@@ -496,6 +502,14 @@ public final class UpgradeSteps implements RestoreSteps {
     locked(
         workspaceLock,
         work -> {
+          if (marks.read().filter(RunCodec::isOfCopy).isPresent()) {
+            stop.run(StopMode.FAST, task);
+            marks.write(RunCodec.copyMark(order.run(), Optional.empty()));
+            inPlace.discard();
+          }
+          if (!instance.data().holdsData()) {
+            return;
+          }
           if (marks.read().filter(RunCodec::isOfRestore).isPresent()) {
             // A promotion makes this history the archive's newest again.
             instance.data().createStandbySignal();
@@ -553,6 +567,7 @@ public final class UpgradeSteps implements RestoreSteps {
         work -> {
           if (marks.isAt(Stage.ACTIVE)) {
             work.remove();
+            new FormerData(instance).delete();
             marks.remove();
           } else if (marks.read().isPresent()) {
             throw outOfTurn();

@@ -1,5 +1,7 @@
 package io.matriarch.testkit.sim.check;
 
+import java.util.HashMap;
+import java.util.Map;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.model.NodeName;
@@ -24,7 +26,8 @@ import java.util.function.Consumer;
  * <p>S26: no server of an abandoned history becomes a primary, and none at all between the
  * primary's stop and the commit.
  *
- * <p>S27: the spare keeps its data, stopped, until the restore has ended.
+ * <p>S27: the spare keeps its data, stopped, until the restore has ended. If a member restores
+ * alone, every member keeps its data.
  */
 public final class RestoreChecker implements Checker {
   private final Findings findings;
@@ -38,6 +41,9 @@ public final class RestoreChecker implements Checker {
   private final List<Wal> restored = new ArrayList<>();
 
   private final List<Wal> takenBack = new ArrayList<>();
+  /** What each member had at the commit. */
+  private final Map<NodeName, Wal> kept = new HashMap<>();
+
   private Optional<Versioned> config = Optional.empty();
   private Optional<UpgradeRun> run = Optional.empty();
   private Optional<Wal> target = Optional.empty();
@@ -75,7 +81,9 @@ public final class RestoreChecker implements Checker {
   @Override
   public void stepped(SimNode node, Event event, Step step) {
     read();
-    if (former.isPresent()
+    if (run.filter(UpgradeRun::isAlone).isPresent()) {
+      judgeKept(node, run.get());
+    } else if (former.isPresent()
         && run.orElseThrow().keepsSpare(node.name())
         && (node.server().alive()
             || node.server().broken()
@@ -83,6 +91,19 @@ public final class RestoreChecker implements Checker {
             || !node.server().wal().equals(former))) {
       findings.violated(Invariant.S27, "the spare " + node + " has not kept its data");
     }
+  }
+
+  private void judgeKept(SimNode node, UpgradeRun now) {
+    Wal had = kept.get(node.name());
+    if (had != null && !now.phase().hasEnded()
+        && (formerData(node).filter(had::isPrefixOf).isEmpty()
+            || (now.keepsSpare(node.name()) && node.server().wal().filter(wal -> restored.get(restored.size() - 1).isPrefixOf(wal)).isPresent()))) {
+      findings.violated(Invariant.S27, node + " has not kept its data");
+    }
+  }
+
+  private static Optional<Wal> formerData(SimNode node) {
+    return node.server().upgrade().formerWal().or(node.server()::wal);
   }
 
   private void read() {
@@ -100,9 +121,15 @@ public final class RestoreChecker implements Checker {
     phases.add(now.phase());
     phaseSince = facts.now();
     switch (now.phase()) {
-      case STOPPING, FINISHED -> former = Optional.empty();
+      case STOPPING, FINISHED -> {
+ former = Optional.empty();
+ kept.clear();
+}
       case REPLAYING -> former = node(now.primary()).server().wal();
-      case COMMITTED -> committed(node(now.leader()).server().upgrade().newWal().orElseThrow());
+      case COMMITTED -> {
+        committed(node(now.leader()).server().upgrade().newWal().orElseThrow());
+        facts.nodes().forEach(node -> formerData(node).filter(any -> !node.server().broken()).ifPresent(wal -> kept.put(node.name(), wal)));
+      }
       case RETURNED -> {
         takenBack.add(restored.remove(restored.size() - 1));
         replaced.accept(former.orElseThrow());
@@ -131,7 +158,8 @@ public final class RestoreChecker implements Checker {
       findings.violated(Invariant.S26, node + " takes writes on a history that was given up");
     }
     if (phase.hasEnded()) {
-      former.ifPresent(had -> judgeAbort(node, wal, had));
+      // After the crash of an asynchronous primary, an abort leads to an ordinary failover.
+      former.filter(any -> facts.synchronous() || run.orElseThrow().hasCleanEnd() || !run.get().isAlone()).ifPresent(had -> judgeAbort(node, wal, had));
       former = Optional.empty();
     }
   }

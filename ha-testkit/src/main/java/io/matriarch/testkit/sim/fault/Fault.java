@@ -388,7 +388,9 @@ public enum Fault {
   RESTORE_RETARGETED(RestoreOrder.RETARGET),
   RESTORE_PROMOTED(RestoreOrder.PROMOTE),
   RESTORE_ABORTED(RestoreOrder.ABORT),
-  RESTORE_FINISHED(RestoreOrder.FINISH);
+  RESTORE_FINISHED(RestoreOrder.FINISH),
+  /** An operator has one member restore alone: the running primary, or any if there is none. */
+  RESTORE_ALONE(RestoreOrder.BEGIN_ALONE);
 
   private final Duration least;
   private final Duration most;

@@ -39,6 +39,7 @@ final class RestorePlanner {
           Fault.REINITIALIZE);
 
   private final Dice dice;
+  private final boolean alone;
   private final int nodes;
   private final double faultChance;
   private final List<PlannedFault> plan = new ArrayList<>();
@@ -46,7 +47,8 @@ final class RestorePlanner {
 
   private RestorePlanner(long seed) {
     dice = Dice.of(seed, "swarm", "restore");
-    nodes = dice.pick(List.of(2, 3, 3, 3, 4));
+    alone = (seed - Swarm.RESTORES) % 3 == 1;
+    nodes = dice.pick(alone ? List.of(1, 2, 3, 3) : List.of(2, 3, 3, 3, 4));
     faultChance = dice.pick(List.of(0.0, 0.2, 0.35, 0.5));
   }
 
@@ -84,7 +86,10 @@ final class RestorePlanner {
   }
 
   private void restore() {
-    order(Fault.RESTORE);
+    if (alone) {
+      loseThePrimary();
+    }
+    order(alone ? Fault.RESTORE_ALONE : Fault.RESTORE);
     if (dice.chance(0.3)) {
       order(Fault.RESTORE_RETARGETED);
     }
@@ -94,6 +99,20 @@ final class RestorePlanner {
     }
     order(promoted && dice.chance(0.55) ? Fault.RESTORE_FINISHED : Fault.RESTORE_ABORTED);
     pass(10, 30);
+  }
+
+  /** The primary returns in any phase, or stays. Mostly the others cannot take over meanwhile. */
+  private void loseThePrimary() {
+    if (dice.chance(0.25)) {
+      return;
+    }
+    boolean behind = dice.chance(0.7);
+    for (int place = 1; behind && place < nodes; place++) {
+      add(Fault.NODE_CRASH, dice.seconds(20, 40), PlannedFault.afterLeader(place));
+    }
+    pass(15, 19);
+    add(dice.pick(List.of(Fault.NODE_CRASH, Fault.NODE_CRASH, Fault.CUT_OFF, Fault.AGENT_CRASH)), dice.seconds(30, 200), PlannedFault.LEADER);
+    pass(1, 60);
   }
 
   /** An abort is sometimes aimed at the step that is under way. */

@@ -12,6 +12,7 @@ import java.util.Map;
 public final class Backups {
   private final Map<RestorePoint, Wal> points = new HashMap<>();
   private int highestTimeline;
+  private String systemId = "";
 
   /** Names the end of that log. */
   public RestorePoint pointAt(Wal end) {
@@ -25,6 +26,14 @@ public final class Backups {
   /** The log of a copy that has replayed up to the point. */
   public Wal upTo(RestorePoint point) {
     return points.get(point);
+  }
+
+  void belongTo(String cluster) {
+    systemId = cluster;
+  }
+
+  String systemId() {
+    return systemId;
   }
 
   void archive(Wal wal) {

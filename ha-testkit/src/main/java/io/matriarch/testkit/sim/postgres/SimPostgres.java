@@ -124,6 +124,10 @@ public final class SimPostgres {
     return backups.map(it -> it.branchAfter(wal, stamp)).orElseGet(() -> Branch.after(wal, stamp));
   }
 
+  String backupSystemId() {
+    return backups.orElseThrow().systemId();
+  }
+
   Wal backupUpTo(RestorePoint point) {
     return backups.orElseThrow().upTo(point);
   }
@@ -558,6 +562,7 @@ public final class SimPostgres {
 
   private void open() {
     writable = true;
+    backups.ifPresent(it -> it.belongTo(systemId()));
     backups.ifPresent(it -> later(ARCHIVING, () -> it.archive(wal().orElseThrow())));
     observer.writable(this);
   }

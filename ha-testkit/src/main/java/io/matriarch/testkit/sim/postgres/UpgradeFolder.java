@@ -23,6 +23,7 @@ public final class UpgradeFolder {
   private Optional<RestorePoint> pausedAt = Optional.empty();
 
   private String restoredSystemId = "";
+  private Optional<DataFolder> former = Optional.empty();
 
   UpgradeFolder(SimPostgres server) {
     this.server = server;
@@ -60,9 +61,20 @@ public final class UpgradeFolder {
 
   /** The member's data becomes the material of the restored copy. */
   public void takeData(long run) {
-    restoredSystemId = server.systemId();
+    restoredSystemId = server.backupSystemId();
     mark = Optional.of(RunCodec.copyMark(run, Optional.empty()));
     server.replaceData(DataFolder.EMPTY.remembering(CopyTools.bequest(server)));
+  }
+
+  /** Likewise, but the data are kept until the finish, and any other end puts them back. */
+  public void setAside(long run) {
+    former = Optional.of(server.data());
+    takeData(run);
+  }
+
+  /** The log of the data that are set aside. */
+  public Optional<Wal> formerWal() {
+    return former.flatMap(DataFolder::wal);
   }
 
   public void pauseAt(RestorePoint point) {
@@ -112,13 +124,19 @@ public final class UpgradeFolder {
 
   /** The spare of a restore returns by a promotion, which makes its history the newest again. */
   public void goBack() {
-    if (mark.filter(RunCodec::isOfRestore).isPresent()) {
+    if (mark.filter(RunCodec::isOfCopy).isPresent()) {
+      mark = mark.map(own -> RunCodec.copyMark(own.run(), Optional.empty()));
+      former = former.map(data -> data.standby(true));
+      server.replaceData(DataFolder.EMPTY);
+    } else if (mark.filter(RunCodec::isOfRestore).isPresent()) {
       server.replaceData(server.data().standby(true));
     }
   }
 
-  /** A member that gives its restored copy up is left without data. */
+  /** A member that gives its restored copy up has the data that it set aside, or none. */
   public void remove() {
+    former.filter(any -> !isAt(Stage.ACTIVE)).ifPresent(server::replaceData);
+    former = Optional.empty();
     pausedAt = Optional.empty();
     mark = Optional.empty();
     converted = DataFolder.EMPTY;

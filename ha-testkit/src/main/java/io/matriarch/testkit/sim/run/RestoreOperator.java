@@ -1,5 +1,7 @@
 package io.matriarch.testkit.sim.run;
 
+import io.matriarch.testkit.sim.postgres.SimPostgres;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MonoTime;
@@ -34,6 +36,7 @@ final class RestoreOperator {
   private final Dice dice;
   private final List<RestoreOrder> wanted = new ArrayList<>();
   private Optional<Wal> archived = Optional.empty();
+  private Optional<Wal> written = Optional.empty();
 
   /**
    * @param targeted takes the log that the operator wants from now on
@@ -55,6 +58,7 @@ final class RestoreOperator {
   }
 
   void repeat() {
+    cluster.leader().map(SimNode::server).filter(SimPostgres::writable).ifPresent(primary -> written = primary.wal());
     wanted.removeIf(this::give);
   }
 
@@ -74,6 +78,7 @@ final class RestoreOperator {
         switch (order) {
           case BEGIN ->
               cluster.leader().filter(any -> open.isEmpty()).flatMap(leader -> begin(view, leader));
+          case BEGIN_ALONE -> open.isEmpty() ? beginAlone(view) : Optional.empty();
           case RETARGET ->
               open.filter(run -> run.phase() == Phase.REPLAYING)
                   .map(run -> RestoreChange.retarget(run, somePoint()));
@@ -94,7 +99,7 @@ final class RestoreOperator {
             "ORDER",
             order.name().hashCode(),
             () -> order + ": " + to.run().summary());
-    if (order == RestoreOrder.BEGIN || order == RestoreOrder.RETARGET) {
+    if (order == RestoreOrder.BEGIN || order == RestoreOrder.BEGIN_ALONE || order == RestoreOrder.RETARGET) {
       targeted.accept(backups.upTo(to.run().restore().orElseThrow().point()));
     }
     return cluster
@@ -138,6 +143,19 @@ final class RestoreOperator {
             leader.name(),
             dice.pick(replicas).name(),
             somePoint()));
+  }
+
+  /** Every listed member answers. The archive has the WAL of the last primary, or a part of it. */
+  private Optional<UpgradeChange> beginAlone(ClusterView view) {
+    List<SimNode> listed =
+        cluster.nodes().stream().filter(node -> view.member(node.name()).isPresent()).toList();
+    if (listed.isEmpty() || !listed.stream().allMatch(this::takesOrders)) {
+      return Optional.empty();
+    }
+    archived = written;
+    NodeName member = RestoreChange.runningPrimary(view).orElseGet(() -> dice.pick(listed).name());
+    return Optional.of(
+        RestoreChange.beginAlone(view, cluster.world().now().toMillis(), VERSION, member, somePoint(), false));
   }
 
   private RestorePoint somePoint() {

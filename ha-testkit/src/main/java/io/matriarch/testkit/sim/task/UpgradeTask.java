@@ -44,6 +44,8 @@ final class UpgradeTask extends SimTask {
       case RECEIVE ->
           complete(() -> sender().isPresent(), () -> folder.receive(run, sender().orElseThrow()));
       case HOLD -> complete(() -> true, () -> folder.hold(run));
+      case SET_ASIDE -> complete(() -> !server.alive(), () -> folder.setAside(run));
+      case GIVE_UP -> complete(() -> !server.alive(), () -> folder.takeData(run));
       case REPLAY -> restore(() -> folder.pauseAt(spec.point().orElseThrow()));
       case PROMOTE -> restore(() -> folder.branchAt(run, spec.point().orElseThrow()));
       case ACTIVATE -> {

@@ -1,0 +1,166 @@
+package io.matriarch.system.agent;
+
+import static io.matriarch.system.agent.BackedUpCluster.SOON;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import io.matriarch.system.cluster.DemoNode;
+import io.matriarch.system.cluster.Wait;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Restores without a running primary and a replica, judged by their rows. */
+@Timeout(900)
+class RestoreAloneEndToEnd {
+
+  private static final String ROWS = "SELECT string_agg(i::text, ',' ORDER BY i) FROM t";
+
+  private BackedUpCluster herd;
+
+  @AfterEach
+  void stop() throws Exception {
+    if (herd != null) {
+      herd.stop();
+    }
+  }
+
+  @Test
+  void aSingleNodeComesBackHoweverLittleIsLeft() throws Exception {
+    herd = new BackedUpCluster(1);
+    String time = begin();
+    DemoNode node = herd.primary();
+    Path data = node.spec().dataDirectory();
+
+    ctl("restore --to " + time, "restore --abort");
+    assertThat(herd.sql(ROWS)).isEqualTo("1,2");
+    ctl("restore --to " + time, "restore --promote");
+    herd.sql("INSERT INTO t VALUES (-1)");
+    assertThat(herd.sql(ROWS)).isEqualTo("-1,1");
+    ctl("restore --abort");
+    herd.sql("INSERT INTO t VALUES (3)");
+    assertThat(herd.sql(ROWS)).isEqualTo("1,2,3");
+
+    herd.awaitBackup();
+    archive();
+    herd.kill(node);
+    Files.delete(data.resolve("global/pg_control"));
+    Files.writeString(data.resolve("base/evidence"), "");
+    herd.start(node);
+    awaitSaid("check", "--to latest");
+    assertThat(herd.run("matriarchctl why")).contains("pg_control", "--to latest");
+    withoutTheStore("1,2,3");
+    ctl("restore --to latest", "restore --abort");
+    Wait.until("the former data", SOON, () -> Files.exists(data.resolve("base/evidence")));
+    ctl("restore --to latest", "restore --promote");
+    herd.sql("INSERT INTO t VALUES (4)");
+    assertThat(herd.sql(ROWS)).isEqualTo("1,2,3,4");
+    assertThat(evidence(node)).isNotEmpty();
+    ctl("restore --finish");
+    Wait.until("the removal of the former data", SOON, () -> evidence(node).isEmpty());
+
+    herd.awaitBackup();
+    archive();
+    herd.kill(node);
+    herd.run("rm -r " + data + " far*/*");
+    herd.start(node);
+    awaitSaid("backups", "Restorable: 2");
+    ctl("restore --to latest --no-way-back", "restore --promote");
+    assertThat(herd.refused("matriarchctl restore --abort --force")).contains("given up");
+    ctl("restore --finish");
+    herd.sql("INSERT INTO t VALUES (5)");
+    assertThat(herd.sql(ROWS)).isEqualTo("1,2,3,4,5");
+    ctl("backup");
+  }
+
+  @Test
+  void aBrokenReplicaRestoresAndThePrimaryThatReturnsWaits() throws Exception {
+    herd = new BackedUpCluster(2);
+    String time = begin();
+    herd.awaitEverywhere(ROWS, "1,2");
+    DemoNode former = herd.primary();
+    DemoNode replica = herd.cluster.nodes().get(1);
+    archive();
+    herd.kill(replica);
+    herd.kill(former);
+    herd.run("rm " + replica.spec().dataDirectory() + "/pg_wal/0*");
+    herd.start(replica);
+    awaitSaid("check", "--to latest");
+
+    ctl("restore --to " + time, "restore --promote");
+    herd.start(former);
+    awaitSaid("why", "as the way back");
+    assertThat(herd.primary()).isEqualTo(replica);
+    herd.sql("INSERT INTO t VALUES (-1)");
+    assertThat(herd.sql(ROWS)).isEqualTo("-1,1");
+    ctl("restore --abort");
+    assertThat(herd.primary()).isEqualTo(former);
+    herd.sql("INSERT INTO t VALUES (3)");
+    assertThat(herd.sql(ROWS)).isEqualTo("1,2,3");
+
+    herd.awaitBackup();
+    archive();
+    for (DemoNode node : List.of(replica, former)) {
+      herd.kill(node);
+      herd.run("rm -f " + node.spec().dataDirectory() + "/{global/pg_filenode.map,pg_wal/0*}");
+    }
+    herd.start(former);
+    herd.start(replica);
+    awaitSaid("why", replica.name() + " is ");
+    awaitSaid("check", "--to latest");
+    ctl("restore --to latest", "restore --promote", "restore --finish");
+    herd.sql("INSERT INTO t VALUES (4)");
+    herd.awaitEverywhere(ROWS, "1,2,3,4");
+    ctl("backup");
+  }
+
+  /** Returns a time between the rows 1 and 2, which are in a tablespace. */
+  private String begin() throws Exception {
+    herd.folder("backup/pgbackrest");
+    herd.begin("backup: {full: weekly}", true);
+    herd.awaitBackup();
+    herd.sql("CREATE TABLE t TABLESPACE far AS SELECT 1 AS i");
+    ctl("backup");
+    String time = "'" + herd.awaitBackup() + "'";
+    herd.sql("INSERT INTO t VALUES (2)");
+    return time;
+  }
+
+  /** The command's own way to the store leads to a server that never answers. */
+  private void withoutTheStore(String rows) throws Exception {
+    try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+String ctl = "matriarchctl -d zookeeper://127.0.0.1:" + silent.getLocalPort() + " ";
+    assertThat(herd.run(ctl + "backups")).contains("only the agent", "Restorable: 2");
+    String address =
+        herd.run(ctl + "restore --beside --to latest").replaceFirst("(?s).*?(-h /.*? -U \\w+).*", "$1");
+    assertThat(herd.run("psql -XAtq " + address + " -c \"" + ROWS + "\" postgres").strip()).isEqualTo(rows);
+    assertThat(herd.run(ctl + "restore --beside --remove")).contains("is removed");
+}
+  }
+
+  private String evidence(DemoNode node) throws Exception {
+    return herd.run("find " + node.spec().home() + " -name evidence 2>/dev/null || true");
+  }
+
+  private void archive() throws Exception {
+    String segment = herd.sql("SELECT pg_walfile_name(pg_switch_wal())");
+    Wait.until(
+        "its archiving",
+        SOON,
+        () -> "t".equals(herd.sql("SELECT count(*) = 0 FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready' AND name <= '" + segment + ".ready'")));
+  }
+
+  private void ctl(String... commands) throws Exception {
+    for (String command : commands) {
+      herd.run("matriarchctl " + command);
+    }
+  }
+
+  private void awaitSaid(String command, String text) throws InterruptedException {
+    Wait.until(text, SOON, () -> herd.run("matriarchctl " + command + " || true").contains(text));
+  }
+}
