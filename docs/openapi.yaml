@@ -504,6 +504,7 @@ paths:
                 backup: {type: string, description: The label of the backup to begin with.}
                 timeline: {type: integer, description: By default the primary's.}
                 member: {type: string, description: Who restores.}
+                here: {type: boolean, description: "This member makes the copy, which needs no store."}
       responses:
         "200": {description: "The backups, spans, gaps, drill and copies; or the job that has begun, which its member shows from then on.", content: *object}
         default: *whyNot
@@ -523,7 +524,7 @@ paths:
         "200": {description: "The run, with the phases of an upgrade. It has paused when it is converting and its leader is ready. That member adds progress and address.", content: *object}
     post:
       tags: [control]
-      summary: Plan, start, promote, finish or abort a restore; only the leader begins one
+      summary: Plan, start, promote, finish or abort a restore; while a primary runs, only that member begins one
       security: *secured
       requestBody:
         required: true
@@ -538,7 +539,8 @@ paths:
                 to: {type: string, description: "A time with its zone, an LSN, a backup's label, name:RESTORE_POINT or latest."}
                 backup: {type: string, description: The label of the backup to begin with.}
                 timeline: {type: integer, description: By default the primary's.}
-                member: {type: string, description: The replica that restores.}
+                member: {type: string, description: Who restores.}
+                no_way_back: {type: boolean, description: A member that restores alone gives its data up.}
       responses:
         "200": {description: The plan; or the order is stored., content: *plain}
         default: *whyNot

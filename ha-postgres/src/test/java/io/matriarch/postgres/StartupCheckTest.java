@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.api.SystemTicker;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.MonoTime;
@@ -94,6 +95,22 @@ class StartupCheckTest {
     }
 
     member.buildChecked().close();
+  }
+
+  @Test
+  @DisplayName("stays up beside data that have lost their control file, and says so")
+  void theDamage() throws Exception {
+    Path data = Files.createDirectory(harness.folder().resolve("data"));
+    Files.createDirectory(data.resolve("base"));
+    Files.createDirectory(data.resolve("pg_xact"));
+
+    try (PostgresNode node = member("data", port).buildChecked()) {
+      node.start();
+      await().atMost(SOON).until(() -> isPublished(node));
+      assertThat(node.ha().refresh().toCompletableFuture().get().report().flatMap(ResourceReport::problem))
+          .hasValueSatisfying(line -> assertThat(line).contains("global/pg_control", "restore --to"));
+    }
+    assertThat(data.resolve("base")).exists();
   }
 
   @Test

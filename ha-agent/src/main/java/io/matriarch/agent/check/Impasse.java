@@ -36,7 +36,7 @@ record Impasse(Observations seen, Forecast forecast) {
         && seen.leader().filter(MemberFacts::cannotStart).isPresent()) {
       return Optional.of(
           "The leader %s cannot start, and no member takes over: mend the cause that matriarchctl why shows.%s"
-              .formatted(seen.leaderName().orElseThrow(), wayBack()));
+              .formatted(seen.leaderName().orElseThrow(), wayBack("If that fails")));
     }
     if (seen.leaderName().isPresent()
         || !forecast.candidates().isEmpty()
@@ -95,23 +95,23 @@ record Impasse(Observations seen, Forecast forecast) {
     List<MemberFacts> coming =
         members(m -> m.answers() && !m.stuck() && !(hasBackups() && m.cannotStart()) && (!m.serverRuns() || m.lacksStore()));
     if (!coming.isEmpty()) {
-      return "Nobody leads yet: the cluster waits for %s to get ready, and matriarchctl why shows the progress."
-          .formatted(Words.names(coming, "and"));
+      return "Nobody leads yet: the cluster waits for %s to get ready, and matriarchctl why shows the progress.%s"
+          .formatted(Words.names(coming, "and"), wayBack("If no server starts"));
     }
-    return "Nobody takes over " + waiting(view) + "; " + goingOn() + "." + wayBack();
+    return "Nobody takes over " + waiting(view) + "; " + goingOn() + "." + wayBack("If no copy is of use");
   }
 
   private boolean hasBackups() {
     return BackupSchedule.of(seen.config().text()).isPresent() && !seen.standbyCluster();
   }
 
-  private String wayBack() {
+  private String wayBack(String condition) {
     if (!hasBackups()) {
       return "";
     }
     return seen.upgrade().filter(run -> run.restore().isPresent()).isPresent()
-        ? " A restore has not ended, so matriarchctl restore %s --abort returns to the former data.".formatted(seen.cluster())
-        : " To go on from the backups instead, run matriarchctl restore %s --to latest.".formatted(seen.cluster());
+        ? " %s, matriarchctl restore %s --abort returns to the former data.".formatted(condition, seen.cluster())
+        : " %s, matriarchctl restore %s --to latest goes on from the backups.".formatted(condition, seen.cluster());
   }
 
   private boolean isEmpty(ClusterView view) {

@@ -145,6 +145,11 @@ public record UpgradeRun(
     return (isNewInForce() ? own : Stream.concat(earlier.stream(), own)).toList();
   }
 
+  /** A restore has begun this timeline, and was taken back. */
+  public boolean hasTakenBack(Position branch) {
+    return branches().contains(new Restore.Branch(branch, false));
+  }
+
   /** The copy is known to be on the wrong side of a restore, so it must not lead. */
   public boolean excludes(ResourceReport report) {
     return report.systemId().orElse(oldSystemId).equals(oldSystemId)

@@ -404,8 +404,8 @@ public final class Repository implements BackupTool {
             if (Files.exists(data) && !instance.data().isEmpty() && !instance.data().holdsData() && !instance.data().isDamaged()) {
               throw new ResourceException(data + " holds files, and no PostgreSQL data; move them away");
             }
-            if (use == Use.ASIDE && !ofBackup.containsAll(tablespaces.keySet())) {
-              throw new ResourceException("a tablespace is newer than the backup, and replay would overwrite its files; " + GIVE_UP);
+            if (use == Use.ASIDE) {
+              requireTablespaces(point, data);
             }
             Path wal = data.resolve("pg_wal");
             if (Files.isSymbolicLink(wal)
@@ -441,6 +441,14 @@ public final class Repository implements BackupTool {
           }
           return null;
         });
+  }
+
+  /** Throws if replay could create a tablespace where those data, which are to be kept, have one. */
+  public void requireTablespaces(RestorePoint point, Path kept) throws IOException, ResourceException, InterruptedException {
+    Set<String> own = tablespaces(kept).keySet();
+    if (!own.isEmpty() && !tool(instance).tablespaces(point.backup()).containsAll(own)) {
+      throw new ResourceException("a tablespace is newer than the backup, and replay would overwrite its files; " + GIVE_UP);
+    }
   }
 
   private static boolean isInPlace(Use use) {

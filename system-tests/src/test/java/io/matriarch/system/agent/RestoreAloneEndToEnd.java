@@ -9,7 +9,7 @@ import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.Wait;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -87,7 +87,7 @@ class RestoreAloneEndToEnd {
     archive();
     herd.kill(replica);
     herd.kill(former);
-    herd.run("rm " + replica.spec().dataDirectory() + "/pg_wal/0*");
+    herd.run("rm " + replica.spec().dataDirectory() + "/{global/pg_filenode.map,pg_wal/0*}");
     herd.start(replica);
     awaitSaid("check", "--to latest");
 
@@ -104,15 +104,16 @@ class RestoreAloneEndToEnd {
 
     herd.awaitBackup();
     archive();
-    for (DemoNode node : List.of(replica, former)) {
-      herd.kill(node);
-      herd.run("rm -f " + node.spec().dataDirectory() + "/{global/pg_filenode.map,pg_wal/0*}");
-    }
+    herd.kill(replica);
+    herd.kill(former);
+    herd.run("rm " + former.spec().dataDirectory() + "/{global/pg_filenode.map,pg_wal/0*}");
+    Files.delete(replica.spec().dataDirectory().resolve("global/pg_control"));
     herd.start(former);
     herd.start(replica);
-    awaitSaid("why", replica.name() + " is ");
+    awaitSaid("why", "matriarchctl reinit");
     awaitSaid("check", "--to latest");
     ctl("restore --to latest", "restore --promote", "restore --finish");
+    ctl("reinit demo " + replica.name() + " --force");
     herd.sql("INSERT INTO t VALUES (4)");
     herd.awaitEverywhere(ROWS, "1,2,3,4");
     ctl("backup");

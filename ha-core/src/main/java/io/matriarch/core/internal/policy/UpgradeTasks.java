@@ -202,8 +202,12 @@ public final class UpgradeTasks {
             .verdict()
             .filter(verdict -> verdict.divergence() == Divergence.DIVERGED)
             .isPresent();
+    // A rewind would keep whatever has broken these data.
+    boolean suspect =
+        stored.filter(run -> run.isAlone() && run.isNewInForce()).isPresent()
+            && (diverged || report.attributes().containsKey(ResourceReport.FAILED_START));
     boolean clones =
-        report.spoiled()
+        report.spoiled() || suspect
             || (diverged
                 && (!report.realignPossible()
                     || stored
@@ -351,7 +355,12 @@ public final class UpgradeTasks {
         stored.filter(run -> run.phase() == Phase.RETURNED && isAt(s, run, Stage.HELD)).isPresent()
             ? Work.GO_BACK
             : Work.UNDO;
-    return stuck ? release() : work(has(Stage.ACTIVE) ? Work.FINISH : undo);
+    // A later run may have begun before this member has put back the data that it set aside.
+    boolean takenBack =
+        mark.flatMap(RunCodec::branch)
+            .flatMap(branch -> stored.filter(run -> !UpgradeStanding.isMarked(s, run) && run.hasTakenBack(branch)))
+            .isPresent();
+    return stuck ? release() : work(takenBack ? Work.GO_BACK : has(Stage.ACTIVE) ? Work.FINISH : undo);
   }
 
   private Plan work(Work work) {

@@ -1,5 +1,6 @@
 package io.matriarch.postgres.tasks.upgrade;
 
+import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.postgres.backup.Repository;
 import io.matriarch.postgres.control.DataPlace;
@@ -75,7 +76,7 @@ final class FormerData {
     if (Files.exists(moving)) {
       // The file stays too, because it chooses the programs.
       if (Files.exists(data.resolve(VERSION))) {
-        instance.data().write(moving.resolve(VERSION), Files.readAllBytes(data.resolve(VERSION)));
+        instance.data().writeForServer(moving.resolve(VERSION), Files.readAllBytes(data.resolve(VERSION)));
       }
       if (instance.workMark().forbidsUse()) {
         instance.data().write(moving.resolve(SPOILED), "");
@@ -89,7 +90,8 @@ final class FormerData {
   }
 
   /** Gives the copy directories of its own wherever the former data have a link. */
-  void link(Path copy) throws IOException {
+  void link(Path copy, RestorePoint point) throws IOException, ResourceException, InterruptedException {
+    new Repository(instance).requireTablespaces(point, kept);
     instance.data().create(copy.resolve(Workspace.TABLESPACES));
     for (Map.Entry<String, Path> tablespace : Repository.tablespaces(kept).entrySet()) {
       link(copy.resolve(Workspace.TABLESPACES).resolve(tablespace.getKey()), tablespace.getValue());
@@ -103,7 +105,7 @@ final class FormerData {
     if (Files.notExists(link, LinkOption.NOFOLLOW_LINKS)) {
       Path free = new LinkedDirectories(instance.config()).free(former);
       instance.data().create(free);
-      Files.createSymbolicLink(link, free);
+      instance.user().own(Files.createSymbolicLink(link, free));
     }
   }
 

@@ -68,7 +68,7 @@ final class InPlaceRestore {
 
   void pauseAt(Order order, RestorePoint point, TaskContext task, Runnable working)
       throws IOException, ResourceException, TaskCancelled, InterruptedException {
-    RestoredCopy copy = takeData(order, task);
+    RestoredCopy copy = takeData(order, point, task);
     progress = copy.pauseAt(point, working, line -> progress = line);
     marks.pausedAt(() -> copy.address().map(any -> point.encode()));
   }
@@ -76,7 +76,7 @@ final class InPlaceRestore {
   void promoteAt(Order order, RestorePoint point, TaskContext task, Runnable working)
       throws IOException, SQLException, ResourceException, TaskCancelled, InterruptedException {
     if (!marks.isAt(order.run(), Stage.CONVERTED)) {
-      Position branch = takeData(order, task).branchAt(point, working, line -> progress = line);
+      Position branch = takeData(order, point, task).branchAt(point, working, line -> progress = line);
       marks.write(RunCodec.copyMark(order.run(), Optional.of(branch)));
     }
   }
@@ -84,15 +84,20 @@ final class InPlaceRestore {
   void take(Order order, boolean keep, TaskContext task)
       throws IOException, ResourceException, TaskCancelled, InterruptedException {
     if (!marks.isAt(order.run(), Stage.HELD)) {
-      stop.run(StopMode.FAST, task);
-      instance.data().create(Replacement.of(instance).directory());
+      if (instance.postmaster().alive() || !instance.data().isDamaged()) {
+        stop.run(StopMode.FAST, task);
+      }
+      Path data = Replacement.of(instance).directory();
+      if (Files.notExists(data) || instance.data().isEmpty()) {
+        instance.data().create(data);
+      }
       copy().remove();
       new FormerData(instance).begin(keep);
       marks.write(RunCodec.copyMark(order.run(), Optional.empty()));
     }
   }
 
-  private RestoredCopy takeData(Order order, TaskContext task)
+  private RestoredCopy takeData(Order order, RestorePoint point, TaskContext task)
       throws IOException, ResourceException, TaskCancelled, InterruptedException {
     marks.pausedAt(Optional::empty);
     progress = "";
@@ -115,7 +120,7 @@ final class InPlaceRestore {
       instance.epochs().replacing(false);
     }
     instance.workMark().remove();
-    instance.data().write(data.resolve("PG_VERSION"), order.version() + "\n");
+    instance.data().writeSynced(data.resolve("PG_VERSION"), order.version() + "\n");
     instance.data().create(copy.folder());
     if (Files.notExists(copy.data())) {
       instance.data().create(copy.data());
@@ -130,7 +135,7 @@ final class InPlaceRestore {
     }
     Disk.sync(data);
     if (former.exists()) {
-      former.link(copy.data());
+      former.link(copy.data(), point);
     }
     return copy;
   }

@@ -503,8 +503,13 @@ public final class UpgradeSteps implements RestoreSteps {
         workspaceLock,
         work -> {
           if (marks.read().filter(RunCodec::isOfCopy).isPresent()) {
-            stop.run(StopMode.FAST, task);
-            marks.write(RunCodec.copyMark(order.run(), Optional.empty()));
+            if (!new FormerData(instance).exists()) {
+              return;
+            }
+            if (instance.postmaster().alive()) {
+              stop.run(StopMode.FAST, task);
+            }
+            marks.write(RunCodec.copyMark(marks.read().orElseThrow().run(), Optional.empty()));
             inPlace.discard();
           }
           if (!instance.data().holdsData()) {
@@ -522,7 +527,12 @@ public final class UpgradeSteps implements RestoreSteps {
             SlotFiles.dropLogical(work.data());
           }
         });
-    undo(task);
+    if (marks.isAt(Stage.ACTIVE)) {
+      // Nothing was set aside, so the restored data stay until a leader replaces them.
+      finish(task);
+    } else {
+      undo(task);
+    }
   }
 
   @Override

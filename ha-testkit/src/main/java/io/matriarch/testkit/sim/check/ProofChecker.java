@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.check;
 
+import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.effect.StoreEffect;
 import io.matriarch.core.internal.effect.TaskEffect;
@@ -54,7 +55,14 @@ public final class ProofChecker implements Checker {
     }
     for (StoreEffect.PutSync put : Orders.of(step, StoreEffect.PutSync.class)) {
       Optional<Sync> next = put.text().flatMap(SyncCodec::decode);
-      if (node.server().standby()
+      Optional<UpgradeRun> returning =
+          UpgradeRun.stored(facts.view()).filter(run -> run.isAlone() && run.phase() == UpgradeRun.Phase.RETURNING);
+      if (returning.isPresent()) {
+        // The document of the history that is given up goes, and the last leader's comes back.
+        if (next.filter(it -> !it.leader().equals(returning.get().primary().value())).isPresent()) {
+          findings.violated(Invariant.S19, node + " passes over the last leader after an abort");
+        }
+      } else if (node.server().standby()
           && next.filter(it -> !it.lists(NodeName.of(sync.leader()))).isPresent()) {
         findings.violated(
             Invariant.S19, node + " unlists the former leader before its own promotion");

@@ -124,11 +124,12 @@ public final class UpgradeFolder {
 
   /** The spare of a restore returns by a promotion, which makes its history the newest again. */
   public void goBack() {
-    if (mark.filter(RunCodec::isOfCopy).isPresent()) {
+    if (former.isPresent()) {
+      server.die();
       mark = mark.map(own -> RunCodec.copyMark(own.run(), Optional.empty()));
       former = former.map(data -> data.standby(true));
       server.replaceData(DataFolder.EMPTY);
-    } else if (mark.filter(RunCodec::isOfRestore).isPresent()) {
+    } else if (mark.filter(own -> RunCodec.isOfRestore(own) && !RunCodec.isOfCopy(own)).isPresent()) {
       server.replaceData(server.data().standby(true));
     }
   }

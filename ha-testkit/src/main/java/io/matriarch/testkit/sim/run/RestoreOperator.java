@@ -149,7 +149,7 @@ final class RestoreOperator {
   private Optional<UpgradeChange> beginAlone(ClusterView view) {
     List<SimNode> listed =
         cluster.nodes().stream().filter(node -> view.member(node.name()).isPresent()).toList();
-    if (listed.isEmpty() || !listed.stream().allMatch(this::takesOrders)) {
+    if (written.isEmpty() || listed.isEmpty() || !listed.stream().allMatch(this::takesOrders)) {
       return Optional.empty();
     }
     archived = written;

@@ -56,7 +56,7 @@ final class UpgradeTask extends SimTask {
       case UNDO -> undo();
       case GO_BACK -> {
         folder.goBack();
-        undo();
+        complete(() -> !folder.isAt(Stage.ACTIVATING), folder::remove);
       }
       case FINISH -> complete(() -> true, folder::remove);
     }
