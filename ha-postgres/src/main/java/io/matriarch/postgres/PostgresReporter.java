@@ -534,12 +534,13 @@ final class PostgresReporter {
         OptionalInt.empty(),
         Optional.empty(),
         state == DataState.INACCESSIBLE && instance.data().isDamaged()
-            ? Map.of(ResourceReport.FAILED_START, "global/pg_control or PG_VERSION is missing or blank")
+            ? Map.of(
+                ResourceReport.FAILED_START, "global/pg_control or PG_VERSION is missing or blank")
             : role == Role.REPLICA && promotion.isSet()
-            ? Map.of(ResourceReport.PROMOTING, true)
-            : phase.alive() && instance.postmaster().isInFastShutdown()
-                ? Map.of(ResourceReport.STOPPING, true)
-                : Map.of(),
+                ? Map.of(ResourceReport.PROMOTING, true)
+                : phase.alive() && instance.postmaster().isInFastShutdown()
+                    ? Map.of(ResourceReport.STOPPING, true)
+                    : Map.of(),
         false,
         state == DataState.EMPTY && !instance.settings().copying().withoutLeader().isEmpty());
   }

@@ -1,13 +1,13 @@
 package io.matriarch.postgres;
 
-import io.matriarch.postgres.os.OsUser;
-import io.matriarch.postgres.control.DataDirectory;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.peer.PeerGateway;
 import io.matriarch.core.resource.ReplicatedResource;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.DataState;
+import io.matriarch.postgres.control.DataDirectory;
+import io.matriarch.postgres.os.OsUser;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -51,7 +51,8 @@ final class StartupCheck {
     ResourceReport report = resource.observe(call);
     // Only a running agent can replace damaged data.
     if (report.data() == DataState.INACCESSIBLE
-        && !new DataDirectory(config.dataDir(), OsUser.forThisProcess(config.osUser())).isDamaged()) {
+        && !new DataDirectory(config.dataDir(), OsUser.forThisProcess(config.osUser()))
+            .isDamaged()) {
       throw new StartRefusedException(
           "postgresql.data_dir: " + report.problem().orElse("the data cannot be used"));
     }

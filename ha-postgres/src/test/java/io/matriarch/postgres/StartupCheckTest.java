@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.api.SystemTicker;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.store.ClusterStore;
 import io.matriarch.core.store.StoreRejectedException;
 import io.matriarch.postgres.leash.Leash;
@@ -107,8 +107,15 @@ class StartupCheckTest {
     try (PostgresNode node = member("data", port).buildChecked()) {
       node.start();
       await().atMost(SOON).until(() -> isPublished(node));
-      assertThat(node.ha().refresh().toCompletableFuture().get().report().flatMap(ResourceReport::problem))
-          .hasValueSatisfying(line -> assertThat(line).contains("global/pg_control", "restore --to"));
+      assertThat(
+              node.ha()
+                  .refresh()
+                  .toCompletableFuture()
+                  .get()
+                  .report()
+                  .flatMap(ResourceReport::problem))
+          .hasValueSatisfying(
+              line -> assertThat(line).contains("global/pg_control", "restore --to"));
     }
     assertThat(data.resolve("base")).exists();
   }

@@ -1,6 +1,5 @@
 package io.matriarch.agent.backup;
 
-import io.matriarch.core.model.NodeName;
 import io.matriarch.agent.operations.Driver;
 import io.matriarch.agent.operations.Driver.Wait;
 import io.matriarch.agent.operations.JobThread;
@@ -13,6 +12,7 @@ import io.matriarch.core.backup.BackupTool;
 import io.matriarch.core.backup.BackupTool.Use;
 import io.matriarch.core.backup.Catalog;
 import io.matriarch.core.backup.Job;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.operations.BackupPlanner;

@@ -1,6 +1,5 @@
 package io.matriarch.agent.backup;
 
-import io.matriarch.core.upgrade.RestoreChange;
 import io.matriarch.agent.operations.Driver;
 import io.matriarch.agent.status.SyncMembership;
 import io.matriarch.core.backup.BackupSchedule;
@@ -15,6 +14,7 @@ import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
+import io.matriarch.core.upgrade.RestoreChange;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -151,7 +151,8 @@ public final class CopyOrders {
     Optional<NodeName> holder = gather().stream().map(job -> NodeName.of(job.member())).findFirst();
     Instant now = ticker.wallClock();
     RestorePoint point = locate(order, sealIfPossible(), now);
-    return (here || self.status().view().isEmpty()) && order.member().orElse(self.status().name()).equals(self.status().name())
+    return (here || self.status().view().isEmpty())
+            && order.member().orElse(self.status().name()).equals(self.status().name())
         ? own.begin(Use.BESIDE, point)
         : order(choose(point, Use.BESIDE, order.member().or(() -> holder)), Job.BESIDE, point);
   }
@@ -241,11 +242,13 @@ public final class CopyOrders {
         members,
         point,
         use,
-        named.map(name -> name + " is no running replica that may lead; see matriarchctl list")
+        named
+            .map(name -> name + " is no running replica that may lead; see matriarchctl list")
             .orElse("no replica runs; name the leader with --member"));
   }
 
-  private MemberRecord firstToPass(List<MemberRecord> members, RestorePoint point, Use use, String none)
+  private MemberRecord firstToPass(
+      List<MemberRecord> members, RestorePoint point, Use use, String none)
       throws ResourceException {
     List<String> refusals = new ArrayList<>();
     for (MemberRecord member : members) {
@@ -256,8 +259,7 @@ public final class CopyOrders {
         refusals.add(e.getMessage());
       }
     }
-    throw new ResourceException(
-        refusals.isEmpty() ? none : refusals.get(0));
+    throw new ResourceException(refusals.isEmpty() ? none : refusals.get(0));
   }
 
   private Job order(MemberRecord member, String kind, RestorePoint point) throws ResourceException {

@@ -1,7 +1,5 @@
 package io.matriarch.agent.backup;
 
-import io.matriarch.core.model.Versioned;
-import io.matriarch.core.upgrade.Restore;
 import io.matriarch.agent.peers.Roster;
 import io.matriarch.agent.upgrade.Upgrades;
 import io.matriarch.core.api.CommandResult;
@@ -13,9 +11,11 @@ import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.model.Versioned;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.TaskCancelled;
+import io.matriarch.core.upgrade.Restore;
 import io.matriarch.core.upgrade.RestoreChange;
 import io.matriarch.core.upgrade.UpgradeChange;
 import io.matriarch.core.upgrade.UpgradeRun;
@@ -92,7 +92,9 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
     Instant now = ticker.wallClock();
     long id =
         Math.max(now.toEpochMilli(), UpgradeRun.stored(view).map(last -> last.id() + 1).orElse(1L));
-    if (!backups.self().leads() ? RestoreChange.runningPrimary(view).isEmpty() : !backups.orders().hasReplica(view)) {
+    if (!backups.self().leads()
+        ? RestoreChange.runningPrimary(view).isEmpty()
+        : !backups.orders().hasReplica(view)) {
       return startAlone(view, id, order, planOnly, now);
     }
     backups.self().requireLeader();
@@ -111,35 +113,57 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
                 .orElse(OptionalInt.empty())
                 .orElseThrow(() -> new ResourceException("the primary does not answer; try again"))
             / 10_000;
-    return begin(read -> RestoreChange.begin(read, id, version, status.name(), member, point), view, planOnly, now);
+    return begin(
+        read -> RestoreChange.begin(read, id, version, status.name(), member, point),
+        view,
+        planOnly,
+        now);
   }
 
-  private CommandResult startAlone(ClusterView view, long id, RestoreOrder order, boolean planOnly, Instant now)
+  private CommandResult startAlone(
+      ClusterView view, long id, RestoreOrder order, boolean planOnly, Instant now)
       throws ResourceException, TaskCancelled {
     LocalMember self = backups.self();
     self.requireSchedule();
     for (MemberRecord member : view.members().values()) {
       if (!self.call(member, Map.of("action", "ping")).containsKey(ALONE)) {
-        throw new ResourceException(member.name() + " runs an older agent, which needs a running primary and a replica for a restore; update it first");
+        throw new ResourceException(
+            member.name()
+                + " runs an older agent, which needs a running primary and a replica for a restore; update it first");
       }
     }
     backups.orders().gather();
-    int version = self.tool().version(view.initialize().map(Versioned::value).filter(it -> !it.isEmpty())
-        .orElseThrow(() -> new ResourceException("the store lacks the cluster's system identifier")));
+    int version =
+        self.tool()
+            .version(
+                view.initialize()
+                    .map(Versioned::value)
+                    .filter(it -> !it.isEmpty())
+                    .orElseThrow(
+                        () ->
+                            new ResourceException(
+                                "the store lacks the cluster's system identifier")));
     RestorePoint point = backups.orders().locate(order, backups.orders().sealIfPossible(), now);
     BackupTool.Use use = order.noWayBack() ? BackupTool.Use.IN_PLACE : BackupTool.Use.ASIDE;
     NodeName member = backups.orders().chooseAlone(view, point, use, order.member()).name();
-    return begin(read -> RestoreChange.beginAlone(read, id, version, member, point, order.noWayBack()), view, planOnly, now);
+    return begin(
+        read -> RestoreChange.beginAlone(read, id, version, member, point, order.noWayBack()),
+        view,
+        planOnly,
+        now);
   }
 
-  private CommandResult begin(Function<ClusterView, UpgradeChange> begin, ClusterView view, boolean planOnly, Instant now)
+  private CommandResult begin(
+      Function<ClusterView, UpgradeChange> begin, ClusterView view, boolean planOnly, Instant now)
       throws ResourceException {
     UpgradeChange change = begin.apply(view);
     if (change instanceof UpgradeChange.Refused refused) {
       throw new ResourceException(String.join("; ", refused.reasons()));
     }
     Restore restore = ((UpgradeChange.To) change).run().restore().orElseThrow();
-    return planOnly ? CommandResult.done(String.join("\n", plan(view, restore, now))) : runs.change(begin);
+    return planOnly
+        ? CommandResult.done(String.join("\n", plan(view, restore, now)))
+        : runs.change(begin);
   }
 
   private CommandResult retarget(UpgradeRun run, RestoreOrder order, boolean planOnly)
@@ -181,14 +205,16 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
         "Writes stop until you promote or abort. "
             + switch (restore.wayBack()) {
               case SPARE -> status.name() + " keeps the present data until you finish.";
-              case ASIDE -> member + " sets its present data aside, and keeps them until you finish.";
+              case ASIDE ->
+                  member + " sets its present data aside, and keeps them until you finish.";
               case NONE -> member + " GIVES ITS PRESENT DATA UP, and no abort brings them back.";
             });
     if (restore.isAlone() && view.members().size() > 1) {
       lines.add("The other members keep their data, and follow only when you finish.");
     }
     if (!backups.self().leads()) {
-      lines.add("No primary runs, so the archive may lack the last commits. A failover to a replica may keep more; see matriarchctl check.");
+      lines.add(
+          "No primary runs, so the archive may lack the last commits. A failover to a replica may keep more; see matriarchctl check.");
     }
     lines.add(
         "%s replaces its data with the backup %s (%s MB), replays, and pauses."

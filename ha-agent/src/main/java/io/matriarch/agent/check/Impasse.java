@@ -32,7 +32,9 @@ record Impasse(Observations seen, Forecast forecast) {
     if (seen.standsStillForRestore()) {
       return seen.upgrade().map(UpgradeRun::summary);
     }
-    if (hasBackups() && forecast.candidates().isEmpty() && !seen.config().paused()
+    if (hasBackups()
+        && forecast.candidates().isEmpty()
+        && !seen.config().paused()
         && seen.leader().filter(MemberFacts::cannotStart).isPresent()) {
       return Optional.of(
           "The leader %s cannot start, and no member takes over: mend the cause that matriarchctl why shows.%s"
@@ -93,12 +95,22 @@ record Impasse(Observations seen, Forecast forecast) {
     }
     // These may still win or vote, so no loss is offered yet.
     List<MemberFacts> coming =
-        members(m -> m.answers() && !m.stuck() && !(hasBackups() && m.cannotStart()) && (!m.serverRuns() || m.lacksStore()));
+        members(
+            m ->
+                m.answers()
+                    && !m.stuck()
+                    && !(hasBackups() && m.cannotStart())
+                    && (!m.serverRuns() || m.lacksStore()));
     if (!coming.isEmpty()) {
       return "Nobody leads yet: the cluster waits for %s to get ready, and matriarchctl why shows the progress.%s"
           .formatted(Words.names(coming, "and"), wayBack("If no server starts"));
     }
-    return "Nobody takes over " + waiting(view) + "; " + goingOn() + "." + wayBack("If no copy is of use");
+    return "Nobody takes over "
+        + waiting(view)
+        + "; "
+        + goingOn()
+        + "."
+        + wayBack("If no copy is of use");
   }
 
   private boolean hasBackups() {
@@ -110,8 +122,10 @@ record Impasse(Observations seen, Forecast forecast) {
       return "";
     }
     return seen.upgrade().filter(run -> run.restore().isPresent()).isPresent()
-        ? " %s, matriarchctl restore %s --abort returns to the former data.".formatted(condition, seen.cluster())
-        : " %s, matriarchctl restore %s --to latest goes on from the backups.".formatted(condition, seen.cluster());
+        ? " %s, matriarchctl restore %s --abort returns to the former data."
+            .formatted(condition, seen.cluster())
+        : " %s, matriarchctl restore %s --to latest goes on from the backups."
+            .formatted(condition, seen.cluster());
   }
 
   private boolean isEmpty(ClusterView view) {

@@ -41,8 +41,10 @@ final class OperationRisks extends Risks {
         "backup-late",
         WARNING,
         // The reason why there is no first backup says it all.
-        m -> m.backups("late").anyMatch("true"::equals)
-            && !(m.backups("last_backup").anyMatch("0"::equals) && m.backups("failure").findAny().isPresent()),
+        m ->
+            m.backups("late").anyMatch("true"::equals)
+                && !(m.backups("last_backup").anyMatch("0"::equals)
+                    && m.backups("failure").findAny().isPresent()),
         "A backup of %s is overdue.",
         "Run matriarchctl backups, which shows whether one is under way.");
     each(

@@ -211,7 +211,8 @@ public final class Backups {
             line ->
                 problems.add(line.replace(Job.WARNING, "pgBackRest said at the last backup: ")));
     // The reason why there is no first backup says it all.
-    if (Boolean.TRUE.equals(json.get("late")) && !(json.containsKey("failure") && lines(json.get("backups")).isEmpty())) {
+    if (Boolean.TRUE.equals(json.get("late"))
+        && !(json.containsKey("failure") && lines(json.get("backups")).isEmpty())) {
       problems.add("a backup is overdue");
     }
     return new Listing(
@@ -293,7 +294,10 @@ public final class Backups {
   public List<NodeName> removeCopies() throws ClusterException {
     if (agent.isPresent()) {
       Map<String, Object> json = document(send(BACKUPS, Map.of("action", "remove")));
-      return ClusterState.name(json.get("member")).filter(any -> Boolean.TRUE.equals(json.get("removed"))).stream().toList();
+      return ClusterState.name(json.get("member"))
+          .filter(any -> Boolean.TRUE.equals(json.get("removed")))
+          .stream()
+          .toList();
     }
     List<NodeName> removed = new ArrayList<>();
     List<String> failures = new ArrayList<>();
@@ -347,7 +351,8 @@ public final class Backups {
    * {@return as {@link #startRestore(Target)}}
    *
    * @param target what to restore
-   * @param noWayBack a member that restores alone <b>gives its data up</b>, and needs no room for them
+   * @param noWayBack a member that restores alone <b>gives its data up</b>, and needs no room for
+   *     them
    */
   public Outcome startRestore(Target target, boolean noWayBack) {
     return send(RESTORE, target.body("start", noWayBack));
@@ -471,7 +476,10 @@ public final class Backups {
     if (agent.isPresent() && path.equals(BACKUPS)) {
       Map<String, Object> order = new HashMap<>(body);
       order.put("here", true);
-      return route.get().rest().send(agent.get(), new RestCalls.Request("POST", path, Optional.of(order), ORDER));
+      return route
+          .get()
+          .rest()
+          .send(agent.get(), new RestCalls.Request("POST", path, Optional.of(order), ORDER));
     }
     try {
       ClusterState cluster = route.get().read();

@@ -51,7 +51,9 @@ final class BackupRoutes {
         post(Copies.ROUTE, Set.of("action", "use", "point"), this::work),
         Route.get(Restores.ROUTE, request -> Answer.json(restores.progress())),
         post(
-            Restores.ROUTE, Set.of("action", "to", "timeline", "backup", "member", "no_way_back"), this::restore));
+            Restores.ROUTE,
+            Set.of("action", "to", "timeline", "backup", "member", "no_way_back"),
+            this::restore));
   }
 
   private Route post(String path, Set<String> keys, Action action) {
@@ -86,8 +88,11 @@ final class BackupRoutes {
           case "list" -> backups.list();
           case "backup" -> backups.backUp(UpgradeRoutes.flag(body, "full")).encode();
           case "drill" -> backups.orders().drill(member(body)).encode();
-          case "beside" -> backups.orders().beside(order(body), UpgradeRoutes.flag(body, "here")).encode();
-          case "remove" -> Map.<String, Object>of("removed", backups.copies().removeCopy(), "member", backups.member().value());
+          case "beside" ->
+              backups.orders().beside(order(body), UpgradeRoutes.flag(body, "here")).encode();
+          case "remove" ->
+              Map.<String, Object>of(
+                  "removed", backups.copies().removeCopy(), "member", backups.member().value());
           default -> throw refused("action: write list, backup, drill, beside or remove");
         });
   }
@@ -127,7 +132,8 @@ final class BackupRoutes {
     }
     try {
       RestoreTarget target = RestoreTarget.parse(Objects.toString(body.get("to"), ""));
-      return new RestoreOrder(target, timeline(body), backup, member(body), UpgradeRoutes.flag(body, "no_way_back"));
+      return new RestoreOrder(
+          target, timeline(body), backup, member(body), UpgradeRoutes.flag(body, "no_way_back"));
     } catch (IllegalArgumentException e) {
       throw refused("to: " + e.getMessage());
     }

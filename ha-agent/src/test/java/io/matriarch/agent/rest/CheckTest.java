@@ -149,7 +149,13 @@ class CheckTest {
         row("WARNING archiving-fails [a]", c -> c.a.server.put("archiving_fails", true)),
         row("", c -> c.a.facts.put("backups", Map.of("late", false))),
         row("WARNING backup-late [a]", c -> c.a.facts.put("backups", Map.of("late", true))),
-        row("WARNING backup-failed [a]", c -> c.a.facts.put("backups", Map.of("late", true, "last_backup", 0, "failure", "archive_mode is still off"))),
+        row(
+            "WARNING backup-failed [a]",
+            c ->
+                c.a.facts.put(
+                    "backups",
+                    Map.of(
+                        "late", true, "last_backup", 0, "failure", "archive_mode is still off"))),
         row(
             "WARNING backup-failed [a]",
             c -> c.a.facts.put("backups", Map.of("failure", "no room"))),

@@ -1,6 +1,5 @@
 package io.matriarch.cli.cluster;
 
-import io.matriarch.core.model.RunState;
 import io.matriarch.agent.client.Assessment;
 import io.matriarch.agent.client.ClusterClient;
 import io.matriarch.agent.client.ClusterException;
@@ -14,6 +13,7 @@ import io.matriarch.core.config.Values;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.wire.SyncCodec;
 import io.matriarch.core.wire.Vocabulary;
@@ -101,8 +101,8 @@ public record Cluster(String name, OptionalInt group, ClusterClient client, Clus
   }
 
   /**
-   * What to wait for and how to go on, if no leader can start and no member is about to lead. Asks the members
-   * only then.
+   * What to wait for and how to go on, if no leader can start and no member is about to lead. Asks
+   * the members only then.
    */
   public Optional<String> impasse() {
     if ((leaderName().isPresent() && !leaderIsDown())
@@ -111,7 +111,9 @@ public record Cluster(String name, OptionalInt group, ClusterClient client, Clus
     }
     try {
       return Optional.of(client.assess(state))
-          .filter(report -> (report.leader().isEmpty() || leaderIsDown()) && report.candidates().isEmpty())
+          .filter(
+              report ->
+                  (report.leader().isEmpty() || leaderIsDown()) && report.candidates().isEmpty())
           .map(Assessment::verdict);
     } catch (ClusterException noReport) {
       return Optional.empty();
@@ -119,7 +121,9 @@ public record Cluster(String name, OptionalInt group, ClusterClient client, Clus
   }
 
   private boolean leaderIsDown() {
-    return leader().filter(it -> it.failedStart().isPresent() && published(it).state() != RunState.RUNNING).isPresent();
+    return leader()
+        .filter(it -> it.failedStart().isPresent() && published(it).state() != RunState.RUNNING)
+        .isPresent();
   }
 
   /** The store has nothing under this name. */

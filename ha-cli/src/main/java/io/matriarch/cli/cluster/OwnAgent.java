@@ -1,8 +1,8 @@
 package io.matriarch.cli.cluster;
 
-import io.matriarch.agent.client.ClusterClientBuilder;
 import io.matriarch.agent.client.Assessment;
 import io.matriarch.agent.client.ClusterClient;
+import io.matriarch.agent.client.ClusterClientBuilder;
 import io.matriarch.agent.client.ClusterException;
 import io.matriarch.cli.config.CtlConfig;
 import io.matriarch.cli.format.Column;
@@ -145,7 +145,10 @@ public final class OwnAgent {
   /** A client that may give this agent orders; the caller closes it. */
   public ClusterClient client() {
     ClusterClientBuilder builder = builder(address);
-    config.access().username().ifPresent(name -> builder.credentials(name, config.access().password()));
+    config
+        .access()
+        .username()
+        .ifPresent(name -> builder.credentials(name, config.access().password()));
     return builder.build();
   }
 

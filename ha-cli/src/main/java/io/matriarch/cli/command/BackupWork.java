@@ -1,11 +1,11 @@
 package io.matriarch.cli.command;
 
-import io.matriarch.agent.client.ClusterClient;
-import io.matriarch.cli.cluster.OwnAgent;
 import io.matriarch.agent.client.Backups;
+import io.matriarch.agent.client.ClusterClient;
 import io.matriarch.agent.client.ClusterException;
 import io.matriarch.cli.CtlException;
 import io.matriarch.cli.cluster.Cluster;
+import io.matriarch.cli.cluster.OwnAgent;
 import io.matriarch.core.backup.Job;
 import io.matriarch.core.model.NodeName;
 import java.time.Duration;
@@ -38,12 +38,16 @@ abstract class BackupWork implements Runnable {
   }
 
   /** Only if it {@link #worksWithoutStore}. */
-  void runWithoutStore(String scope, Backups ofAgent) throws ClusterException, InterruptedException {
+  void runWithoutStore(String scope, Backups ofAgent)
+      throws ClusterException, InterruptedException {
     throw new IllegalStateException("this command needs the store");
   }
 
-  private void askInstead(OwnAgent agent, String why) throws ClusterException, InterruptedException {
-    session.terminal().error("Warning: %s; only the agent at %s is asked".formatted(why, agent.address()));
+  private void askInstead(OwnAgent agent, String why)
+      throws ClusterException, InterruptedException {
+    session
+        .terminal()
+        .error("Warning: %s; only the agent at %s is asked".formatted(why, agent.address()));
     try (ClusterClient client = agent.client()) {
       runWithoutStore(agent.scope(), client.backups().onAgent(agent.address()));
     }
@@ -55,7 +59,8 @@ abstract class BackupWork implements Runnable {
     try {
       Cluster cluster;
       try {
-        cluster = agent.isEmpty() ? named.read(session) : named.read(session, agent.get()::lacksStore);
+        cluster =
+            agent.isEmpty() ? named.read(session) : named.read(session, agent.get()::lacksStore);
       } catch (CtlException unread) {
         askInstead(agent.orElseThrow(() -> unread), unread.getMessage());
         return;

@@ -1,6 +1,5 @@
 package io.matriarch.cli.command;
 
-import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.agent.client.Backups;
 import io.matriarch.agent.client.ClusterException;
 import io.matriarch.agent.client.Outcome;
@@ -11,6 +10,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
+import io.matriarch.core.upgrade.UpgradeRun;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -67,7 +67,9 @@ final class RestoreCommand extends BackupWork {
   @Option(names = "--abort", description = "Return to the former data.")
   private boolean abort;
 
-  @Option(names = "--no-way-back", description = "A member that restores alone gives its data up, and needs no room for them.")
+  @Option(
+      names = "--no-way-back",
+      description = "A member that restores alone gives its data up, and needs no room for them.")
   private boolean noWayBack;
 
   @Option(names = "--force", description = "Do not ask.")
@@ -92,7 +94,7 @@ final class RestoreCommand extends BackupWork {
               ? "--remove needs --beside"
               : "--beside, --timeline, --backup and --member need --to TIME");
     }
-    }
+  }
 
   @Override
   boolean worksWithoutStore() {
@@ -100,7 +102,8 @@ final class RestoreCommand extends BackupWork {
   }
 
   @Override
-  void runWithoutStore(String scope, Backups ofAgent) throws ClusterException, InterruptedException {
+  void runWithoutStore(String scope, Backups ofAgent)
+      throws ClusterException, InterruptedException {
     checkOptions();
     if (remove) {
       remove(ofAgent, "This member has no copy.");
@@ -162,7 +165,13 @@ final class RestoreCommand extends BackupWork {
               : "Any write since the promotion is lost. Return to the former data?");
       Outcomes.require(backups.abortRestore());
       tell(follow(backups, Backups.State.FAILED));
-      if (cluster.client().read().view().flatMap(UpgradeRun::of).filter(run -> run.isAlone() && !run.hasCleanEnd()).isPresent()) {
+      if (cluster
+          .client()
+          .read()
+          .view()
+          .flatMap(UpgradeRun::of)
+          .filter(run -> run.isAlone() && !run.hasCleanEnd())
+          .isPresent()) {
         say("No primary had run before the restore, so none may run now; see matriarchctl check.");
       } else {
         awaitPrimary(cluster);
@@ -182,7 +191,8 @@ final class RestoreCommand extends BackupWork {
       return new Backups.Target(
           RestoreTarget.parse(to.orElseThrow()).toString(),
           timeline.map(OptionalLong::of).orElse(OptionalLong.empty()),
-          restoring, backup);
+          restoring,
+          backup);
     } catch (IllegalArgumentException e) {
       throw new CtlException("--to: " + e.getMessage());
     }
@@ -195,7 +205,8 @@ final class RestoreCommand extends BackupWork {
             .orElseThrow(
                 () -> new CtlException("the copy has stopped since; run this command again"));
     String primary =
-        running.flatMap(MemberRecord::asSource)
+        running
+            .flatMap(MemberRecord::asSource)
             .map(at -> "-h " + at.host() + " -p " + at.port())
             .orElse("-h PRIMARY");
     say(

@@ -40,7 +40,13 @@ public record Restore(
   }
 
   /** A restore with a spare. */
-  public Restore(int version, NodeName primary, NodeName leader, RestorePoint point, boolean reached, Optional<Position> branch) {
+  public Restore(
+      int version,
+      NodeName primary,
+      NodeName leader,
+      RestorePoint point,
+      boolean reached,
+      Optional<Position> branch) {
     this(version, primary, leader, point, reached, branch, WayBack.SPARE);
   }
 
@@ -122,8 +128,12 @@ public record Restore(
                   .formatted(leader);
       case PROMOTING -> "waits for %s to begin a new timeline.".formatted(leader);
       case COMMITTED -> "is committed, and waits for %s to lead.".formatted(leader);
-      default -> isAlone() ? "is in force on %s, and no other member follows until matriarchctl restore --finish gives the former data up.".formatted(leader) : "is in force, and keeps %s stopped as the way back, until matriarchctl restore --finish."
-              .formatted(primary);
+      default ->
+          isAlone()
+              ? "is in force on %s, and no other member follows until matriarchctl restore --finish gives the former data up."
+                  .formatted(leader)
+              : "is in force, and keeps %s stopped as the way back, until matriarchctl restore --finish."
+                  .formatted(primary);
     };
   }
 }

@@ -1,14 +1,14 @@
 package io.matriarch.core.upgrade;
 
-import io.matriarch.core.wire.SyncCodec;
-import io.matriarch.core.model.MemberRecord;
-import io.matriarch.core.model.RunState;
-import io.matriarch.core.model.Role;
-import io.matriarch.core.model.LeaderRecord;
-import io.matriarch.core.model.Versioned;
 import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.LeaderRecord;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.model.RunState;
+import io.matriarch.core.model.Versioned;
+import io.matriarch.core.wire.SyncCodec;
 import java.util.List;
 import java.util.Optional;
 
@@ -32,9 +32,23 @@ public final class RestoreChange {
 
   /** The run in which the member restores alone. No other member may be the running primary. */
   public static UpgradeChange beginAlone(
-      ClusterView view, long id, int version, NodeName member, RestorePoint point, boolean noWayBack) {
-    return begin(view, id, new Restore(version, lastLeader(view).orElse(member), member, point, false, Optional.empty(),
-        noWayBack ? Restore.WayBack.NONE : Restore.WayBack.ASIDE));
+      ClusterView view,
+      long id,
+      int version,
+      NodeName member,
+      RestorePoint point,
+      boolean noWayBack) {
+    return begin(
+        view,
+        id,
+        new Restore(
+            version,
+            lastLeader(view).orElse(member),
+            member,
+            point,
+            false,
+            Optional.empty(),
+            noWayBack ? Restore.WayBack.NONE : Restore.WayBack.ASIDE));
   }
 
   /** The holder of the lock may have yet to earn its place in the sync document. */
@@ -61,8 +75,7 @@ public final class RestoreChange {
     if (last.filter(run -> run.id() == id).isPresent()) {
       return new UpgradeChange.To(last.get());
     }
-    UpgradeRun run =
-        UpgradeRun.begun(id, restore, view);
+    UpgradeRun run = UpgradeRun.begun(id, restore, view);
     List<String> refusals =
         UpgradeRequest.ofStore(run, view)
             .map(List::of)

@@ -69,7 +69,9 @@ public final class RunCodec {
     json.put("from", fields.from());
     json.put("to", fields.version());
     json.put("leader", run.leader().value());
-    json.put("spare", run.restore().map(Restore::primary).or(run::spare).map(NodeName::value).orElse(""));
+    json.put(
+        "spare",
+        run.restore().map(Restore::primary).or(run::spare).map(NodeName::value).orElse(""));
     json.put("replicas", fields.replicas().stream().map(NodeName::value).toList());
     if (fields.allowNoReplica()) {
       json.put("allow_no_replica", true);
@@ -88,7 +90,8 @@ public final class RunCodec {
     json.put("analyzed", fields.analyzed());
     json.put("notes", fields.notes());
     if (run.kind() instanceof Restore it) {
-      Map<String, Object> own = new TreeMap<>(Map.of("point", it.point().encode(), "branch", spell(it.branch())));
+      Map<String, Object> own =
+          new TreeMap<>(Map.of("point", it.point().encode(), "branch", spell(it.branch())));
       if (it.isAlone()) {
         own.put(WAY_BACK, it.wayBack().name().toLowerCase(Locale.ROOT));
       }
@@ -170,7 +173,8 @@ public final class RunCodec {
         branch.isEmpty()
             ? Optional.empty()
             : Optional.of(branch(branch).orElseThrow(IllegalArgumentException::new)),
-        Restore.WayBack.valueOf(text(json.getOrDefault(WAY_BACK, "spare")).toUpperCase(Locale.ROOT)));
+        Restore.WayBack.valueOf(
+            text(json.getOrDefault(WAY_BACK, "spare")).toUpperCase(Locale.ROOT)));
   }
 
   private static Optional<Position> branch(String text) {

@@ -2,8 +2,6 @@ package io.matriarch.core.upgrade;
 
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.model.ClusterView;
-import io.matriarch.core.model.Role;
-import io.matriarch.core.model.RunState;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.upgrade.UpgradeRun.Phase;
 import java.util.List;
@@ -83,10 +81,13 @@ public sealed interface UpgradeChange {
       return refused("the cluster is paused; resume it");
     }
     if (hasNoWayBack(run, view)) {
-      return refused("the former data were given up, and no other member is there; run matriarchctl restore --finish");
+      return refused(
+          "the former data were given up, and no other member is there; run matriarchctl restore --finish");
     }
-    if (!run.isAlone() && ofSpare.filter(mark -> mark.run() == run.id() && mark.stage() == UpgradeMark.Stage.HELD)
-        .isEmpty()) {
+    if (!run.isAlone()
+        && ofSpare
+            .filter(mark -> mark.run() == run.id() && mark.stage() == UpgradeMark.Stage.HELD)
+            .isEmpty()) {
       return refused("the spare " + run.spare().get() + " does not answer, or has lost its data");
     }
     return new To(run.withPhase(Phase.RETURNING));

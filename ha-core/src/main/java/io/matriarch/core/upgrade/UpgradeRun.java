@@ -223,7 +223,8 @@ public record UpgradeRun(
 
   /** The member's data is the way back. */
   public boolean keepsSpare(NodeName member) {
-    return !phase.hasEnded() && (isAlone() ? !member.equals(leader()) : spare().equals(Optional.of(member)));
+    return !phase.hasEnded()
+        && (isAlone() ? !member.equals(leader()) : spare().equals(Optional.of(member)));
   }
 
   /** It is a restore that one member makes {@linkplain Restore#isAlone alone}. */
@@ -253,10 +254,16 @@ public record UpgradeRun(
     return kind.title()
         + " "
         + switch (phase) {
-          case STOPPING -> isAlone() ? "waits for %s to stop, and for any other leader.".formatted(leader()) : "stops " + primary() + ".";
+          case STOPPING ->
+              isAlone()
+                  ? "waits for %s to stop, and for any other leader.".formatted(leader())
+                  : "stops " + primary() + ".";
           case CONVERTING, LINKING, REPLAYING, PROMOTING, COMMITTED, OPEN -> kind.doing(phase);
-          case RETURNING -> isAlone() ? "is being taken back." : "is being taken back, and waits for %s to lead."
-                  .formatted(spare().map(NodeName::value).orElse(""));
+          case RETURNING ->
+              isAlone()
+                  ? "is being taken back."
+                  : "is being taken back, and waits for %s to lead."
+                      .formatted(spare().map(NodeName::value).orElse(""));
           case RETURNED -> "was taken back.";
           case FINISHED -> "is finished.";
           case ABANDONED -> "was abandoned: " + message;

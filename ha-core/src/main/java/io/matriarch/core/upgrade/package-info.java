@@ -21,7 +21,7 @@
  * lock abandons it. A copy from the wrong side of a restore runs only to follow a running leader.
  *
  * <p>A member that restores alone needs the lock only from the commit on, which keeps a second
- * primary out. After a return, any member rewrites the store as it was, and gives the lock up for an
- * ordinary election.
+ * primary out. After a return, any member rewrites the store as it was, and gives the lock up for
+ * an ordinary election.
  */
 package io.matriarch.core.upgrade;

@@ -202,16 +202,24 @@ class UpgradeChangeTest {
     ClusterView led = view("{\"ttl\":30}", "2");
     assertThat(RestoreChange.beginAlone(led, 8, 15, B, point, false))
         .isEqualTo(new UpgradeChange.Refused(List.of("a is the running primary; try again")));
-    assertThat(RestoreChange.beginAlone(led, 8, 15, A, point, false)).isInstanceOf(UpgradeChange.To.class);
+    assertThat(RestoreChange.beginAlone(led, 8, 15, A, point, false))
+        .isInstanceOf(UpgradeChange.To.class);
 
-    UpgradeRun run = ((UpgradeChange.To) RestoreChange.beginAlone(led.withLeader(Optional.empty()), 8, 15, B, point, true)).run().withPhase(Phase.OPEN);
+    UpgradeRun run =
+        ((UpgradeChange.To)
+                RestoreChange.beginAlone(led.withLeader(Optional.empty()), 8, 15, B, point, true))
+            .run()
+            .withPhase(Phase.OPEN);
     assertThat(run.primary()).isEqualTo(A);
     assertThat(members.keySet()).filteredOn(run::keepsSpare).containsExactly(A, C);
-    assertThat(UpgradeChange.back(view(run), Optional.empty())).isEqualTo(new UpgradeChange.To(run.withPhase(Phase.RETURNING)));
+    assertThat(UpgradeChange.back(view(run), Optional.empty()))
+        .isEqualTo(new UpgradeChange.To(run.withPhase(Phase.RETURNING)));
 
     members.keySet().retainAll(List.of(B));
-    assertThat(UpgradeChange.back(view(run), Optional.empty())).isInstanceOf(UpgradeChange.Refused.class);
-    assertThat(UpgradeChange.finish(view(run))).isEqualTo(new UpgradeChange.To(run.withPhase(Phase.FINISHED)));
+    assertThat(UpgradeChange.back(view(run), Optional.empty()))
+        .isInstanceOf(UpgradeChange.Refused.class);
+    assertThat(UpgradeChange.finish(view(run)))
+        .isEqualTo(new UpgradeChange.To(run.withPhase(Phase.FINISHED)));
   }
 
   private static ResourceReport forkedAt(long lsn, String systemId) {

@@ -401,8 +401,12 @@ public final class Repository implements BackupTool {
           }
           if (isInPlace(use)) {
             instance.programs().of(stanza.version(), instance.in(ASKING));
-            if (Files.exists(data) && !instance.data().isEmpty() && !instance.data().holdsData() && !instance.data().isDamaged()) {
-              throw new ResourceException(data + " holds files, and no PostgreSQL data; move them away");
+            if (Files.exists(data)
+                && !instance.data().isEmpty()
+                && !instance.data().holdsData()
+                && !instance.data().isDamaged()) {
+              throw new ResourceException(
+                  data + " holds files, and no PostgreSQL data; move them away");
             }
             if (use == Use.ASIDE) {
               requireTablespaces(point, data);
@@ -418,7 +422,8 @@ public final class Repository implements BackupTool {
             for (Path tablespace : tablespaces.values()) {
               room +=
                   (use == Use.ASIDE ? 0 : Directories.bytes(tablespace))
-                      + (Files.notExists(tablespace) || Files.getFileStore(tablespace).equals(Files.getFileStore(data))
+                      + (Files.notExists(tablespace)
+                              || Files.getFileStore(tablespace).equals(Files.getFileStore(data))
                           ? 0
                           : Disk.freeBytes(tablespace));
             }
@@ -432,22 +437,28 @@ public final class Repository implements BackupTool {
                   folder.getParent(),
                   room,
                   OptionalLong.of(
-                      point.bytes()
-                          + (isInPlace(use) ? FreeSpace.BESIDE : 2 * reserve(folder))));
+                      point.bytes() + (isInPlace(use) ? FreeSpace.BESIDE : 2 * reserve(folder))));
           if (space.isShort()) {
             throw new ResourceException(
                 space.objection(OptionalLong.empty()).orElseThrow()
-                    + (use == Use.ASIDE ? ", or " + GIVE_UP : isInPlace(use) ? "" : ", or set backup.copy_dir"));
+                    + (use == Use.ASIDE
+                        ? ", or " + GIVE_UP
+                        : isInPlace(use) ? "" : ", or set backup.copy_dir"));
           }
           return null;
         });
   }
 
-  /** Throws if replay could create a tablespace where those data, which are to be kept, have one. */
-  public void requireTablespaces(RestorePoint point, Path kept) throws IOException, ResourceException, InterruptedException {
+  /**
+   * Throws if replay could create a tablespace where those data, which are to be kept, have one.
+   */
+  public void requireTablespaces(RestorePoint point, Path kept)
+      throws IOException, ResourceException, InterruptedException {
     Set<String> own = tablespaces(kept).keySet();
     if (!own.isEmpty() && !tool(instance).tablespaces(point.backup()).containsAll(own)) {
-      throw new ResourceException("a tablespace is newer than the backup, and replay would overwrite its files; " + GIVE_UP);
+      throw new ResourceException(
+          "a tablespace is newer than the backup, and replay would overwrite its files; "
+              + GIVE_UP);
     }
   }
 

@@ -89,7 +89,8 @@ record Stanza(PgBackRest tool, List<Info> all) {
         .filter(version -> version.matches("\\d{1,4}"))
         .map(Integer::valueOf)
         .findFirst()
-        .orElseThrow(() -> new ResourceException("there is no backup to restore; see matriarchctl backups"));
+        .orElseThrow(
+            () -> new ResourceException("there is no backup to restore; see matriarchctl backups"));
   }
 
   void requireOf(String systemId) throws ResourceException {

@@ -1,10 +1,9 @@
 package io.matriarch.postgres.control;
 
-import java.nio.file.NoSuchFileException;
-import java.io.InputStream;
 import io.matriarch.core.resource.ResourceReport.DataState;
 import io.matriarch.postgres.os.OsUser;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
@@ -13,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermission;
@@ -79,7 +79,9 @@ public final class DataDirectory {
       }
       if (isDamaged()) {
         return Finding.inaccessible(
-            "data directory " + path + " is damaged: global/pg_control or PG_VERSION is missing or blank; run matriarchctl reinit if another member leads, or else matriarchctl restore --to latest");
+            "data directory "
+                + path
+                + " is damaged: global/pg_control or PG_VERSION is missing or blank; run matriarchctl reinit if another member leads, or else matriarchctl restore --to latest");
       }
       if (!holdsData()) {
         return Finding.inaccessible(
@@ -175,7 +177,8 @@ public final class DataDirectory {
     }
     try (InputStream control = Files.newInputStream(path.resolve(CONTROL_FILE))) {
       byte[] systemId = control.readNBytes(Long.BYTES);
-      return Arrays.equals(systemId, new byte[systemId.length]) || Files.size(path.resolve("PG_VERSION")) == 0;
+      return Arrays.equals(systemId, new byte[systemId.length])
+          || Files.size(path.resolve("PG_VERSION")) == 0;
     } catch (NoSuchFileException lost) {
       return true;
     } catch (IOException unknown) {

@@ -3,13 +3,12 @@ package io.matriarch.system.agent;
 import static io.matriarch.system.agent.BackedUpCluster.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.Wait;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -134,13 +133,15 @@ class RestoreAloneEndToEnd {
   /** The command's own way to the store leads to a server that never answers. */
   private void withoutTheStore(String rows) throws Exception {
     try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-String ctl = "matriarchctl -d zookeeper://127.0.0.1:" + silent.getLocalPort() + " ";
-    assertThat(herd.run(ctl + "backups")).contains("only the agent", "Restorable: 2");
-    String address =
-        herd.run(ctl + "restore --beside --to latest").replaceFirst("(?s).*?(-h /.*? -U \\w+).*", "$1");
-    assertThat(herd.run("psql -XAtq " + address + " -c \"" + ROWS + "\" postgres").strip()).isEqualTo(rows);
-    assertThat(herd.run(ctl + "restore --beside --remove")).contains("is removed");
-}
+      String ctl = "matriarchctl -d zookeeper://127.0.0.1:" + silent.getLocalPort() + " ";
+      assertThat(herd.run(ctl + "backups")).contains("only the agent", "Restorable: 2");
+      String address =
+          herd.run(ctl + "restore --beside --to latest")
+              .replaceFirst("(?s).*?(-h /.*? -U \\w+).*", "$1");
+      assertThat(herd.run("psql -XAtq " + address + " -c \"" + ROWS + "\" postgres").strip())
+          .isEqualTo(rows);
+      assertThat(herd.run(ctl + "restore --beside --remove")).contains("is removed");
+    }
   }
 
   private String evidence(DemoNode node) throws Exception {
@@ -152,7 +153,13 @@ String ctl = "matriarchctl -d zookeeper://127.0.0.1:" + silent.getLocalPort() + 
     Wait.until(
         "its archiving",
         SOON,
-        () -> "t".equals(herd.sql("SELECT count(*) = 0 FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready' AND name <= '" + segment + ".ready'")));
+        () ->
+            "t"
+                .equals(
+                    herd.sql(
+                        "SELECT count(*) = 0 FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready' AND name <= '"
+                            + segment
+                            + ".ready'")));
   }
 
   private void ctl(String... commands) throws Exception {

@@ -92,7 +92,8 @@ public final class UpgradeStanding {
 
   /** The data waits for an operator: nobody is to keep WAL for it, or to count on it. */
   public static boolean isSetAside(Situation s) {
-    return (hasOtherVersion(s) || run(s).filter(run -> run.isAlone() && run.isNewInForce()).isPresent())
+    return (hasOtherVersion(s)
+            || run(s).filter(run -> run.isAlone() && run.isNewInForce()).isPresent())
         && run(s).map(run -> run.keepsSpare(s.self())).orElse(true);
   }
 
@@ -138,7 +139,8 @@ public final class UpgradeStanding {
     if (run.isAlone() && run.phase() == Phase.RETURNING) {
       return isMarked(s, run) && !s.report().orElseThrow().running().alive();
     }
-    boolean chosen = run.phase() == Phase.RETURNING
+    boolean chosen =
+        run.phase() == Phase.RETURNING
             ? run.keepsSpare(s.self()) && isAt(s, run, UpgradeMark.Stage.HELD)
             : run.phase() == Phase.COMMITTED
                 && isAt(s, run, UpgradeMark.Stage.ACTIVE)

@@ -62,7 +62,8 @@ final class UpgradeFold {
     if (spec instanceof TaskSpec.Upgrade task) {
       // A member may also be held for a return.
       return task.work().isBeforeCommit()
-          && !(task.work() == TaskSpec.Upgrade.Work.HOLD && UpgradeStanding.run(s).filter(UpgradeRun::isAlone).isPresent())
+          && !(task.work() == TaskSpec.Upgrade.Work.HOLD
+              && UpgradeStanding.run(s).filter(UpgradeRun::isAlone).isPresent())
           && UpgradeStanding.run(s)
               .filter(run -> run.id() == task.order().run() && run.phase().isBeforeCommit())
               .filter(run -> run.restore().map(Restore::point).equals(task.point()))
@@ -71,7 +72,11 @@ final class UpgradeFold {
     return !(spec instanceof TaskSpec.Stop)
         && UpgradeStanding.run(s)
             // The start of a broken server may never end.
-            .filter(run -> run.phase() == UpgradeRun.Phase.RETURNING || (run.isAlone() && (run.phase().isBeforeCommit() || run.keepsSpare(s.self()))))
+            .filter(
+                run ->
+                    run.phase() == UpgradeRun.Phase.RETURNING
+                        || (run.isAlone()
+                            && (run.phase().isBeforeCommit() || run.keepsSpare(s.self()))))
             .isPresent();
   }
 

@@ -2,7 +2,6 @@ package io.matriarch.core.internal.maintenance;
 
 import static io.matriarch.core.internal.election.UpgradeStanding.isAt;
 
-import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.election.Identity;
@@ -17,6 +16,7 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.Versioned;
+import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.resource.UpgradeMark.Stage;
 import io.matriarch.core.store.Expected;
@@ -86,7 +86,8 @@ public final class UpgradeWriter implements WritePlanner {
     if (!isIdle(s)) {
       return Optional.empty();
     }
-    if (!s.self().equals(run.phase() == Phase.STOPPING && !run.isAlone() ? run.primary() : run.leader())) {
+    if (!s.self()
+        .equals(run.phase() == Phase.STOPPING && !run.isAlone() ? run.primary() : run.leader())) {
       return run.upgrade().flatMap(upgrade -> follow(s, run, upgrade));
     }
     return UpgradeStanding.failure(s)
@@ -114,7 +115,10 @@ public final class UpgradeWriter implements WritePlanner {
 
   private static Optional<UpgradeRun> restore(Situation s, UpgradeRun run, Restore restore) {
     return switch (run.phase()) {
-      case STOPPING -> restore.isAlone() ? stoppedAlone(s, run) : isAt(s, run, Stage.HELD) ? stopped(s, run, Phase.REPLAYING) : Optional.empty();
+      case STOPPING ->
+          restore.isAlone()
+              ? stoppedAlone(s, run)
+              : isAt(s, run, Stage.HELD) ? stopped(s, run, Phase.REPLAYING) : Optional.empty();
       case REPLAYING ->
           Optional.of(run.withKind(restore.at(restore.point(), true)))
               .filter(any -> !restore.reached() && UpgradeStanding.isAtTarget(s, run));
@@ -135,7 +139,11 @@ public final class UpgradeWriter implements WritePlanner {
     Position end =
         report
             .position()
-            .filter(any -> s.lease().isPresent() && report.cleanShutdown() && report.role() == Role.PRIMARY)
+            .filter(
+                any ->
+                    s.lease().isPresent()
+                        && report.cleanShutdown()
+                        && report.role() == Role.PRIMARY)
             .orElse(new Position(0, s.view().orElseThrow().status().position()));
     return Optional.of(run.withEnd(end).withPhase(Phase.REPLAYING));
   }
@@ -227,9 +235,16 @@ public final class UpgradeWriter implements WritePlanner {
             run ->
                 LeaderBeacon.EMPTY
                     .withPosition(
-                        run.restore().filter(it -> run.isNewInForce() || !it.isAlone()).flatMap(any -> s.position()).orElse(run.end()).offset())
+                        run.restore()
+                            .filter(it -> run.isNewInForce() || !it.isAlone())
+                            .flatMap(any -> s.position())
+                            .orElse(run.end())
+                            .offset())
                     .withRequired(
-                        Optional.of(run.isNewInForce() || !run.hasCleanEnd() ? new Position(0, 0) : run.end()),
+                        Optional.of(
+                            run.isNewInForce() || !run.hasCleanEnd()
+                                ? new Position(0, 0)
+                                : run.end()),
                         List.of()));
   }
 
@@ -241,7 +256,10 @@ public final class UpgradeWriter implements WritePlanner {
     return UpgradeStanding.run(s)
         .filter(run -> run.phase() != Phase.STOPPING && run.phase().isBeforeCommit())
         .filter(
-            run -> run.primary().equals(s.self()) && run.hasCleanEnd() && s.state().config().synchronous().mode() == Mode.OFF)
+            run ->
+                run.primary().equals(s.self())
+                    && run.hasCleanEnd()
+                    && s.state().config().synchronous().mode() == Mode.OFF)
         .map(
             run ->
                 before

@@ -155,7 +155,10 @@ public final class UpgradeTasks {
     if (run.phase() == Phase.STOPPING) {
       return hold("waiting until no other member leads");
     }
-    return work(run.restore().orElseThrow().wayBack() == Restore.WayBack.ASIDE ? Work.SET_ASIDE : Work.GIVE_UP);
+    return work(
+        run.restore().orElseThrow().wayBack() == Restore.WayBack.ASIDE
+            ? Work.SET_ASIDE
+            : Work.GIVE_UP);
   }
 
   /** Empty once this node's data are those that count, or are free to follow them. */
@@ -207,7 +210,8 @@ public final class UpgradeTasks {
         stored.filter(run -> run.isAlone() && run.isNewInForce()).isPresent()
             && (diverged || report.attributes().containsKey(ResourceReport.FAILED_START));
     boolean clones =
-        report.spoiled() || suspect
+        report.spoiled()
+            || suspect
             || (diverged
                 && (!report.realignPossible()
                     || stored
@@ -358,9 +362,14 @@ public final class UpgradeTasks {
     // A later run may have begun before this member has put back the data that it set aside.
     boolean takenBack =
         mark.flatMap(RunCodec::branch)
-            .flatMap(branch -> stored.filter(run -> !UpgradeStanding.isMarked(s, run) && run.hasTakenBack(branch)))
+            .flatMap(
+                branch ->
+                    stored.filter(
+                        run -> !UpgradeStanding.isMarked(s, run) && run.hasTakenBack(branch)))
             .isPresent();
-    return stuck ? release() : work(takenBack ? Work.GO_BACK : has(Stage.ACTIVE) ? Work.FINISH : undo);
+    return stuck
+        ? release()
+        : work(takenBack ? Work.GO_BACK : has(Stage.ACTIVE) ? Work.FINISH : undo);
   }
 
   private Plan work(Work work) {

@@ -76,7 +76,9 @@ final class FormerData {
     if (Files.exists(moving)) {
       // The file stays too, because it chooses the programs.
       if (Files.exists(data.resolve(VERSION))) {
-        instance.data().writeForServer(moving.resolve(VERSION), Files.readAllBytes(data.resolve(VERSION)));
+        instance
+            .data()
+            .writeForServer(moving.resolve(VERSION), Files.readAllBytes(data.resolve(VERSION)));
       }
       if (instance.workMark().forbidsUse()) {
         instance.data().write(moving.resolve(SPOILED), "");
@@ -90,7 +92,8 @@ final class FormerData {
   }
 
   /** Gives the copy directories of its own wherever the former data have a link. */
-  void link(Path copy, RestorePoint point) throws IOException, ResourceException, InterruptedException {
+  void link(Path copy, RestorePoint point)
+      throws IOException, ResourceException, InterruptedException {
     new Repository(instance).requireTablespaces(point, kept);
     instance.data().create(copy.resolve(Workspace.TABLESPACES));
     for (Map.Entry<String, Path> tablespace : Repository.tablespaces(kept).entrySet()) {
@@ -132,7 +135,8 @@ final class FormerData {
       instance.workMark().set(WorkMark.Work.CHANGING);
       Files.delete(moving.resolve(SPOILED));
     }
-    for (String name : Trees.names(moving).stream().sorted(Comparator.comparing("global"::equals)).toList()) {
+    for (String name :
+        Trees.names(moving).stream().sorted(Comparator.comparing("global"::equals)).toList()) {
       Disk.move(moving.resolve(name), data.resolve(name));
     }
     Disk.sync(moving);

@@ -76,7 +76,8 @@ final class InPlaceRestore {
   void promoteAt(Order order, RestorePoint point, TaskContext task, Runnable working)
       throws IOException, SQLException, ResourceException, TaskCancelled, InterruptedException {
     if (!marks.isAt(order.run(), Stage.CONVERTED)) {
-      Position branch = takeData(order, point, task).branchAt(point, working, line -> progress = line);
+      Position branch =
+          takeData(order, point, task).branchAt(point, working, line -> progress = line);
       marks.write(RunCodec.copyMark(order.run(), Optional.of(branch)));
     }
   }

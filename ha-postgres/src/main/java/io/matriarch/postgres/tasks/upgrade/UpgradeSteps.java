@@ -146,7 +146,8 @@ public final class UpgradeSteps implements RestoreSteps {
   }
 
   @Override
-  public void take(Order order, boolean keep, TaskContext task) throws ResourceException, TaskCancelled {
+  public void take(Order order, boolean keep, TaskContext task)
+      throws ResourceException, TaskCancelled {
     locked(workspaceLock, work -> inPlace.take(order, keep, task));
   }
 

@@ -1,6 +1,5 @@
 package io.matriarch.testkit.sim.check;
 
-import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.effect.StoreEffect;
 import io.matriarch.core.internal.effect.TaskEffect;
@@ -13,6 +12,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.wire.SyncCodec;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import io.matriarch.testkit.sim.node.SimNode;
@@ -56,7 +56,8 @@ public final class ProofChecker implements Checker {
     for (StoreEffect.PutSync put : Orders.of(step, StoreEffect.PutSync.class)) {
       Optional<Sync> next = put.text().flatMap(SyncCodec::decode);
       Optional<UpgradeRun> returning =
-          UpgradeRun.stored(facts.view()).filter(run -> run.isAlone() && run.phase() == UpgradeRun.Phase.RETURNING);
+          UpgradeRun.stored(facts.view())
+              .filter(run -> run.isAlone() && run.phase() == UpgradeRun.Phase.RETURNING);
       if (returning.isPresent()) {
         // The document of the history that is given up goes, and the last leader's comes back.
         if (next.filter(it -> !it.leader().equals(returning.get().primary().value())).isPresent()) {

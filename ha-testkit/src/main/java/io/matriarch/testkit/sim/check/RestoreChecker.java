@@ -1,7 +1,5 @@
 package io.matriarch.testkit.sim.check;
 
-import java.util.HashMap;
-import java.util.Map;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.model.NodeName;
@@ -14,7 +12,9 @@ import io.matriarch.testkit.sim.postgres.Wal;
 import io.matriarch.testkit.store.StoreKeys;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -41,6 +41,7 @@ public final class RestoreChecker implements Checker {
   private final List<Wal> restored = new ArrayList<>();
 
   private final List<Wal> takenBack = new ArrayList<>();
+
   /** What each member had at the commit. */
   private final Map<NodeName, Wal> kept = new HashMap<>();
 
@@ -95,9 +96,14 @@ public final class RestoreChecker implements Checker {
 
   private void judgeKept(SimNode node, UpgradeRun now) {
     Wal had = kept.get(node.name());
-    if (had != null && !now.phase().hasEnded()
+    if (had != null
+        && !now.phase().hasEnded()
         && (formerData(node).filter(had::isPrefixOf).isEmpty()
-            || (now.keepsSpare(node.name()) && node.server().wal().filter(wal -> restored.get(restored.size() - 1).isPrefixOf(wal)).isPresent()))) {
+            || (now.keepsSpare(node.name())
+                && node.server()
+                    .wal()
+                    .filter(wal -> restored.get(restored.size() - 1).isPrefixOf(wal))
+                    .isPresent()))) {
       findings.violated(Invariant.S27, node + " has not kept its data");
     }
   }
@@ -122,13 +128,19 @@ public final class RestoreChecker implements Checker {
     phaseSince = facts.now();
     switch (now.phase()) {
       case STOPPING, FINISHED -> {
- former = Optional.empty();
- kept.clear();
-}
+        former = Optional.empty();
+        kept.clear();
+      }
       case REPLAYING -> former = node(now.primary()).server().wal();
       case COMMITTED -> {
         committed(node(now.leader()).server().upgrade().newWal().orElseThrow());
-        facts.nodes().forEach(node -> formerData(node).filter(any -> !node.server().broken()).ifPresent(wal -> kept.put(node.name(), wal)));
+        facts
+            .nodes()
+            .forEach(
+                node ->
+                    formerData(node)
+                        .filter(any -> !node.server().broken())
+                        .ifPresent(wal -> kept.put(node.name(), wal)));
       }
       case RETURNED -> {
         takenBack.add(restored.remove(restored.size() - 1));
@@ -159,7 +171,10 @@ public final class RestoreChecker implements Checker {
     }
     if (phase.hasEnded()) {
       // After the crash of an asynchronous primary, an abort leads to an ordinary failover.
-      former.filter(any -> facts.synchronous() || run.orElseThrow().hasCleanEnd() || !run.get().isAlone()).ifPresent(had -> judgeAbort(node, wal, had));
+      former
+          .filter(
+              any -> facts.synchronous() || run.orElseThrow().hasCleanEnd() || !run.get().isAlone())
+          .ifPresent(had -> judgeAbort(node, wal, had));
       former = Optional.empty();
     }
   }

@@ -111,7 +111,10 @@ final class RestorePlanner {
       add(Fault.NODE_CRASH, dice.seconds(20, 40), PlannedFault.afterLeader(place));
     }
     pass(15, 19);
-    add(dice.pick(List.of(Fault.NODE_CRASH, Fault.NODE_CRASH, Fault.CUT_OFF, Fault.AGENT_CRASH)), dice.seconds(30, 200), PlannedFault.LEADER);
+    add(
+        dice.pick(List.of(Fault.NODE_CRASH, Fault.NODE_CRASH, Fault.CUT_OFF, Fault.AGENT_CRASH)),
+        dice.seconds(30, 200),
+        PlannedFault.LEADER);
     pass(1, 60);
   }
 

@@ -129,7 +129,8 @@ public final class UpgradeFolder {
       mark = mark.map(own -> RunCodec.copyMark(own.run(), Optional.empty()));
       former = former.map(data -> data.standby(true));
       server.replaceData(DataFolder.EMPTY);
-    } else if (mark.filter(own -> RunCodec.isOfRestore(own) && !RunCodec.isOfCopy(own)).isPresent()) {
+    } else if (mark.filter(own -> RunCodec.isOfRestore(own) && !RunCodec.isOfCopy(own))
+        .isPresent()) {
       server.replaceData(server.data().standby(true));
     }
   }

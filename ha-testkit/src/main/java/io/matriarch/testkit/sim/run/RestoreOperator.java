@@ -1,10 +1,9 @@
 package io.matriarch.testkit.sim.run;
 
-import io.matriarch.testkit.sim.postgres.SimPostgres;
-import io.matriarch.core.model.NodeName;
 import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.upgrade.RestoreChange;
@@ -14,6 +13,7 @@ import io.matriarch.core.upgrade.UpgradeRun.Phase;
 import io.matriarch.testkit.sim.fault.RestoreOrder;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.Backups;
+import io.matriarch.testkit.sim.postgres.SimPostgres;
 import io.matriarch.testkit.sim.postgres.Wal;
 import io.matriarch.testkit.sim.world.Dice;
 import io.matriarch.testkit.sim.world.TraceLine;
@@ -58,7 +58,11 @@ final class RestoreOperator {
   }
 
   void repeat() {
-    cluster.leader().map(SimNode::server).filter(SimPostgres::writable).ifPresent(primary -> written = primary.wal());
+    cluster
+        .leader()
+        .map(SimNode::server)
+        .filter(SimPostgres::writable)
+        .ifPresent(primary -> written = primary.wal());
     wanted.removeIf(this::give);
   }
 
@@ -99,7 +103,9 @@ final class RestoreOperator {
             "ORDER",
             order.name().hashCode(),
             () -> order + ": " + to.run().summary());
-    if (order == RestoreOrder.BEGIN || order == RestoreOrder.BEGIN_ALONE || order == RestoreOrder.RETARGET) {
+    if (order == RestoreOrder.BEGIN
+        || order == RestoreOrder.BEGIN_ALONE
+        || order == RestoreOrder.RETARGET) {
       targeted.accept(backups.upTo(to.run().restore().orElseThrow().point()));
     }
     return cluster
@@ -155,7 +161,8 @@ final class RestoreOperator {
     archived = written;
     NodeName member = RestoreChange.runningPrimary(view).orElseGet(() -> dice.pick(listed).name());
     return Optional.of(
-        RestoreChange.beginAlone(view, cluster.world().now().toMillis(), VERSION, member, somePoint(), false));
+        RestoreChange.beginAlone(
+            view, cluster.world().now().toMillis(), VERSION, member, somePoint(), false));
   }
 
   private RestorePoint somePoint() {
