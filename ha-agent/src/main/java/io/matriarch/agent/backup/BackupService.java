@@ -216,7 +216,7 @@ public final class BackupService implements Driver.Driven {
 
   /** The {@link #document}, with the repository's content and all members' drills and copies. */
   public Map<String, Object> list() throws ResourceException, TaskCancelled {
-    self.requireSchedule();
+    self.requireRepository();
     List<Job> found = orders.gather();
     Optional<Catalog> read = Optional.empty();
     try {

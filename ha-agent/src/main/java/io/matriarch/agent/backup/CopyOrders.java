@@ -147,7 +147,7 @@ public final class CopyOrders {
    * @param here this member makes it, since the caller can reach no other
    */
   public Job beside(RestoreOrder order, boolean here) throws ResourceException, TaskCancelled {
-    self.requireSchedule();
+    self.requireRepository();
     Optional<NodeName> holder = gather().stream().map(job -> NodeName.of(job.member())).findFirst();
     Instant now = ticker.wallClock();
     RestorePoint point = locate(order, sealIfPossible(), now);

@@ -62,6 +62,13 @@ final class LocalMember {
     return schedule().orElseThrow(() -> new ResourceException(BackupSchedule.OFF));
   }
 
+  /** Without the store, the tool goes by the configuration that it has seen last. */
+  void requireRepository() throws ResourceException {
+    if (status().view().isPresent()) {
+      requireSchedule();
+    }
+  }
+
   Optional<BackupSchedule> schedule() {
     return BackupSchedule.of(status().config().text());
   }
