@@ -6,6 +6,8 @@ import io.matriarch.core.peer.PeerGateway;
 import io.matriarch.core.resource.ReplicatedResource;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.DataState;
+import io.matriarch.postgres.control.DataDirectory;
+import io.matriarch.postgres.os.OsUser;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -47,7 +49,10 @@ final class StartupCheck {
   static void server(ReplicatedResource resource, PostgresConfig config, Call call)
       throws StartRefusedException {
     ResourceReport report = resource.observe(call);
-    if (report.data() == DataState.INACCESSIBLE) {
+    // Only a running agent can replace damaged data.
+    if (report.data() == DataState.INACCESSIBLE
+        && !new DataDirectory(config.dataDir(), OsUser.forThisProcess(config.osUser()))
+            .isDamaged()) {
       throw new StartRefusedException(
           "postgresql.data_dir: " + report.problem().orElse("the data cannot be used"));
     }

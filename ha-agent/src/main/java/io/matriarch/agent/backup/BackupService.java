@@ -12,6 +12,7 @@ import io.matriarch.core.backup.BackupTool;
 import io.matriarch.core.backup.BackupTool.Use;
 import io.matriarch.core.backup.Catalog;
 import io.matriarch.core.backup.Job;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.operations.BackupPlanner;
@@ -69,6 +70,10 @@ public final class BackupService implements Driver.Driven {
 
   LocalMember self() {
     return self;
+  }
+
+  public NodeName member() {
+    return self.status().name();
   }
 
   public Copies copies() {
@@ -211,7 +216,7 @@ public final class BackupService implements Driver.Driven {
 
   /** The {@link #document}, with the repository's content and all members' drills and copies. */
   public Map<String, Object> list() throws ResourceException, TaskCancelled {
-    self.requireSchedule();
+    self.requireRepository();
     List<Job> found = orders.gather();
     Optional<Catalog> read = Optional.empty();
     try {

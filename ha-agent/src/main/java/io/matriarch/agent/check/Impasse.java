@@ -1,5 +1,6 @@
 package io.matriarch.agent.check;
 
+import io.matriarch.core.backup.BackupSchedule;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
@@ -30,6 +31,14 @@ record Impasse(Observations seen, Forecast forecast) {
     }
     if (seen.standsStillForRestore()) {
       return seen.upgrade().map(UpgradeRun::summary);
+    }
+    if (hasBackups()
+        && forecast.candidates().isEmpty()
+        && !seen.config().paused()
+        && seen.leader().filter(MemberFacts::cannotStart).isPresent()) {
+      return Optional.of(
+          "The leader %s cannot start, and no member takes over: mend the cause that matriarchctl why shows.%s"
+              .formatted(seen.leaderName().orElseThrow(), wayBack("If that fails")));
     }
     if (seen.leaderName().isPresent()
         || !forecast.candidates().isEmpty()
@@ -86,12 +95,37 @@ record Impasse(Observations seen, Forecast forecast) {
     }
     // These may still win or vote, so no loss is offered yet.
     List<MemberFacts> coming =
-        members(m -> m.answers() && !m.stuck() && (!m.serverRuns() || m.lacksStore()));
+        members(
+            m ->
+                m.answers()
+                    && !m.stuck()
+                    && !(hasBackups() && m.cannotStart())
+                    && (!m.serverRuns() || m.lacksStore()));
     if (!coming.isEmpty()) {
-      return "Nobody leads yet: the cluster waits for %s to get ready, and matriarchctl why shows the progress."
-          .formatted(Words.names(coming, "and"));
+      return "Nobody leads yet: the cluster waits for %s to get ready, and matriarchctl why shows the progress.%s"
+          .formatted(Words.names(coming, "and"), wayBack("If no server starts"));
     }
-    return "Nobody takes over " + waiting(view) + "; " + goingOn() + ".";
+    return "Nobody takes over "
+        + waiting(view)
+        + "; "
+        + goingOn()
+        + "."
+        + wayBack("If no copy is of use");
+  }
+
+  private boolean hasBackups() {
+    return BackupSchedule.of(seen.config().text()).isPresent() && !seen.standbyCluster();
+  }
+
+  private String wayBack(String condition) {
+    if (!hasBackups()) {
+      return "";
+    }
+    return seen.upgrade().filter(run -> run.restore().isPresent()).isPresent()
+        ? " %s, matriarchctl restore %s --abort returns to the former data."
+            .formatted(condition, seen.cluster())
+        : " %s, matriarchctl restore %s --to latest goes on from the backups."
+            .formatted(condition, seen.cluster());
   }
 
   private boolean isEmpty(ClusterView view) {

@@ -151,6 +151,13 @@ class CheckTest {
         row("WARNING backup-late [a]", c -> c.a.facts.put("backups", Map.of("late", true))),
         row(
             "WARNING backup-failed [a]",
+            c ->
+                c.a.facts.put(
+                    "backups",
+                    Map.of(
+                        "late", true, "last_backup", 0, "failure", "archive_mode is still off"))),
+        row(
+            "WARNING backup-failed [a]",
             c -> c.a.facts.put("backups", Map.of("failure", "no room"))),
         row(
             "WARNING drill-failed [a]",

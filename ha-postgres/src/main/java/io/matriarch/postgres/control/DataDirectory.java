@@ -3,6 +3,7 @@ package io.matriarch.postgres.control;
 import io.matriarch.core.resource.ResourceReport.DataState;
 import io.matriarch.postgres.os.OsUser;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
@@ -11,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermission;
@@ -75,6 +77,12 @@ public final class DataDirectory {
       if (isEmpty()) {
         return Finding.of(DataState.EMPTY);
       }
+      if (isDamaged()) {
+        return Finding.inaccessible(
+            "data directory "
+                + path
+                + " is damaged: global/pg_control or PG_VERSION is missing or blank; run matriarchctl reinit if another member leads, or else matriarchctl restore --to latest");
+      }
       if (!holdsData()) {
         return Finding.inaccessible(
             "data directory "
@@ -125,7 +133,7 @@ public final class DataDirectory {
     return true;
   }
 
-  private boolean isEmpty() throws IOException {
+  public boolean isEmpty() throws IOException {
     try (Stream<Path> entries = Files.list(path)) {
       return entries.noneMatch(DataPlace::isData);
     }
@@ -160,6 +168,22 @@ public final class DataDirectory {
   /** True if there are data of a server, usable or not. */
   public boolean holdsData() {
     return Files.exists(path.resolve(CONTROL_FILE));
+  }
+
+  /** True if a server had its data here, and they have lost a file that identifies them. */
+  public boolean isDamaged() {
+    if (!Files.isDirectory(path.resolve("base")) || !Files.isDirectory(path.resolve("pg_xact"))) {
+      return false;
+    }
+    try (InputStream control = Files.newInputStream(path.resolve(CONTROL_FILE))) {
+      byte[] systemId = control.readNBytes(Long.BYTES);
+      return Arrays.equals(systemId, new byte[systemId.length])
+          || Files.size(path.resolve("PG_VERSION")) == 0;
+    } catch (NoSuchFileException lost) {
+      return true;
+    } catch (IOException unknown) {
+      return false;
+    }
   }
 
   /** True if the server would start as a replica. */

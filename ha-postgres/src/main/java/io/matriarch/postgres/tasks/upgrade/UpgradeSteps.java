@@ -146,6 +146,12 @@ public final class UpgradeSteps implements RestoreSteps {
   }
 
   @Override
+  public void take(Order order, boolean keep, TaskContext task)
+      throws ResourceException, TaskCancelled {
+    locked(workspaceLock, work -> inPlace.take(order, keep, task));
+  }
+
+  @Override
   public void restore(Order order, RestorePoint point, TaskContext task)
       throws ResourceException, TaskCancelled {
     locked(
@@ -487,6 +493,7 @@ public final class UpgradeSteps implements RestoreSteps {
           }
           discard(work);
           marks.remove();
+          new FormerData(instance).end();
         });
   }
 
@@ -496,6 +503,19 @@ public final class UpgradeSteps implements RestoreSteps {
     locked(
         workspaceLock,
         work -> {
+          if (marks.read().filter(RunCodec::isOfCopy).isPresent()) {
+            if (!new FormerData(instance).exists()) {
+              return;
+            }
+            if (instance.postmaster().alive()) {
+              stop.run(StopMode.FAST, task);
+            }
+            marks.write(RunCodec.copyMark(marks.read().orElseThrow().run(), Optional.empty()));
+            inPlace.discard();
+          }
+          if (!instance.data().holdsData()) {
+            return;
+          }
           if (marks.read().filter(RunCodec::isOfRestore).isPresent()) {
             // A promotion makes this history the archive's newest again.
             instance.data().createStandbySignal();
@@ -508,7 +528,12 @@ public final class UpgradeSteps implements RestoreSteps {
             SlotFiles.dropLogical(work.data());
           }
         });
-    undo(task);
+    if (marks.isAt(Stage.ACTIVE)) {
+      // Nothing was set aside, so the restored data stay until a leader replaces them.
+      finish(task);
+    } else {
+      undo(task);
+    }
   }
 
   @Override
@@ -553,6 +578,7 @@ public final class UpgradeSteps implements RestoreSteps {
         work -> {
           if (marks.isAt(Stage.ACTIVE)) {
             work.remove();
+            new FormerData(instance).delete();
             marks.remove();
           } else if (marks.read().isPresent()) {
             throw outOfTurn();

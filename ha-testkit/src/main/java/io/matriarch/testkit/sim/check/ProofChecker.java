@@ -12,6 +12,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.wire.SyncCodec;
 import io.matriarch.core.wire.SyncCodec.Sync;
 import io.matriarch.testkit.sim.node.SimNode;
@@ -54,7 +55,15 @@ public final class ProofChecker implements Checker {
     }
     for (StoreEffect.PutSync put : Orders.of(step, StoreEffect.PutSync.class)) {
       Optional<Sync> next = put.text().flatMap(SyncCodec::decode);
-      if (node.server().standby()
+      Optional<UpgradeRun> returning =
+          UpgradeRun.stored(facts.view())
+              .filter(run -> run.isAlone() && run.phase() == UpgradeRun.Phase.RETURNING);
+      if (returning.isPresent()) {
+        // The document of the history that is given up goes, and the last leader's comes back.
+        if (next.filter(it -> !it.leader().equals(returning.get().primary().value())).isPresent()) {
+          findings.violated(Invariant.S19, node + " passes over the last leader after an abort");
+        }
+      } else if (node.server().standby()
           && next.filter(it -> !it.lists(NodeName.of(sync.leader()))).isPresent()) {
         findings.violated(
             Invariant.S19, node + " unlists the former leader before its own promotion");
