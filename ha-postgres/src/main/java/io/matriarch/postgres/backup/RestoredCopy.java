@@ -113,7 +113,7 @@ public final class RestoredCopy {
   }
 
   /** Names the point that the files have not been replayed beyond. */
-  private Path note() {
+  Path note() {
     return folder.resolve("point");
   }
 
@@ -395,7 +395,7 @@ public final class RestoredCopy {
     }
   }
 
-  private Map<String, Path> links(List<String> ofBackup) throws IOException {
+  Map<String, Path> links(List<String> ofBackup) throws IOException {
     Map<String, Path> links = new TreeMap<>();
     if (!inPlace) {
       ofBackup.forEach(oid -> links.put(oid, folder.resolve("tablespace-" + oid)));

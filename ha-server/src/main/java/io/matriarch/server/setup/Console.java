@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /** Talks to the operator. */
 final class Console {
@@ -29,21 +30,40 @@ final class Console {
   }
 
   static void confirm(boolean force) throws IOException {
-    if (!force) {
-      say("Go on? [y/N]");
-      String answer = new BufferedReader(new InputStreamReader(System.in, UTF_8)).readLine();
-      if (answer == null || !answer.strip().matches("(?i)y(es)?")) {
-        throw new Refusal("nothing was changed; answer y, or add --force");
-      }
+    if (!force && !ask("Go on? [y/N]").matches("(?i)y(es)?")) {
+      throw new Refusal("nothing was changed; answer y, or add --force");
     }
+  }
+
+  /** The answer is empty if there is no input. */
+  static String ask(String question) throws IOException {
+    say(question);
+    String answer = new BufferedReader(new InputStreamReader(System.in, UTF_8)).readLine();
+    return answer == null ? "" : answer.strip();
+  }
+
+  /** Prints the states of long work, but only one in a few seconds. */
+  static Consumer<String> progress() {
+    return new Consumer<>() {
+      private long printed = System.nanoTime();
+      private String said = "";
+
+      @Override
+      public synchronized void accept(String state) {
+        if (System.nanoTime() - printed > BETWEEN_LINES.toNanos() && !said.equals(state)) {
+          said = state;
+          printed = System.nanoTime();
+          say("  " + said);
+        }
+      }
+    };
   }
 
   /** Waits for as long as new states appear. Work that fails and begins again shows none. */
   static void await(Progress progress, String remedy) throws IOException, InterruptedException {
     Set<String> seen = new HashSet<>();
     long advanced = System.nanoTime();
-    long printed = advanced;
-    String said = "";
+    Consumer<String> lines = progress();
     for (Optional<String> state = progress.look(); state.isPresent(); state = progress.look()) {
       long now = System.nanoTime();
       if (seen.add(state.get())) {
@@ -51,11 +71,7 @@ final class Console {
       } else if (now - advanced > WITHOUT_PROGRESS.toNanos()) {
         throw new Refusal("no progress for two minutes (" + state.get() + "); " + remedy);
       }
-      if (now - printed > BETWEEN_LINES.toNanos() && !said.equals(state.get())) {
-        said = state.get();
-        printed = now;
-        say("  " + said);
-      }
+      lines.accept(state.get());
       Thread.sleep(PAUSE_MILLIS);
     }
   }

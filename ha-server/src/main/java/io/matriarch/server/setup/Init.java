@@ -8,6 +8,7 @@ import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.settings.Section;
+import io.matriarch.postgres.backup.FirstRestore;
 import io.matriarch.server.store.Disk;
 import io.matriarch.server.store.Keys;
 import io.matriarch.server.store.LocalNode;
@@ -31,6 +32,7 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
@@ -52,6 +54,7 @@ final class Init implements Callable<Integer> {
   static final String CREATE_ROLES = "create the roles";
   static final String STOP_SERVER = "stop the server";
   private static final String START = "start";
+  private static final String RESTORE = "restore into ";
 
   @Option(names = "--cluster", paramLabel = "NAME", description = "the cluster's name (main)")
   String cluster = "main";
@@ -61,7 +64,7 @@ final class Init implements Callable<Integer> {
       description = "take over the PostgreSQL that runs on --pg-port, with its data")
   boolean adopt;
 
-  @Option(names = "--force", description = "with --adopt: do not ask")
+  @Option(names = "--force", description = "with --adopt: do not ask; with --from-backup: replace an original that seems to run")
   boolean force;
 
   @Option(
@@ -70,11 +73,14 @@ final class Init implements Callable<Integer> {
       description = "a key of the dynamic configuration, as for edit-config")
   Map<String, String> settings = new LinkedHashMap<>();
 
+  @Mixin FromBackup fromBackup = new FromBackup();
+
   @Mixin NewNode options = new NewNode();
 
   @Override
   public Integer call() throws IOException, GeneralSecurityException, InterruptedException {
     NewNode.requireName("--cluster", cluster);
+    fromBackup.check(adopt);
     options.check();
     Machine machine = options.machine;
     if (!Files.exists(machine.file())) {
@@ -92,6 +98,11 @@ final class Init implements Callable<Integer> {
       return 0;
     }
     LocalNode node = machine.node();
+    Optional<Path> restored = unfinishedRestore(machine);
+    if (restored.isPresent()) {
+      FirstRestore.move(restored.get(), node.database());
+      Disk.update(nextStep(), START, Disk.PUBLIC);
+    }
     if (!options.noStart) {
       machine.startStore(node.store());
     }
@@ -124,11 +135,11 @@ final class Init implements Callable<Integer> {
   }
 
   /** An unfinished command goes on without its options, and a finished one is compared whole. */
-  private void requireSame(LocalNode node, boolean finished) {
+  private void requireSame(LocalNode node, boolean finished) throws IOException {
     node.store().refuseIfRemoved();
     String scope = node.cluster().scope();
     if (!node.root().has("bootstrap")
-        || (!scope.equals(cluster) && (finished || options.isGiven("--cluster")))) {
+        || (!scope.equals(cluster) && ((finished && !fromBackup.wanted) || options.isGiven("--cluster")))) {
       throw new Refusal(
           "%s: exists, so this machine belongs to a cluster, %s; to add a node, run matriarch token, and to begin anew, matriarch reset"
               .formatted(node.file(), scope));
@@ -138,6 +149,7 @@ final class Init implements Callable<Integer> {
           "--adopt: this node was set up %s it; repeat that command, or run matriarch reset"
               .formatted(adopt ? "without" : "with"));
     }
+    fromBackup.requireSame(node.file());
     options.requireSame(node);
     Map<String, Object> first = node.root().section("bootstrap").section("dcs").all();
     settings.forEach(
@@ -157,6 +169,13 @@ final class Init implements Callable<Integer> {
     return options.machine.unfinished("init");
   }
 
+  /** The folder of a restore whose data are not in their place yet. */
+  static Optional<Path> unfinishedRestore(Machine machine) throws IOException {
+    return Optional.of(Disk.read(machine.unfinished("init")))
+        .filter(step -> step.startsWith(RESTORE))
+        .map(step -> Path.of(step.substring(RESTORE.length())));
+  }
+
   /**
    * The node's file comes last, and nothing runs without it, so all before it can be done again.
    */
@@ -172,19 +191,101 @@ final class Init implements Callable<Integer> {
               .formatted(store.dataDir(), store.keysDir()));
     }
     options.examine(host, false);
+    if (fromBackup.wanted) {
+      restore(name, store);
+      return;
+    }
+    if (unfinishedRestore(options.machine).isPresent()) {
+      throw new Refusal(
+          "a restore is unfinished; repeat init with --from-backup, or run matriarch reset");
+    }
     Map<String, Object> document = describe(name, store);
     options.prepare(store, Path.of((String) below(document, "postgresql").get("data_dir")));
     try (FileChannel lock = data.lock()) {
       Disk.update(nextStep(), adopt ? CREATE_ROLES : START, Disk.PUBLIC);
-      for (String authority : List.of(Keys.CA_KEY, Keys.STORE_CA_KEY)) {
-        if (Files.notExists(store.keys().path(authority))) {
-          store.keys().newAuthority(authority, cluster);
-        }
-      }
-      store.keys().renew(name, host, Instant.now());
-      data.found(name);
+      found(name, store);
       options.write(document);
     }
+  }
+
+  private void found(String name, OwnStore store) throws IOException, GeneralSecurityException {
+    for (String authority : List.of(Keys.CA_KEY, Keys.STORE_CA_KEY)) {
+      if (Files.notExists(store.keys().path(authority))) {
+        store.keys().newAuthority(authority, cluster);
+      }
+    }
+    store.keys().renew(name, store.listen().host(), Instant.now());
+    new StoreData(store).found(name);
+  }
+
+  /** The backup tells the cluster's name, its roles and its configuration, so it comes first. */
+  @SuppressWarnings("try") // The lock is only held.
+  private void restore(String name, OwnStore store)
+      throws IOException, GeneralSecurityException, InterruptedException {
+    Path data = options.database(name);
+    options.requireNoDatabase(name, store.listen().host(), "");
+    applySettings(new LinkedHashMap<>());
+    Optional<String> named = Optional.of(cluster).filter(any -> options.isGiven("--cluster"));
+    FromBackup.Run run = fromBackup.plan(options, data, named);
+    options.prepare(store, data);
+    try (FileChannel lock = new StoreData(store).lock()) {
+      Optional<Path> other = unfinishedRestore(options.machine).filter(it -> !it.equals(run.folder));
+      if (other.isPresent()) {
+        FromBackup.discard(other.get());
+      }
+      Disk.update(nextStep(), RESTORE + run.folder, Disk.PUBLIC);
+      run.fetch();
+      cluster = named.orElse(run.cluster());
+      List<String> rules = new ArrayList<>(run.rules());
+      boolean adopted = rules.containsAll(nodeRules(ADOPTED_SUPERUSER, ADOPTED_REPLICATOR));
+      String superuser = fromBackup.superuser.orElse(adopted ? ADOPTED_SUPERUSER : "postgres");
+      String replicator = adopted ? ADOPTED_REPLICATOR : "replicator";
+      List<String> lacking = nodeRules(superuser, replicator);
+      if (!superuser.equals(Disk.OWNER.name())) {
+        lacking.add(socketRule(superuser));
+      }
+      lacking.removeAll(rules);
+      lacking.forEach(rule -> Console.say("pg_hba gets a new line for the nodes: " + rule));
+      rules.addAll(0, lacking);
+      Map<String, Object> dynamic = run.configuration(cluster);
+      below(dynamic, "postgresql").put("pg_hba", rules);
+      settings.forEach((key, value) -> set(dynamic, key, value));
+      Map<String, Object> document =
+          options.document(new ClusterId("service", cluster), name, store);
+      options.addDatabase(document, store, data, run.programs, logins(superuser, replicator));
+      document.put("bootstrap", bootstrap(dynamic));
+      run.finish(dynamic, below(document, "postgresql"), force);
+      found(name, store);
+      options.write(document, run.note());
+    }
+  }
+
+  private static Section logins(String superuser, String replicator) {
+    return Section.ofYaml(
+        map(
+            "restapi",
+            map("authentication", login("operator")),
+            "postgresql",
+            map(
+                "authentication",
+                map("superuser", login(superuser), "replication", login(replicator)))));
+  }
+
+  /** Nodes may join from any network, so their two roles are admitted from everywhere. */
+  private static List<String> nodeRules(String superuser, String replicator) {
+    return new ArrayList<>(
+        List.of(
+            "hostssl replication " + replicator + " all scram-sha-256",
+            "hostssl all " + superuser + " all scram-sha-256"));
+  }
+
+  /** pgBackRest uses the socket, where peer admits only the role of the system's user. */
+  private static String socketRule(String superuser) {
+    return "local all " + superuser + " scram-sha-256";
+  }
+
+  private static Map<String, Object> bootstrap(Map<String, Object> dynamic) {
+    return map("initdb", List.of(map("encoding", "UTF8"), "data-checksums"), "dcs", dynamic);
   }
 
   private Map<String, Object> describe(String name, OwnStore store)
@@ -192,21 +293,8 @@ final class Init implements Callable<Integer> {
     // An adopted server keeps the passwords of its roles, so the agents get roles of their own.
     String superuser = adopt ? ADOPTED_SUPERUSER : "postgres";
     String replicator = adopt ? ADOPTED_REPLICATOR : "replicator";
-    Section model =
-        Section.ofYaml(
-            map(
-                "restapi",
-                map("authentication", login("operator")),
-                "postgresql",
-                map(
-                    "authentication",
-                    map("superuser", login(superuser), "replication", login(replicator)))));
-    // Nodes may join from any network, so their two roles are admitted from everywhere.
-    List<String> rules =
-        new ArrayList<>(
-            List.of(
-                "hostssl replication " + replicator + " all scram-sha-256",
-                "hostssl all " + superuser + " all scram-sha-256"));
+    Section model = logins(superuser, replicator);
+    List<String> rules = nodeRules(superuser, replicator);
     Map<String, Object> dynamic =
         map(
             "synchronous_mode",
@@ -226,7 +314,7 @@ final class Init implements Callable<Integer> {
       Adoption server =
           new Adoption(options.pgPort, options.binDir, List.of(superuser, replicator));
       options.addDatabase(document, store, server.data(), server.programs(), model);
-      rules.add("local all " + superuser + " scram-sha-256");
+      rules.add(socketRule(superuser));
       rules.addAll(server.rules());
       server.keepSettings(below(document, "postgresql"), dynamic, store.listen().host());
       applySettings(dynamic);
@@ -243,6 +331,9 @@ final class Init implements Callable<Integer> {
           options.database(name),
           Programs.postgres(options.binDir, OptionalInt.empty()),
           model);
+      if (!superuser.equals(Disk.OWNER.name())) {
+        rules.add(socketRule(superuser));
+      }
       rules.add("local all all peer");
       // With samenet, a primary in another subnet would refuse the clients of this one.
       subnets().forEach(subnet -> rules.add("hostssl all all " + subnet + " scram-sha-256"));
@@ -256,9 +347,7 @@ final class Init implements Callable<Integer> {
       } else {
         applySettings(dynamic);
       }
-      document.put(
-          "bootstrap",
-          map("initdb", List.of(map("encoding", "UTF8"), "data-checksums"), "dcs", dynamic));
+      document.put("bootstrap", bootstrap(dynamic));
     }
     return document;
   }

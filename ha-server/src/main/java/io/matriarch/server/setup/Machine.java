@@ -55,6 +55,13 @@ final class Machine {
     return place("data", "/var/lib/postgresql/" + name);
   }
 
+  /**
+   * The folder of PostgreSQL's socket under {@code --dir}; empty if no socket can have that path.
+   */
+  Optional<Path> sockets() {
+    return dir.map(any -> place("run", "")).filter(path -> path.toString().matches("[^,\"]{1,92}"));
+  }
+
   OwnStore store(HostPort listen) {
     return new OwnStore(listen, place("store", "/var/lib/matriarch-store"), keysDir());
   }

@@ -190,7 +190,8 @@ final class NewNode {
 
   void requireNoDatabase(String node, String host, String remedy) throws IOException {
     Path data = database(node);
-    if (Files.isRegularFile(data) || !Disk.names(data).isEmpty()) {
+    // A restore into a mount point waits in that folder.
+    if (Files.isRegularFile(data) || !Disk.names(data).stream().allMatch(".matriarch"::equals)) {
       throw new Refusal(
           data
               + ": is not empty; "
@@ -212,6 +213,9 @@ final class NewNode {
       requireWritable(data.getParent());
     }
     machine.prepare(store);
+    if (machine.sockets().isPresent()) {
+      Disk.directory(machine.sockets().get());
+    }
     Disk.directory(data.getParent());
     requireWritable(data.getParent());
     if (Files.exists(data)) {
@@ -331,19 +335,24 @@ final class NewNode {
             "ssl_key_file",
             keys.path(Keys.KEY)));
     if (machine.dir.isPresent()) {
-      parameters.put("unix_socket_directories", "");
+      parameters.put("unix_socket_directories", machine.sockets().map(Path::toString).orElse(""));
     }
     copy(shared, server, "database", "pg_hba", "pg_ident", "recovery_conf");
     all.put("postgresql", server);
   }
 
   void write(Map<String, Object> document) throws IOException {
+    write(document, "");
+  }
+
+  void write(Map<String, Object> document, String comments) throws IOException {
     DumperOptions style = new DumperOptions();
     style.setDefaultFlowStyle(DumperOptions.FlowStyle.BLOCK);
     style.setSplitLines(false);
     Disk.update(
         machine.file(),
         "# This node's settings. Change those of the whole cluster with matriarchctl edit-config.\n"
+            + comments
             + new Yaml(style).dump(document),
         Disk.SECRET);
     Console.say("Wrote " + machine.file() + ", and the certificates in " + machine.keysDir());

@@ -77,6 +77,8 @@ final class Reset implements Callable<Integer> {
                 "The database in "
                     + it.database()
                     + (deleteDatabase ? " is DELETED." : " stays.")));
+    Init.unfinishedRestore(machine)
+        .ifPresent(folder -> Console.say("The unfinished restore in " + folder + " is deleted."));
     Console.confirm(force);
     if (!force) {
       requireNoMember(node, store);
@@ -95,6 +97,10 @@ final class Reset implements Callable<Integer> {
       Disk.update(store.removalMark(), "matriarch reset is unfinished.\n", Disk.PUBLIC);
       if (server.isPresent()) {
         leaveDatabase(server.get());
+      }
+      Optional<Path> restore = Init.unfinishedRestore(machine);
+      if (restore.isPresent()) {
+        FromBackup.discard(restore.get());
       }
       delete(store.dataDir(), STORE_FILES);
       deleteCertificates(store);

@@ -1,0 +1,531 @@
+package io.matriarch.server.setup;
+
+import static io.matriarch.server.setup.NewNode.below;
+
+import io.matriarch.core.backup.BackupSchedule;
+import io.matriarch.core.backup.Catalog;
+import io.matriarch.core.backup.RestorePoint;
+import io.matriarch.core.backup.RestoreTarget;
+import io.matriarch.core.config.ConfigChange;
+import io.matriarch.core.config.Json;
+import io.matriarch.core.config.Values;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.TaskCancelled;
+import io.matriarch.core.settings.Section;
+import io.matriarch.core.settings.ValueText;
+import io.matriarch.postgres.backup.FirstRestore;
+import io.matriarch.postgres.tasks.data.Directories;
+import io.matriarch.server.store.Disk;
+import io.matriarch.server.store.Refusal;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine.Option;
+
+/** The options of {@code init --from-backup}, and its steps in their order. */
+final class FromBackup {
+  private static final String REPLACEMENT = "replacement";
+  private static final String COPY = "copy";
+  private static final String NOTE = "# Restored by init --from-backup: ";
+
+  /** The longest wait for a sign of the original. */
+  private static final long QUIET_SECONDS = 120;
+
+  /** The time that the original has to archive a finished segment. */
+  private static final long ARCHIVING_SECONDS = 10;
+
+  @Option(
+      names = "--from-backup",
+      description = "restore the data and the configuration from pgBackRest's repository")
+  boolean wanted;
+
+  @Option(
+      names = "--to",
+      paramLabel = "TARGET",
+      description = "a time, an LSN, name:RESTORE_POINT, a backup's label, or latest (latest)")
+  Optional<String> to = Optional.empty();
+
+  @Option(
+      names = "--as",
+      paramLabel = "replacement|copy",
+      description = "do not ask whether this cluster takes over the original's archive")
+  Optional<String> purpose = Optional.empty();
+
+  @Option(
+      names = "--stanza",
+      paramLabel = "NAME",
+      description = "the original's stanza, if the repository has several")
+  Optional<String> stanza = Optional.empty();
+
+  @Option(names = "--backup", paramLabel = "LABEL", description = "the backup to begin with")
+  Optional<String> backup = Optional.empty();
+
+  @Option(
+      names = "--timeline",
+      paramLabel = "N",
+      description = "the timeline to follow; by default the one that was archived last")
+  Optional<Long> timeline = Optional.empty();
+
+  @Option(
+      names = "--superuser",
+      paramLabel = "ROLE",
+      description = "the superuser of an original that init has not made (postgres)")
+  Optional<String> superuser = Optional.empty();
+
+  /** The options that were given. */
+  private Map<String, String> given() {
+    Map<String, String> all = new LinkedHashMap<>();
+    stanza.ifPresent(value -> all.put("--stanza", value));
+    purpose.ifPresent(value -> all.put("--as", value));
+    to.ifPresent(value -> all.put("--to", target().toString()));
+    backup.ifPresent(value -> all.put("--backup", value));
+    timeline.ifPresent(value -> all.put("--timeline", value.toString()));
+    superuser.ifPresent(value -> all.put("--superuser", value));
+    return all;
+  }
+
+  private RestoreTarget target() {
+    try {
+      return to.map(RestoreTarget::parse).orElse(RestoreTarget.LATEST);
+    } catch (IllegalArgumentException e) {
+      throw new Refusal("--to: " + e.getMessage());
+    }
+  }
+
+  void check(boolean adopt) {
+    for (String option : given().keySet()) {
+      if (!wanted) {
+        throw new Refusal(option + ": belongs to --from-backup; add that, or leave the option out");
+      }
+    }
+    if (wanted && adopt) {
+      throw new Refusal("--adopt and --from-backup exclude each other; give one of them");
+    }
+    if (purpose.filter(it -> !it.equals(REPLACEMENT) && !it.equals(COPY)).isPresent()) {
+      throw new Refusal("--as: '" + purpose.get() + "' cannot be used; write replacement or copy");
+    }
+    if (timeline.filter(number -> number < 1 || number >> 32 > 0).isPresent()) {
+      throw new Refusal("--timeline: " + timeline.get() + " is no timeline; they begin with 1");
+    }
+    superuser.ifPresent(role -> NewNode.requireName("--superuser", role));
+  }
+
+  /** A repeated command must not seem to have restored what it has not. */
+  void requireSame(Path file) throws IOException {
+    Optional<Map<String, Object>> done =
+        Disk.read(file)
+            .lines()
+            .filter(line -> line.startsWith(NOTE))
+            .findFirst()
+            .flatMap(line -> Json.object(line.substring(NOTE.length())));
+    if (wanted && !done.map(it -> it.entrySet().containsAll(given().entrySet())).orElse(false)) {
+      throw new Refusal(
+          "--from-backup: this node was set up %s; run matriarch reset first, or use matriarchctl restore"
+              .formatted(done.isPresent() ? "with other options" : "without it"));
+    }
+  }
+
+  /** Reads the repository, chooses the point, and asks the operator. Changes nothing. */
+  Run plan(NewNode node, Path data, Optional<String> cluster)
+      throws IOException, InterruptedException {
+    Map<String, Integer> versions = stanzas(node.pgPort);
+    String name =
+        stanza
+            .or(() -> versions.keySet().stream().filter(any -> versions.size() == 1).findFirst())
+            .or(() -> cluster)
+            .filter(versions::containsKey)
+            .orElseThrow(
+                () ->
+                    new Refusal(
+                        "--stanza: the repository has %s; name the original's"
+                            .formatted(String.join(" and ", versions.keySet()))));
+    stanza = Optional.of(name);
+    to = Optional.of(target().toString());
+    Path programs = Programs.postgres(node.binDir, OptionalInt.of(versions.get(name)));
+    try {
+      return new Run(node, data, programs);
+    } catch (ResourceException e) {
+      throw new Refusal(e.getMessage());
+    }
+  }
+
+  /** Deletes the files of a restore that has not made a node. */
+  static void discard(Path folder) throws IOException, InterruptedException {
+    try {
+      FirstRestore.discard(folder);
+    } catch (ResourceException | TaskCancelled e) {
+      throw new Refusal(e.getMessage());
+    }
+  }
+
+  /** The stanzas, with the major version of each. */
+  private static Map<String, Integer> stanzas(int port) throws IOException, InterruptedException {
+    String text;
+    try {
+      text =
+          Programs.asOwner(
+              port,
+              "",
+              "env",
+              "pgbackrest",
+              "info",
+              "--output=json",
+              "--log-level-console=off",
+              "--log-level-stderr=error");
+    } catch (Refusal e) {
+      throw new Refusal(
+          "--from-backup: install pgBackRest, and name the repository in /etc/pgbackrest.conf ("
+              + e.getMessage().replace("env has failed: ", "").lines().findFirst().orElse("")
+              + ")");
+    }
+    Map<String, Integer> versions = new TreeMap<>();
+    String problem = "";
+    for (Section each : sections(Json.value(text).orElse(""))) {
+      sections(each.all().get("db")).stream()
+          .max(Comparator.comparingLong(db -> db.integer("id", "").orElse(0)))
+          .flatMap(db -> db.text("version"))
+          .ifPresent(
+              version ->
+                  versions.put(
+                      each.text("name").orElseThrow(),
+                      Integer.valueOf(version.replaceFirst("\\D.*", ""))));
+      for (Section repository : sections(each.all().get("repo"))) {
+        String status = repository.section("status").text("message").orElse("");
+        problem = " (" + ValueText.withoutPasswords(status.lines().findFirst().orElse("")) + ")";
+      }
+    }
+    if (versions.isEmpty()) {
+      throw new Refusal(
+          "--from-backup: pgBackRest finds no stanza%s; mount the repository, or correct /etc/pgbackrest.conf"
+              .formatted(problem));
+    }
+    return versions;
+  }
+
+  private static List<Section> sections(Object array) {
+    return Json.asArray(array).orElse(List.of()).stream()
+        .flatMap(each -> Json.asObject(each).stream())
+        .map(Section::ofYaml)
+        .toList();
+  }
+
+  /**
+   * The configuration of the new cluster. It has nothing that told of the original's state, and a
+   * copy's has nothing that acts on the original's surroundings.
+   */
+  static Map<String, Object> configuration(
+      Map<String, Object> found, String original, String cluster, String stanza, boolean replaces) {
+    Map<String, Object> dynamic = new LinkedHashMap<>(found);
+    Stream.of("pause", "archive_gap_dismissed", ConfigChange.RUN_KEY, ConfigChange.UPGRADE_KEY)
+        .forEach(dynamic::remove);
+    boolean owned = original.equals(dynamic.remove("archive_owner"));
+    if (replaces) {
+      if (owned) {
+        dynamic.put("archive_owner", cluster);
+      }
+      if (!cluster.equals(stanza) && BackupSchedule.of(Json.compact(found)).isPresent()) {
+        below(dynamic, "backup").put("stanza", stanza);
+      }
+      return dynamic;
+    }
+    dynamic.remove("backup");
+    Map<String, Object> server = below(dynamic, "postgresql");
+    server
+        .keySet()
+        .removeIf(key -> key.matches("callbacks|pre_promote|before_stop|create_replica_methods?"));
+    for (String key : List.copyOf(server.keySet())) {
+      if (key.matches("parameters.*|recovery_conf")) {
+        below(server, key).keySet().removeIf(name -> name.matches("(?i)" + FirstRestore.ARCHIVING));
+      }
+    }
+    // A subscription would take the original's changes from its publisher.
+    below(server, "parameters").put("max_logical_replication_workers", 0);
+    return dynamic;
+  }
+
+  /** One restore. */
+  final class Run {
+    final Path programs;
+    final Path folder;
+    private final NewNode node;
+    private final Path data;
+    private final String source = stanza.orElseThrow();
+    private final Sizes sizes;
+    private final Catalog catalog;
+    private final Catalog archive;
+    private final long seenNanos;
+    private final RestorePoint point;
+    private final Consumer<String> progress = Console.progress();
+    private volatile FirstRestore restore;
+    private Map<String, String> before = Map.of();
+    private Map<String, Object> found = Map.of();
+
+    private Run(NewNode node, Path data, Path programs)
+        throws IOException, ResourceException, InterruptedException {
+      this.node = node;
+      this.data = data;
+      this.programs = programs;
+      this.folder = FirstRestore.folderFor(data, source);
+      this.restore = new FirstRestore(folder, source, programs);
+      this.sizes = Sizes.of(node.machine, data);
+      this.archive = restore.catalog(0);
+      this.seenNanos = System.nanoTime();
+      this.catalog = timeline.isEmpty() ? archive : restore.catalog(timeline.get());
+      describe();
+      try {
+        this.point = catalog.pointAt(target(), backup, Optional.empty());
+      } catch (ResourceException e) {
+        throw new Refusal(e.getMessage().replace("see matriarchctl backups", "see the list above"));
+      }
+      long lack = (point.bytes() - Directories.bytes(folder)) / (1 << 20) - sizes.room();
+      if (lack > 0 && !restore.hasTablespaces(point)) {
+        throw new Refusal(
+            "--data-dir: its volume lacks %d MB for the backup; make room, or name another"
+                .formatted(lack));
+      }
+      Console.say("Restoring to %s, from %s.".formatted(point.target().words(), point.backup()));
+      if (purpose.isEmpty()) {
+        purpose = Optional.of(ask());
+      }
+    }
+
+    private void describe() {
+      Console.say("The stanza %s, on timeline %d:".formatted(source, catalog.timeline()));
+      for (Catalog.Backup each : catalog.backups()) {
+        Console.say(
+            "  Backup "
+                + each.label()
+                + (each.hasFailed() ? ", which has failed its drill" : "")
+                + (each.damaged() ? ", with damaged pages" : ""));
+      }
+      for (Catalog.Span span : catalog.spans()) {
+        Console.say(
+            "  Restorable: %s to %s"
+                .formatted(RestorePoint.text(span.from()), RestorePoint.text(span.to())));
+      }
+      catalog.gaps().forEach(gap -> Console.say("  But " + gap + "."));
+    }
+
+    private String ask() throws IOException {
+      String answer =
+          Console.ask(
+              """
+              A replacement takes over the original's archive and backups, so the original must never run again.
+              A copy leaves them alone, and has no backups until you set them up.
+              Is this cluster a replacement or a copy? [replacement/copy]\
+              """);
+      if (!answer.equals(REPLACEMENT) && !answer.equals(COPY)) {
+        throw new Refusal(
+            "nothing was changed; answer replacement or copy, or give that word with --as");
+      }
+      return answer;
+    }
+
+    private boolean replaces() {
+      return purpose.orElseThrow().equals(REPLACEMENT);
+    }
+
+    /** Restores the files, which hold the configuration. */
+    void fetch() throws IOException, InterruptedException {
+      Console.say("If this is interrupted, repeat the command. It keeps the restored files.");
+      // The private server must outlive neither a failure nor Ctrl-C.
+      Runtime.getRuntime().addShutdownHook(new Thread(this::endServer, "end-restore"));
+      try {
+        restore.fetch(point, data, progress);
+        before = restore.parameters();
+      } catch (ResourceException | TaskCancelled e) {
+        throw failed(e);
+      }
+      found =
+          restore
+              .clusterConfig()
+              .orElseThrow(
+                  () ->
+                      new Refusal(
+                          "the backup holds no configuration of a cluster; run matriarch reset, restore and start it with pgBackRest, and run init --adopt"));
+    }
+
+    private String original() {
+      return before.getOrDefault("cluster_name", source);
+    }
+
+    /** The name of a cluster for which the operator has given none. */
+    String cluster() {
+      return original().replaceAll("[^\\w.-]", "-") + (replaces() ? "" : "-copy");
+    }
+
+    /** The lines of pg_hba that the original had, wherever they were configured. */
+    List<String> rules() throws IOException {
+      List<String> configured = Section.ofYaml(found).section("postgresql").lines("pg_hba");
+      return !configured.isEmpty()
+          ? configured
+          : restore.lines("pg_hba.conf").stream().filter(it -> !it.matches("\\s*(#.*)?")).toList();
+    }
+
+    Map<String, Object> configuration(String cluster) {
+      return FromBackup.configuration(found, original(), cluster, source, replaces());
+    }
+
+    /**
+     * Makes the fetched files the data of the node.
+     *
+     * @param server the node's section {@code postgresql}, which gets sizes for a small machine
+     */
+    void finish(Map<String, Object> dynamic, Map<String, Object> server, boolean force)
+        throws IOException, InterruptedException {
+      String config = Json.compact(dynamic);
+      Map<String, Object> local = below(server, "parameters");
+      Join.fit(local, Section.ofYaml(Map.of("config", config)), sizes);
+      Map<String, String> parameters = new TreeMap<>();
+      Stream.of(Section.ofJson(config).section("postgresql").section("parameters").all(), local)
+          .forEach(each -> each.forEach((name, value) -> parameters.put(name, "" + value)));
+      restore = restore.with(below(server, "authentication"));
+      boolean watches = replaces() && !force;
+      try {
+        if (watches) {
+          requireSilentServer();
+          requireSameArchive();
+        }
+        restore.replay(point, parameters, progress).lines().forEach(Console::say);
+        if (watches) {
+          awaitQuiet();
+          requireSameArchive();
+        }
+      } catch (ResourceException | TaskCancelled e) {
+        throw failed(e);
+      } catch (SQLException e) {
+        throw new Refusal(
+            "the restored server refuses the superuser (%s); mend that or give --superuser, and repeat this command"
+                .formatted(e.getMessage()));
+      }
+      restore.settle(config, replaces(), unfitting());
+      tell(dynamic, server);
+    }
+
+    /** ALTER SYSTEM would overrule the node's file. */
+    private String unfitting() {
+      Map<String, Object> altered = new TreeMap<>();
+      for (String line : restore.altered()) {
+        String[] words = line.replace("'", "").split(" = ", 2);
+        altered.put(words[0], words[words.length - 1]);
+      }
+      Set<String> tooLarge = new TreeSet<>(sizes.below(altered).keySet());
+      tooLarge.forEach(
+          name -> Console.say("ALTER SYSTEM's " + name + " is too large here, and is left out."));
+      tooLarge.add(NewNode.OF_THE_MACHINE);
+      return String.join("|", tooLarge);
+    }
+
+    /** An idle original archives nothing. Only the member that took the backup is known. */
+    private void requireSilentServer() throws IOException, InterruptedException {
+      String host = before.getOrDefault("listen_addresses", "").replaceFirst(",.*", "").strip();
+      String port = before.getOrDefault("port", "5432");
+      if (!host.matches("|\\*|0\\.0\\.0\\.0|::")
+          && Programs.run(
+                  "sh",
+                  "-c",
+                  "\"$0\" -q -U postgres --host=\"$1\" --port=\"$2\"; echo $?",
+                  programs.resolve("pg_isready").toString(),
+                  host,
+                  port)
+              .matches("[01]")) {
+        throw alive("a PostgreSQL answers at its address %s, port %s".formatted(host, port));
+      }
+    }
+
+    /** An original that commits archives a segment in each {@code archive_timeout}. */
+    private void awaitQuiet() throws InterruptedException {
+      long timeout = Values.integer(before.get("archive_timeout"), "s").orElse(0);
+      Duration quiet = Duration.ofSeconds(Math.min(QUIET_SECONDS, timeout) + ARCHIVING_SECONDS);
+      // The repository's clock may differ from this one, so the wait is never longer than that.
+      long left =
+          Math.min(
+              quiet.minusNanos(System.nanoTime() - seenNanos).toSeconds(),
+              end(archive)
+                  .map(span -> Duration.between(Instant.now(), span.to().plus(quiet)).toSeconds())
+                  .orElse(0L));
+      if (left > 0) {
+        Console.say("Watching the archive for " + left + " s, in case the original still runs");
+        Thread.sleep(left * 1000);
+      }
+    }
+
+    private void requireSameArchive() throws IOException, ResourceException, InterruptedException {
+      Catalog now = restore.catalog(0);
+      if (now.timeline() != archive.timeline()
+          || !end(now).map(Catalog.Span::end).equals(end(archive).map(Catalog.Span::end))) {
+        throw alive("its archive has grown meanwhile");
+      }
+    }
+
+    private Optional<Catalog.Span> end(Catalog read) {
+      return read.spans().stream().reduce((older, newer) -> newer);
+    }
+
+    private Refusal alive(String sign) {
+      return new Refusal(
+          "the original seems to run, since %s; stop all its nodes, or give --as copy; if it is gone for sure, add --force"
+              .formatted(sign));
+    }
+
+    private void tell(Map<String, Object> dynamic, Map<String, Object> server) {
+      Section logins = Section.ofYaml(server).section("authentication");
+      List<String> lines = new ArrayList<>();
+      lines.add(
+          "The configuration is that of the backup %s. Repeat later changes with edit-config."
+              .formatted(point.backup()));
+      lines.add(
+          "The roles %s have new passwords, which are in %s."
+              .formatted(
+                  logins.keys().stream()
+                      .map(role -> logins.section(role).text("username").orElseThrow())
+                      .collect(Collectors.joining(" and ")),
+                  node.machine.file()));
+      lines.add("Clients need the new " + node.machine.keysDir().resolve("ca.crt") + ".");
+      if (Section.ofYaml(dynamic).flag("synchronous_mode_strict").orElse(false)) {
+        lines.add("In strict mode, commits wait until a second node has joined.");
+      }
+      lines.add(
+          !replaces()
+              ? "The copy has no backups, callbacks or running subscriptions. For backups, set backup.stanza to a new name."
+              : BackupSchedule.of(Json.compact(dynamic)).isPresent()
+                  ? "The primary begins with a backup; see " + node.machine.ctl() + " backups."
+                  : "The configuration has no schedule, so take a backup once the primary runs.");
+      lines.forEach(Console::say);
+    }
+
+    /** A line for the node's file. */
+    String note() {
+      return NOTE + Json.compact(given()) + "\n";
+    }
+
+    private Refusal failed(Exception e) {
+      return new Refusal(
+          e.getMessage().replace("see matriarchctl backups, and ", "")
+              + ". Mend that and repeat this command, or begin with an older --backup. matriarch reset deletes the restored files.");
+    }
+
+    private void endServer() {
+      try {
+        restore.end();
+      } catch (IOException | ResourceException | TaskCancelled | InterruptedException e) {
+        Console.say("The restored server may still run; matriarch reset ends it.");
+      }
+    }
+  }
+}
