@@ -1,5 +1,5 @@
 # The software that our nodes must get along with: Patroni and etcd of two generations each, Consul, HAProxy,
-# PgBouncer, pgBackRest, Prometheus, Chromium and rpm. To be sourced after fetch.sh.
+# PgBouncer, pgBackRest, MinIO, Prometheus, Chromium and rpm. To be sourced after fetch.sh.
 
 patroni_libraries=$cache/patroni-libraries
 # What both generations import with any of our stores.
@@ -79,6 +79,10 @@ usable_pgbouncer() { "$(program_in pgbouncer/bin pgbouncer)" --version >/dev/nul
 usable_pgbackrest() { "$(program_in pgbackrest/bin pgbackrest)" version >/dev/null 2>&1; }
 
 usable_newest_pgbackrest() { "$cache/pgbackrest-newest/bin/pgbackrest" version >/dev/null 2>&1; }
+
+usable_minio() { [ -x "$cache/minio/bin/minio" ]; }
+
+fetch_minio() { from_conda_forge "$cache/minio" minio-server; }
 
 # Debian 12's pgBackRest does not know PostgreSQL 18. This one needs all libraries of its own suite, and their loader.
 fetch_newest_pgbackrest() {
@@ -162,6 +166,7 @@ need() {
       pgbouncer) ensure_neighbour "$log" PgBouncer usable_pgbouncer "fetch_program pgbouncer usr/sbin/pgbouncer pgbouncer" ;;
       pgbackrest) ensure_neighbour "$log" pgBackRest usable_pgbackrest "fetch_program pgbackrest usr/bin/pgbackrest pgbackrest" ;;
       pgbackrest-newest) ensure_neighbour "$log" "a pgBackRest for PostgreSQL 18" usable_newest_pgbackrest fetch_newest_pgbackrest ;;
+      minio) ensure_neighbour "$log" MinIO usable_minio fetch_minio ;;
       chromium) ensure_neighbour "$log" Chromium usable_chromium "fetch_program chromium usr/lib/chromium/chromium chromium chromium-common" ;;
       *) die "scripts/neighbours.sh knows no '$name'" ;;
     esac

@@ -155,7 +155,7 @@ part_faults() {
 }
 
 part_agents() {
-  set_up patroni-3.0 haproxy promtool prometheus pgbouncer pgbackrest{,-newest} chromium
+  set_up patroni-3.0 haproxy promtool prometheus pgbouncer pgbackrest{,-newest} minio chromium
   train_class_archives
   listed_tests
 }

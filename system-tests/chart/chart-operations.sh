@@ -18,10 +18,6 @@ drain_primary() {
     kubectl uncordon node1 >/dev/null && await 60 "another primary" another_primary "$primary"
 }
 
-usable_minio() { [ -x "$cache/minio/bin/minio" ]; }
-
-fetch_minio() { from_conda_forge "$cache/minio" minio-server; }
-
 # MinIO runs on the node and ends with it. It shows the API server's certificate, which every pod can verify.
 start_s3() {
   local password

@@ -101,7 +101,7 @@ class PgBackRestEndToEnd {
     owner.give(Files.createFile(marker));
     leader.run("matriarchctl backup");
     Files.delete(marker);
-    Procedure back = BackedUpCluster.page("Come back from backups alone");
+    Procedure back = BackedUpCluster.page("Refill the nodes");
     leader.run(back.next());
 
     second.start(variables(second.spec()));

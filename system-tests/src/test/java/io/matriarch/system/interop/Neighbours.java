@@ -87,6 +87,10 @@ public final class Neighbours {
     return require("pgBackRest", "pgbackrest", "pgbackrest");
   }
 
+  public static Path minio() {
+    return require("MinIO", "minio", "minio");
+  }
+
   static Path chromium() {
     return require("Chromium", "chromium", "chromium");
   }
