@@ -206,7 +206,8 @@ public final class FirstRestore {
    * Makes the replayed data those of the new cluster.
    *
    * @param replaces whether that cluster may write into the original's archive
-   * @param dropped the parameters of {@code ALTER SYSTEM} that do not fit this machine, as a pattern
+   * @param dropped the parameters of {@code ALTER SYSTEM} that do not fit this machine, as a
+   *     pattern
    */
   public void settle(String clusterConfig, boolean replaces, String dropped) throws IOException {
     DataDirectory data = instance.data();

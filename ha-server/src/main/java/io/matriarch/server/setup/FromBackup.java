@@ -393,7 +393,9 @@ final class FromBackup {
       Join.fit(local, Section.ofYaml(Map.of("config", config)), sizes);
       Map<String, String> parameters = new TreeMap<>();
       Stream.of(Section.ofJson(config).section("postgresql").section("parameters").all(), local)
-          .forEach(each -> each.forEach((name, value) -> parameters.put(name, "" + value)));
+          .flatMap(each -> each.entrySet().stream())
+          .filter(each -> each.getValue() != null)
+          .forEach(each -> parameters.put(each.getKey(), each.getValue().toString()));
       restore = restore.with(below(server, "authentication"));
       boolean watches = replaces() && !force;
       try {

@@ -64,7 +64,10 @@ final class Init implements Callable<Integer> {
       description = "take over the PostgreSQL that runs on --pg-port, with its data")
   boolean adopt;
 
-  @Option(names = "--force", description = "with --adopt: do not ask; with --from-backup: replace an original that seems to run")
+  @Option(
+      names = "--force",
+      description =
+          "with --adopt: do not ask; with --from-backup: replace an original that seems to run")
   boolean force;
 
   @Option(
@@ -139,7 +142,8 @@ final class Init implements Callable<Integer> {
     node.store().refuseIfRemoved();
     String scope = node.cluster().scope();
     if (!node.root().has("bootstrap")
-        || (!scope.equals(cluster) && ((finished && !fromBackup.wanted) || options.isGiven("--cluster")))) {
+        || (!scope.equals(cluster)
+            && ((finished && !fromBackup.wanted) || options.isGiven("--cluster")))) {
       throw new Refusal(
           "%s: exists, so this machine belongs to a cluster, %s; to add a node, run matriarch token, and to begin anew, matriarch reset"
               .formatted(node.file(), scope));
@@ -229,7 +233,8 @@ final class Init implements Callable<Integer> {
     FromBackup.Run run = fromBackup.plan(options, data, named);
     options.prepare(store, data);
     try (FileChannel lock = new StoreData(store).lock()) {
-      Optional<Path> other = unfinishedRestore(options.machine).filter(it -> !it.equals(run.folder));
+      Optional<Path> other =
+          unfinishedRestore(options.machine).filter(it -> !it.equals(run.folder));
       if (other.isPresent()) {
         FromBackup.discard(other.get());
       }
