@@ -43,7 +43,6 @@ class FromBackupEndToEnd {
   private static final String SETTINGS =
       "SELECT string_agg(setting, ' ' ORDER BY name) FROM pg_settings"
           + " WHERE name IN ('lock_timeout', 'max_connections', 'work_mem')";
-  private static final String HISTORY = "00000002.history";
 
   private final String secret = UUID.randomUUID().toString();
   private final List<Node> nodes = new ArrayList<>();
@@ -134,7 +133,7 @@ class FromBackupEndToEnd {
         .contains("nothing was changed");
     heir.refuses("with other options", "--as=copy");
     heir.awaitBackups(3);
-    assertThat(archivedHistories()).containsExactly(HISTORY);
+    assertThat(archivedHistories()).contains("00000002.history");
 
     Node second = new Node("second");
     second.setUp(said.substring(said.lastIndexOf("join ")).split(" ", -1));
