@@ -209,6 +209,8 @@ final class FromBackup {
         problem = " (" + ValueText.withoutPasswords(status.lines().findFirst().orElse("")) + ")";
       }
     }
+    // A stanza's name becomes part of commands and paths.
+    versions.keySet().removeIf(name -> !name.matches("\\w[\\w.-]*"));
     if (versions.isEmpty()) {
       throw new Refusal(
           "--from-backup: pgBackRest finds no stanza%s; mount the repository, or correct /etc/pgbackrest.conf"

@@ -176,7 +176,7 @@ final class Init implements Callable<Integer> {
   /** The folder of a restore whose data are not in their place yet. */
   static Optional<Path> unfinishedRestore(Machine machine) throws IOException {
     return Optional.of(Disk.read(machine.unfinished("init")))
-        .filter(step -> step.startsWith(RESTORE))
+        .filter(step -> step.matches(RESTORE + "/.*\\.restore-[\\w.-]+"))
         .map(step -> Path.of(step.substring(RESTORE.length())));
   }
 
@@ -228,7 +228,8 @@ final class Init implements Callable<Integer> {
       throws IOException, GeneralSecurityException, InterruptedException {
     Path data = options.database(name);
     options.requireNoDatabase(name, store.listen().host(), "");
-    applySettings(new LinkedHashMap<>());
+    // Only the form of the values can be checked before the configuration is restored.
+    settings.forEach((key, value) -> set(new LinkedHashMap<>(), key, value));
     Optional<String> named = Optional.of(cluster).filter(any -> options.isGiven("--cluster"));
     FromBackup.Run run = fromBackup.plan(options, data, named);
     options.prepare(store, data);
@@ -254,7 +255,9 @@ final class Init implements Callable<Integer> {
       rules.addAll(0, lacking);
       Map<String, Object> dynamic = run.configuration(cluster);
       below(dynamic, "postgresql").put("pg_hba", rules);
-      settings.forEach((key, value) -> set(dynamic, key, value));
+      if (!settings.isEmpty()) {
+        applySettings(dynamic);
+      }
       Map<String, Object> document =
           options.document(new ClusterId("service", cluster), name, store);
       options.addDatabase(document, store, data, run.programs, logins(superuser, replicator));
