@@ -48,6 +48,23 @@ ensure_image() {
     quietly "$logs/image.log" "Making an image of Debian with systemd in $image" make_image "$image"
 }
 
+# fetch_clients FOLDER: a second package source, for the application's machine.
+fetch_clients() {
+  local file
+  rm -rf "$1" && mkdir -p "$1/partial" && look_at_suite bookworm || return 1
+  in_suite bookworm apt-get install -qy --download-only --no-install-recommends -o Debug::NoLocking=1 -o Dir::Cache::pkgcache= \
+    -o "Dir::State::status=$cache/machine/var/lib/dpkg/status" -o "Dir::Cache::archives=$1" \
+    pgbouncer haproxy postgresql-client python3-psycopg2 nodejs node-pg || return 1
+  for file in "$1"/*%*; do mv "$file" "$1/$(basename "$file" | tr % _)"; done
+  (cd "$1" && dpkg-scanpackages . >Packages) && declare -f fetch_clients >"$1/recipe"
+}
+
+ensure_clients() {
+  local pool=$cache/machine-clients
+  [[ $pool/recipe -nt $cache/machine/recipe && $(<"$pool/recipe") == "$(declare -f fetch_clients)" ]] ||
+    quietly "$logs/clients.log" "Fetching PgBouncer and the clients into $pool" fetch_clients "$pool"
+}
+
 # One package serves all trials until a file of the project changes.
 ensure_package() {
   local package=(target/matriarch_*.deb)

@@ -169,7 +169,7 @@ package_root() {
   cp -al "$home" "$root/opt/matriarch"
   mv "$root/opt/matriarch/share/bash-completion" "$root/usr/share" && rmdir "$root/opt/matriarch/share"
   ln -s ../../opt/matriarch/bin/matriarch{,ctl} "$root/usr/bin"
-  install -D -m 644 -t "$root/$1" "$home"/etc/matriarch{,-store}.service
+  install -D -m 644 -t "$root/$1" "$home"/etc/matriarch{,-store,-connect}.service
   install -D -m 644 "$home/etc/needrestart.conf" "$root/etc/needrestart/conf.d/matriarch.conf"
 }
 

@@ -33,6 +33,7 @@ cp -al "%{work}/root/." "%{buildroot}"
 /usr/bin/matriarchctl
 /usr/lib/systemd/system/matriarch.service
 /usr/lib/systemd/system/matriarch-store.service
+/usr/lib/systemd/system/matriarch-connect.service
 /usr/share/bash-completion/completions/*
 
 # After the files of the former version have gone.

@@ -5,12 +5,15 @@ import io.matriarch.core.api.Stores;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
-import io.matriarch.core.store.ClusterStore;
 import io.matriarch.core.store.StoreSettings;
 import io.matriarch.server.config.ServerConfig;
+import io.matriarch.server.pgbouncer.ApiLeaders;
 import io.matriarch.server.pgbouncer.Follower;
+import io.matriarch.server.pgbouncer.Leaders;
 import io.matriarch.server.pgbouncer.PgBouncerSettings;
 import io.matriarch.server.pgbouncer.PgBouncerSettings.Login;
+import io.matriarch.server.pgbouncer.StoreLeaders;
+import java.nio.file.Path;
 import java.util.Optional;
 
 /** Runs a {@link Follower} while the file has a section {@code pgbouncer}. Thread safe. */
@@ -20,7 +23,7 @@ final class PgBouncerPart implements AutoCloseable {
 
   private record Setup(PgBouncerSettings settings, Login login, StoreSection store) {}
 
-  private record Running(Setup setup, ClusterStore store, Follower follower) {}
+  private record Running(Setup setup, Leaders leaders, Follower follower) {}
 
   private final ClusterId cluster;
   private final Ticker ticker;
@@ -50,15 +53,26 @@ final class PgBouncerPart implements AutoCloseable {
   synchronized void take(PgBouncerSettings settings, Login login, StoreSection section) {
     Setup setup = new Setup(settings, login, section);
     if (running.filter(now -> now.setup().equals(setup)).isPresent()) {
-      running.get().store().reloadCredentials(section.settings());
+      running.get().leaders().reloadCredentials(section.settings());
     } else if (!closed) {
-      ClusterStore store =
-          Stores.provider(section.name())
-              .open(new StoreSettings(cluster, NOBODY, section.settings(), ticker));
+      Leaders leaders = open(setup);
       stop();
       running =
-          Optional.of(new Running(setup, store, new Follower(settings, login, store, ticker)));
+          Optional.of(new Running(setup, leaders, new Follower(settings, login, leaders, ticker)));
     }
+  }
+
+  private Leaders open(Setup setup) {
+    if (setup.settings().members().isEmpty()) {
+      StoreSettings store = new StoreSettings(cluster, NOBODY, setup.store().settings(), ticker);
+      return new StoreLeaders(Stores.provider(setup.store().name()).open(store), ticker);
+    }
+    return ApiLeaders.start(
+        cluster.scope(),
+        setup.settings().members(),
+        Optional.ofNullable(setup.login().role().connection().get("sslrootcert")),
+        Optional.of(Path.of(setup.settings().includeFile() + ".members")),
+        ticker);
   }
 
   private void stop() {

@@ -34,6 +34,8 @@ import picocli.CommandLine.Spec;
       "  matriarch token           print the command for a further node",
       "  matriarch store           who votes; also: remove, restart, replace-keys",
       "  matriarch recover-store   go on after the majority is lost for good",
+      "  matriarch invite          print the command for an application's machine",
+      "  matriarch connect         there: make localhost:6432 lead to the primary",
       "",
       "Exit codes: 0 ended as asked, 1 wrong configuration or failed, 2 misuse, 70 internal error."
     })

@@ -10,12 +10,14 @@ import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.settings.Section;
 import io.matriarch.server.pgbouncer.PgBouncerSettings;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 
 /**
  * The file of {@code matriarch --pgbouncer}, checked. Prints no secrets.
  *
+ * @param store without a name if {@code pgbouncer.members} takes its place
  * @param warnings one line for each setting that has no effect
  */
 public record FollowerConfig(
@@ -49,7 +51,10 @@ public record FollowerConfig(
       Document document, Section root, Set<String> stores) {
     String namespace = root.text("namespace").orElse("service");
     String scope = root.required("scope", "name the cluster").orElse("");
-    StoreSection store = StoreSelection.select(root, stores);
+    StoreSection store =
+        root.section("pgbouncer").names("members").isEmpty()
+            ? StoreSelection.select(root, stores)
+            : new StoreSection("", Map.of());
     Section section = root.section("pgbouncer", "add it with include_file and primary");
     PgBouncerSettings pgbouncer = PgBouncerSettings.read(section);
     if (pgbouncer.login().isEmpty()) {

@@ -1,18 +1,14 @@
 package io.matriarch.server.pgbouncer;
 
-import io.matriarch.agent.client.ClusterState;
-import io.matriarch.agent.client.Member;
 import io.matriarch.agent.config.HostPort;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.MonoTime;
-import io.matriarch.core.model.Role;
 import io.matriarch.core.model.Ticker;
-import io.matriarch.core.store.ClusterStore;
-import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.WatchHandle;
 import io.matriarch.postgres.datasource.PlannedChangeListener;
 import io.matriarch.postgres.sql.Dsn;
 import io.matriarch.postgres.sql.SqlFailure;
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -32,7 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the primary for one PgBouncer. The store names the leader, and a connection to the
+ * Follows the primary for one PgBouncer. {@link Leaders} name the leader, and a connection to the
  * leader's server shows when that takes writes, announces a stop, or is lost. Thread safe.
  */
 public final class Follower implements AutoCloseable {
@@ -48,11 +44,12 @@ public final class Follower implements AutoCloseable {
   /**
    * A leader's server.
    *
-   * @param replaced completed when the store names another one
+   * @param replaced completed when another one leads
    */
   private record Leader(HostPort server, CompletableFuture<Void> replaced) {}
 
-  private final ClusterStore store;
+  private final Leaders leaders;
+  private final Optional<AuthFile> roles;
   private final PgBouncerSettings.Login login;
   private final Ticker ticker;
   private final Steering steering;
@@ -65,29 +62,31 @@ public final class Follower implements AutoCloseable {
   private volatile CompletableFuture<Void> change = CompletableFuture.completedFuture(null);
   private volatile boolean closed;
 
-  // Only the thread that reads the store uses these.
+  // Only the thread that reads the leader uses these.
   private Optional<MonoTime> leaderlessSince = Optional.empty();
   private boolean leaderlessReported;
 
   /**
    * Starts to follow, and returns at once.
    *
-   * @param store opened for this follower alone, so that it outlives a node; closed with it
+   * @param leaders closed with this follower
    */
   public Follower(
       PgBouncerSettings settings,
       PgBouncerSettings.Login login,
-      ClusterStore store,
+      Leaders leaders,
       Ticker ticker) {
-    this.store = store;
+    this.leaders = leaders;
     this.login = login;
     this.ticker = ticker;
     this.steering = new Steering(settings, ticker);
     steering.start();
+    this.roles = settings.authFile().map(AuthFile::new);
+    roles.ifPresent(file -> file.follow(steering::primary, login, steering::reloadRoles));
     this.listener =
         PlannedChangeListener.start(
             new Primary(), settings.pauseTimeout(), work -> thread("listener", work));
-    thread("pgbouncer-store", this::watch).start();
+    thread("pgbouncer-leader", this::watch).start();
   }
 
   /**
@@ -105,12 +104,13 @@ public final class Follower implements AutoCloseable {
     hints.release();
     leader.ifPresent(last -> last.replaced().complete(null));
     listener.close();
+    roles.ifPresent(AuthFile::close);
     steering.close();
-    store.close();
+    leaders.close();
   }
 
   private void watch() {
-    WatchHandle watch = store.watch(hints::release);
+    WatchHandle watch = leaders.watch(hints::release);
     try {
       while (!closed) {
         hints.drainPermits();
@@ -130,19 +130,12 @@ public final class Follower implements AutoCloseable {
     boolean answered = true;
     String whyNone = "the store names none; if the cluster has one, check scope and namespace";
     try {
-      ClusterState cluster =
-          ClusterState.of(store.read(new Call(ticker.now().plus(READ_EVERY), SESSION)));
-      server = cluster.leader().flatMap(Follower::server);
-      standbyCluster = cluster.config().standbyCluster().isPresent();
-      publishedAsPrimary =
-          server.isPresent()
-              && cluster
-                  .leader()
-                  .flatMap(Member::published)
-                  .filter(member -> member.role() == Role.PRIMARY || standbyCluster)
-                  .isPresent();
-    } catch (StoreException | RuntimeException e) {
-      LOG.debug("the store was not read for PgBouncer: {}", e.getMessage());
+      Optional<Leaders.Leader> named = leaders.read();
+      server = named.map(Leaders.Leader::server);
+      standbyCluster = named.map(Leaders.Leader::ofStandbyCluster).orElse(standbyCluster);
+      publishedAsPrimary = named.filter(Leaders.Leader::promoted).isPresent();
+    } catch (IOException | RuntimeException e) {
+      LOG.debug("the leader was not read for PgBouncer: {}", e.getMessage());
       answered = false;
       whyNone = e.getMessage();
     }
@@ -175,13 +168,6 @@ public final class Follower implements AutoCloseable {
       LOG.warn("PgBouncer has no leader to follow: {}", why);
       leaderlessReported = true;
     }
-  }
-
-  private static Optional<HostPort> server(Member member) {
-    return member
-        .server()
-        .filter(at -> IncludeFile.isHost(at.host()))
-        .map(at -> new HostPort(at.host(), at.port()));
   }
 
   /** The listener's side. Its thread calls all methods. */
@@ -226,6 +212,7 @@ public final class Follower implements AutoCloseable {
             throw e;
           }
           steering.pause();
+          leaders.doubt();
           if (await(target.replaced(), CONNECT_EVERY)) {
             throw e;
           }
@@ -256,6 +243,7 @@ public final class Follower implements AutoCloseable {
     @Override
     public CompletionStage<?> hold() {
       change = new CompletableFuture<>();
+      leaders.doubt();
       return steering.drain();
     }
 

@@ -4,6 +4,7 @@ import io.matriarch.agent.config.HostPort;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -90,21 +91,29 @@ final class IncludeFile {
             "pgbouncer.include_file: '%s' has other content; name a new or empty file and restart"
                 .formatted(path));
       }
-      replace(fresh);
+      store(fresh);
     }
     text = fresh;
     primary = newPrimary;
     state = newState;
   }
 
-  private void replace(String fresh) throws IOException {
-    Path beside = path.resolveSibling(path.getFileName() + ".new");
+  /** Replaces any file in one step. Nobody else can read it before it has these permissions. */
+  static void replace(Path file, String text, String permissions) throws IOException {
+    Path beside = file.resolveSibling(file.getFileName() + ".new");
+    // An agent that runs as root must not write through another user's link.
+    Files.deleteIfExists(beside);
+    Files.createFile(
+        beside, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+    Files.writeString(
+        beside, text, StandardOpenOption.WRITE, StandardOpenOption.SYNC, LinkOption.NOFOLLOW_LINKS);
+    Files.setPosixFilePermissions(beside, PosixFilePermissions.fromString(permissions));
+    Files.move(beside, file, StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  private void store(String fresh) throws IOException {
     try {
-      // An agent that runs as root must not write through another user's link.
-      Files.deleteIfExists(beside);
-      Files.writeString(beside, fresh, StandardOpenOption.CREATE_NEW, StandardOpenOption.SYNC);
-      Files.setPosixFilePermissions(beside, PosixFilePermissions.fromString("rw-r--r--"));
-      Files.move(beside, path, StandardCopyOption.ATOMIC_MOVE);
+      replace(path, fresh, "rw-r--r--");
     } catch (IOException e) {
       String remedy =
           e instanceof NoSuchFileException

@@ -5,6 +5,7 @@ import io.matriarch.postgres.Credentials;
 import io.matriarch.postgres.sql.Dsn;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -18,13 +19,17 @@ import java.util.TreeMap;
  * @param databases PgBouncer's options for each database, without host and port
  * @param pauseTimeout the longest pause
  * @param login at the primary; empty if the member's own is used
+ * @param members some members' APIs, which are asked for the leader in place of the store
+ * @param authFile PgBouncer's {@code auth_file}, if this program writes it
  */
 public record PgBouncerSettings(
     Dsn console,
     Path includeFile,
     Map<String, Map<String, String>> databases,
     Duration pauseTimeout,
-    Optional<Login> login) {
+    Optional<Login> login,
+    List<String> members,
+    Optional<Path> authFile) {
   private static final Set<String> RESERVED = Set.of("pgbouncer", IncludeFile.WITNESS);
   private static final Duration PAUSE_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration LONGEST_PAUSE = Duration.ofHours(1);
@@ -44,11 +49,14 @@ public record PgBouncerSettings(
     }
     Credentials admin =
         new Credentials(section.given("username").orElse("pgbouncer"), section.text("password"));
-    String file =
-        section.required("include_file", "name a file that pgbouncer.ini includes").orElse("/a");
-    if (!file.matches("/\\P{Cntrl}*[^/\\p{Cntrl}]")) {
-      section.refuse("include_file", "is not the full path of a file", "begin it with /");
-      file = "/a";
+    Path file =
+        section
+            .required("include_file", "name a file that pgbouncer.ini includes")
+            .map(text -> file(section, "include_file", text))
+            .orElse(Path.of("/a"));
+    List<String> members = section.names("members");
+    if (members.stream().anyMatch(member -> ApiLeaders.address(member).isEmpty())) {
+      section.refuseKey("members", "has an entry that is no URL", "write https://HOST:8008");
     }
     Duration timeout = section.duration("pause_timeout").orElse(PAUSE_TIMEOUT);
     if (timeout.toSeconds() < 1 || timeout.compareTo(LONGEST_PAUSE) > 0) {
@@ -56,10 +64,20 @@ public record PgBouncerSettings(
     }
     return new PgBouncerSettings(
         new Dsn(host, (int) port, "pgbouncer", admin),
-        Path.of(file),
+        file,
         databases(section.section("databases")),
         timeout,
-        section.has("primary") ? Optional.of(login(section.section("primary"))) : Optional.empty());
+        section.has("primary") ? Optional.of(login(section.section("primary"))) : Optional.empty(),
+        members.stream().flatMap(member -> ApiLeaders.address(member).stream()).toList(),
+        section.given("auth_file").map(text -> file(section, "auth_file", text)));
+  }
+
+  private static Path file(Section section, String key, String text) {
+    if (!text.matches("/\\P{Cntrl}*[^/\\p{Cntrl}]")) {
+      section.refuse(key, "is not the full path of a file", "begin it with /");
+      return Path.of("/a");
+    }
+    return Path.of(text);
   }
 
   private static Login login(Section section) {

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,12 +47,14 @@ final class Steering implements AutoCloseable {
   private final Ticker ticker;
   private final Semaphore wake = new Semaphore(0);
   private final Thread thread = Follower.thread("pgbouncer", this::run);
+  private final AtomicInteger rolesWritten = new AtomicInteger();
   private volatile Goal goal;
   private volatile boolean closed;
 
   // Only the thread uses these.
   private Optional<HostPort> loaded = Optional.empty();
   private boolean pauseSent;
+  private int rolesLoaded;
 
   /** Reads the file. A pause that it records goes on until {@link #serve} or the timeout. */
   Steering(PgBouncerSettings settings, Ticker ticker) {
@@ -98,6 +101,12 @@ final class Steering implements AutoCloseable {
     pause();
     aim(new Goal(goal.primary(), goal.pauseEnd(), new CompletableFuture<>()));
     return goal.drained();
+  }
+
+  /** Has PgBouncer read its {@code auth_file} again, as soon as it is not paused. */
+  void reloadRoles() {
+    rolesWritten.incrementAndGet();
+    wake.release();
   }
 
   /** Resumes PgBouncer if it answers. Blocks for 5 s at most. */
@@ -211,8 +220,10 @@ final class Steering implements AutoCloseable {
     try {
       // PgBouncer does not start without the file, so it is written without a primary too.
       file.write(primary, file.state());
-      if (moves) {
+      int roles = rolesWritten.get();
+      if (moves || (primary.isPresent() && roles != rolesLoaded)) {
         reload(primary.get());
+        rolesLoaded = roles;
       }
     } finally {
       if (file.state() == State.PAUSED) {

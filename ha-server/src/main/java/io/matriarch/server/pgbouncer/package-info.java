@@ -1,6 +1,6 @@
 /**
  * Points a PgBouncer at the primary. {@link io.matriarch.server.pgbouncer.Follower} finds the
- * primary and hears of planned changes; {@code Steering} makes PgBouncer act on that, through an
+ * primary, by the store or the members' API, and hears of planned changes; {@code Steering} makes PgBouncer act on that, through an
  * {@code IncludeFile} and the admin {@code Console}. None of it runs on a thread of the node.
  *
  * <table>

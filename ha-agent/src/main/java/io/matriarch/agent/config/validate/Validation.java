@@ -58,7 +58,9 @@ public final class Validation {
     if (ports) {
       problems.addAll(PortCheck.problems(tree));
     }
-    problems.addAll(StoreCheck.problems(tree));
+    if (member || !tree.has("pgbouncer.members")) {
+      problems.addAll(StoreCheck.problems(tree));
+    }
     if (member) {
       problems.addAll(ServerCheck.problems(tree, programs));
     }

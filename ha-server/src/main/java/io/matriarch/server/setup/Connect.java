@@ -1,0 +1,280 @@
+package io.matriarch.server.setup;
+
+import static io.matriarch.server.setup.NewNode.map;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.matriarch.agent.config.ConfigException;
+import io.matriarch.agent.config.ConfigSource;
+import io.matriarch.agent.config.HostPort;
+import io.matriarch.core.settings.Section;
+import io.matriarch.postgres.Credentials;
+import io.matriarch.postgres.os.ProcessFiles;
+import io.matriarch.postgres.sql.Dsn;
+import io.matriarch.server.store.Disk;
+import io.matriarch.server.store.Refusal;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "connect",
+    sortOptions = false,
+    description =
+        "Makes localhost:6432 on an application's machine lead to the primary, with Debian's PgBouncer.")
+final class Connect implements Callable<Integer> {
+  private static final String FOLLOWER = "matriarch-connect";
+  private static final String PGBOUNCER = "pgbouncer";
+  private static final String TRANSACTION =
+      "a switchover gives no error, but SET, LISTEN, temporary tables and advisory locks last only for a transaction, and prepared statements need PgBouncer 1.21";
+  private static final String SESSION =
+      "all of SQL works, but each switchover ends the open connections, and each client takes up one of the server's";
+  private static final String INVITE = "run matriarch invite NAME on a node, and its line here";
+  private static final Duration ANSWER_WITHIN = Duration.ofSeconds(15);
+
+  /** The row that {@code invite} has stored. */
+  private record Cluster(String scope, List<String> members, String authority) {}
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "HOST[:PORT]",
+      description = "a node of the cluster, and its PostgreSQL's port")
+  String host = "";
+
+  @Option(
+      names = "--token",
+      paramLabel = "TOKEN",
+      description = "from matriarch invite; by default the variable " + Join.VARIABLE)
+  String token = System.getenv().getOrDefault(Join.VARIABLE, "");
+
+  @Option(
+      names = "--mode",
+      paramLabel = "MODE",
+      description = {"transaction: " + TRANSACTION, "session: " + SESSION})
+  Optional<String> mode = Optional.empty();
+
+  @Option(names = "--undo", description = "stop the follower, and give PgBouncer back as it was")
+  boolean undo;
+
+  Pooler files = new Pooler(Path.of("/"));
+  private final Machine machine = new Machine();
+
+  @Override
+  public Integer call() throws IOException, GeneralSecurityException, InterruptedException {
+    if (undo) {
+      requireRoot();
+      undo();
+      return 0;
+    }
+    HostPort contact = contact();
+    mode.ifPresent(Connect::requireMode);
+    Invitation invitation = invitation();
+    requireRoot();
+    machine.requireUnit(FOLLOWER);
+    files.requireUnused(conffiles());
+    String chosen = mode.isPresent() ? mode.get() : formerModeOrAsk();
+
+    // The token's fingerprint vouches for ca.crt. Until then only the password's proof is sent.
+    Map<String, String> unverified = Map.of("sslmode", "require", "channel_binding", "require");
+    String authority = read(contact, invitation, unverified).authority();
+    if (token.isEmpty()) {
+      authority = Disk.read(files.authority());
+    } else if (!Invitation.fingerprintOf(authority).equals(invitation.fingerprint())) {
+      throw new Refusal("--token: " + contact + " has another ca.crt than the token's; " + INVITE);
+    }
+    if (Files.exists(files.follower()) && !authority.contains(firstCertificate())) {
+      throw new Refusal(
+          "this machine is connected to another cluster; run matriarch connect --undo first");
+    }
+    Disk.directory(files.authority().getParent());
+    Disk.update(files.authority(), authority, Disk.PUBLIC);
+    // The JDBC driver finds no IPv6 address in a certificate.
+    String sslmode = contact.host().contains(":") ? "verify-ca" : "verify-full";
+    String ca = files.authority().toString();
+    Cluster cluster = read(contact, invitation, Map.of("sslmode", sslmode, "sslrootcert", ca));
+
+    Map<String, Object> login =
+        map("username", Invitation.roleOf(invitation.name()), "password", invitation.password());
+    boolean six = cluster.members().stream().anyMatch(member -> member.contains("["));
+    login.putAll(map("sslmode", six ? "verify-ca" : "verify-full", "sslrootcert", ca));
+    String version = Programs.run("/usr/sbin/pgbouncer", "--version");
+    files.write(cluster.scope(), cluster.members(), login, chosen, version);
+    start();
+    Console.await(
+        () -> obstacle(invitation),
+        "let this machine reach PostgreSQL and the API at %s, see journalctl -u %s -u %s, and repeat this command"
+            .formatted(String.join(", ", cluster.members()), FOLLOWER, PGBOUNCER));
+    Console.say(
+        "localhost:%d leads to the primary of the cluster %s, for all roles but superusers and those of replication."
+            .formatted(Pooler.PORT, cluster.scope()));
+    Console.say(
+        "In %s mode %s.".formatted(chosen, chosen.equals("session") ? SESSION : TRANSACTION));
+    if (!chosen.equals("session") && !Pooler.keepsPreparedStatements(version)) {
+      Console.say("This PgBouncer is older: give JDBC prepareThreshold=0, and Prisma pgbouncer=true.");
+    }
+    return 0;
+  }
+
+  private HostPort contact() {
+    try {
+      HostPort contact = HostPort.parse(host, 5432);
+      if (contact.host().matches("[\\w.:-]+")) {
+        return contact;
+      }
+    } catch (IllegalArgumentException e) {
+      throw new Refusal("HOST: '" + host + "' " + e.getMessage() + "; " + INVITE);
+    }
+    throw new Refusal("HOST: '" + host + "' names no node; " + INVITE);
+  }
+
+  private static String requireMode(String text) {
+    if (!text.matches("transaction|session")) {
+      throw new Refusal("--mode: '" + text + "' is no mode; write --mode transaction or session");
+    }
+    return text;
+  }
+
+  /** A repeated command needs no token. */
+  private Invitation invitation() throws IOException {
+    if (!token.isEmpty()) {
+      return Invitation.parse(token)
+          .orElseThrow(() -> new Refusal("--token: this is no token for connect; " + INVITE));
+    }
+    if (Files.notExists(files.follower())) {
+      throw new Refusal("--token is missing; " + INVITE);
+    }
+    requireRoot();
+    try {
+      Section login =
+          ConfigSource.file(files.follower()).read().root().section("pgbouncer").section("primary");
+      return new Invitation(
+          "",
+          login.text("password").orElse(""),
+          login.text("username").orElse("").replaceFirst("^" + Invitation.roleOf(""), ""));
+    } catch (ConfigException e) {
+      throw new Refusal(e.getMessage() + "; or " + INVITE);
+    }
+  }
+
+  /** The cluster's own authority, to which an operator may add others. */
+  private String firstCertificate() throws IOException {
+    return Disk.read(files.authority()).replaceFirst("(?s)-----END.*", "");
+  }
+
+  private void requireRoot() {
+    if (!ProcessFiles.isRoot() || !machine.usesSystemd()) {
+      throw new Refusal(
+          "connect sets services up, so it needs root and systemd; elsewhere, run matriarch --pgbouncer beside a PgBouncer of your own");
+    }
+  }
+
+  private String conffiles() throws IOException, InterruptedException {
+    if (!Files.isExecutable(Path.of("/usr/bin/dpkg-query"))
+        || !Files.isExecutable(Path.of("/usr/sbin/pgbouncer"))) {
+      throw new Refusal(
+          "Debian's PgBouncer is not installed; run apt-get install pgbouncer, and repeat this command");
+    }
+    machine.requireUnit(PGBOUNCER);
+    return Programs.run("dpkg-query", "--show", "--showformat=${Conffiles}", PGBOUNCER);
+  }
+
+  private String formerModeOrAsk() throws IOException {
+    Optional<String> former = files.mode();
+    if (former.isPresent()) {
+      return former.get();
+    }
+    Console.say("transaction: " + TRANSACTION + ".\nsession: " + SESSION + ".\nWhich mode?");
+    String answer = new BufferedReader(new InputStreamReader(System.in, UTF_8)).readLine();
+    return requireMode(answer == null ? "" : answer.strip());
+  }
+
+  private static Connection open(HostPort server, Invitation invitation, Map<String, String> tls)
+      throws SQLException {
+    Credentials role =
+        new Credentials(
+            Invitation.roleOf(invitation.name()), Optional.of(invitation.password()), tls);
+    return new Dsn(server.host(), server.port(), Invitation.DATABASE, role)
+        .connect(ANSWER_WITHIN, Map.of());
+  }
+
+  private static Cluster read(HostPort contact, Invitation invitation, Map<String, String> tls) {
+    try (Connection sql = open(contact, invitation, tls);
+        Statement statement = sql.createStatement();
+        ResultSet row = statement.executeQuery("TABLE matriarch_connect.cluster")) {
+      if (!row.next()) {
+        throw new SQLException("matriarch_connect.cluster is empty", "02000");
+      }
+      return new Cluster(
+          row.getString("scope"),
+          List.of(row.getString("members").split(" ", -1)),
+          row.getString("authority"));
+    } catch (SQLException e) {
+      String state = String.valueOf(e.getSQLState());
+      String remedy =
+          state.equals("28000")
+              ? "admit this machine in pg_hba with matriarchctl edit-config, by hostssl and scram-sha-256"
+              : state.matches("(08|57).*")
+                  ? "name a running node as its certificate does, and open its PostgreSQL's port"
+                  : INVITE;
+      throw new Refusal(contact + ": " + e.getMessage().replaceFirst("\\.$", "") + "; " + remedy);
+    }
+  }
+
+  /** A service that runs on these files is only reloaded, so that its clients stay. */
+  private void start() throws IOException, InterruptedException {
+    Programs.run("systemctl", "daemon-reload");
+    Programs.run("systemctl", "enable", PGBOUNCER, FOLLOWER);
+    Programs.run("systemctl", runsOnOurFiles() ? "reload" : "restart", PGBOUNCER);
+    Programs.run("systemctl", "reload-or-restart", FOLLOWER);
+  }
+
+  private boolean runsOnOurFiles() throws IOException, InterruptedException {
+    Path command = Path.of("/proc", machine.property(PGBOUNCER, "MainPID"), "cmdline");
+    return Disk.read(command).contains(files.settings().toString());
+  }
+
+  /** Empty once a login through PgBouncer reaches a server. */
+  private static Optional<String> obstacle(Invitation invitation) {
+    HostPort pooler = new HostPort("localhost", Pooler.PORT);
+    try (Connection sql = open(pooler, invitation, Map.of("sslmode", "disable"));
+        Statement statement = sql.createStatement()) {
+      statement.execute("SELECT 1");
+      return Optional.empty();
+    } catch (SQLException e) {
+      return Optional.of("PgBouncer does not reach the primary yet: " + e.getMessage());
+    }
+  }
+
+  private void undo() throws IOException, InterruptedException {
+    if (!files.hasFiles() && !runsOnOurFiles()) {
+      Console.say("This machine is not connected, so nothing was changed.");
+      return;
+    }
+    if (machine.property(FOLLOWER, "LoadState").equals("loaded")) {
+      Programs.run("systemctl", "disable", "--now", FOLLOWER);
+    }
+    boolean kept = files.delete();
+    Programs.run("systemctl", "daemon-reload");
+    if (runsOnOurFiles()) {
+      Programs.run("systemctl", "restart", PGBOUNCER);
+    }
+    Console.say(
+        "PgBouncer has Debian's configuration again."
+            + (kept ? " Your " + files.local() + " is kept." : "")
+            + " Unless other machines share the invitation, run matriarch invite NAME --revoke on a node.");
+  }
+}

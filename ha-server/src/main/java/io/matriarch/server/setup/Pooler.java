@@ -1,0 +1,220 @@
+package io.matriarch.server.setup;
+
+import static io.matriarch.server.setup.NewNode.map;
+
+import io.matriarch.server.store.Disk;
+import io.matriarch.server.store.Refusal;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.yaml.snakeyaml.DumperOptions;
+import org.yaml.snakeyaml.Yaml;
+
+/**
+ * The files of {@code matriarch connect}. A drop-in gives Debian's service another {@code
+ * pgbouncer.ini}, so the package's own files stay as they are, for its upgrades and for the undoing.
+ *
+ * @param root of the file system
+ */
+record Pooler(Path root) {
+  static final int PORT = 6432;
+  private static final String WRITTEN = "Written by matriarch connect, which overwrites any change.";
+  private static final String OWN = "; Your own settings, such as default_pool_size.\n[pgbouncer]\n";
+
+  private static final String SETTINGS =
+      """
+      ; %s Put yours into local.ini.
+      [pgbouncer]
+      listen_addr = localhost
+      listen_port = %d
+      unix_socket_dir = /var/run/postgresql
+      pool_mode = %s
+      max_client_conn = 1000
+      auth_type = scram-sha-256
+      auth_file = %s
+      ignore_startup_parameters = extra_float_digits
+      server_tls_sslmode = verify-full
+      server_tls_ca_file = %s
+      server_connect_timeout = 5
+      server_login_retry = 0.1
+      ; The follower frees the clients of a former primary. These find any other dead connection.
+      tcp_keepidle = 10
+      tcp_keepintvl = 5
+      tcp_keepcnt = 3
+      log_connections = 0
+      log_disconnections = 0
+      log_stats = 0
+      %s%%include %s
+      %%include %s
+      """;
+
+  // PgBouncer ends on Debian's signal only when all its clients in session mode have left.
+  private static final String DROP_IN =
+      """
+      # %s
+      [Service]
+      ExecStart=
+      ExecStart=/usr/sbin/pgbouncer %s
+      Restart=on-failure
+      TimeoutStopSec=10
+      LimitNOFILE=8192
+      """;
+
+  Path settings() {
+    return root.resolve("etc/matriarch-connect/pgbouncer.ini");
+  }
+
+  Path follower() {
+    return settings().resolveSibling("follower.yml");
+  }
+
+  Path authority() {
+    return settings().resolveSibling("ca.crt");
+  }
+
+  Path local() {
+    return settings().resolveSibling("local.ini");
+  }
+
+  private Path databases() {
+    return root.resolve("var/lib/matriarch-connect/databases.ini");
+  }
+
+  private Path roles() {
+    return databases().resolveSibling("roles.txt");
+  }
+
+  Path dropIn() {
+    return root.resolve("etc/systemd/system/pgbouncer.service.d/matriarch.conf");
+  }
+
+  boolean hasFiles() {
+    return Stream.of(dropIn(), follower(), settings(), authority(), databases().getParent())
+        .anyMatch(Files::exists);
+  }
+
+  Optional<String> mode() throws IOException {
+    return Pattern.compile("(?m)^pool_mode = (\\w+)$")
+        .matcher(Disk.read(settings()))
+        .results()
+        .map(found -> found.group(1))
+        .findFirst();
+  }
+
+  /**
+   * Refuses a PgBouncer that somebody has set up.
+   *
+   * @param conffiles as dpkg lists them: a path and the MD5 sum of the packaged file in each line
+   */
+  void requireUnused(String conffiles) throws IOException, GeneralSecurityException {
+    if (Files.exists(dropIn())) {
+      return;
+    }
+    for (String line : conffiles.lines().map(String::strip).toList()) {
+      String[] words = line.split(" ", -1);
+      if (words.length > 1 && words[0].startsWith("/etc/pgbouncer/")) {
+        Path file = root.resolve(words[0].substring(1));
+        if (Files.exists(file) && !md5(file).equals(words[1])) {
+          throw used(file);
+        }
+      }
+    }
+    Path unit = dropIn().getParent().resolveSibling("pgbouncer.service");
+    if (Files.isRegularFile(unit)) {
+      throw used(unit);
+    }
+    for (String name : Disk.names(dropIn().getParent())) {
+      if (name.endsWith(".conf")) {
+        throw used(dropIn().resolveSibling(name));
+      }
+    }
+  }
+
+  private static String md5(Path file) throws IOException, GeneralSecurityException {
+    return HexFormat.of()
+        .formatHex(MessageDigest.getInstance("MD5").digest(Files.readAllBytes(file)));
+  }
+
+  private static Refusal used(Path file) {
+    return new Refusal(
+        file
+            + ": has somebody's configuration of PgBouncer, so nothing was changed; move it away if that PgBouncer is not needed, or steer it by the section pgbouncer of the manual");
+  }
+
+  /**
+   * Writes all files. The drop-in comes last, since PgBouncer needs the others.
+   *
+   * @param login the follower's section {@code primary}
+   * @param version the output of {@code pgbouncer --version}
+   */
+  void write(
+      String scope, List<String> members, Map<String, Object> login, String mode, String version)
+      throws IOException {
+    Disk.directory(databases().getParent());
+    for (Path file : List.of(databases(), roles())) {
+      if (Files.notExists(file)) {
+        Disk.update(file, "\n", Disk.SECRET);
+      }
+    }
+    if (Files.notExists(local())) {
+      Disk.update(local(), OWN, Disk.PUBLIC);
+    }
+    Disk.update(
+        settings(),
+        SETTINGS.formatted(
+            WRITTEN,
+            PORT,
+            mode,
+            roles(),
+            authority(),
+            keepsPreparedStatements(version) ? "max_prepared_statements = 200\n" : "",
+            local(),
+            databases()),
+        Disk.PUBLIC);
+    DumperOptions style = new DumperOptions();
+    style.setDefaultFlowStyle(DumperOptions.FlowStyle.BLOCK);
+    Map<String, Object> section =
+        map("include_file", databases(), "auth_file", roles(), "members", members);
+    section.put("primary", login);
+    Disk.update(
+        follower(),
+        "# " + WRITTEN + "\n" + new Yaml(style).dump(map("scope", scope, "pgbouncer", section)),
+        Disk.SECRET);
+    Files.createDirectories(dropIn().getParent());
+    Files.writeString(dropIn(), DROP_IN.formatted(WRITTEN, settings()));
+  }
+
+  /** PgBouncer does so from 1.21 on, and an older one does not start with that setting. */
+  static boolean keepsPreparedStatements(String version) {
+    return !version.matches("(?s)\\D*1\\.(1?\\d|20)\\..*");
+  }
+
+  /** Returns whether {@code local.ini} was kept, because it has the operator's settings. */
+  boolean delete() throws IOException {
+    Files.deleteIfExists(dropIn());
+    boolean keep = Files.exists(local()) && !Disk.read(local()).equals(OWN);
+    for (Path file : List.of(follower(), settings(), authority())) {
+      Files.deleteIfExists(file);
+    }
+    if (!keep) {
+      Files.deleteIfExists(local());
+    }
+    for (String name : Disk.names(databases().getParent())) {
+      Files.delete(databases().resolveSibling(name));
+    }
+    for (Path file : List.of(dropIn(), settings(), databases())) {
+      if (Disk.names(file.getParent()).isEmpty()) {
+        Files.deleteIfExists(file.getParent());
+      }
+    }
+    return keep;
+  }
+}
