@@ -39,9 +39,6 @@ chaos() { with_places ChaosMain "$@"; }
 # The silent faults at default timing, on a cluster of ours and one of Patroni's. Later options win.
 silent_bench() { faults --beside-patroni --dcs etcd --ttl 30 --replication on --report target/verify/silent.md "$@"; }
 
-# What four kinds of clients notice of switchovers and faults, at default timing. Later options win.
-clients_bench() { with_places ClientsMain --dcs etcd --ttl 30 --replication on --repeat 5 --report target/verify/clients.md "$@"; }
-
 # busy_run SECONDS OPTIONS...: pgbench beside busy processes, with fast failover at default timing. Later options win.
 busy_run() { faults --fast-failover --dcs etcd --ttl 30 --replication on --busy "$@"; }
 

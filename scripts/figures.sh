@@ -28,7 +28,7 @@ figures() {
 short_figures() {
   local pages
   figure matriarch-headline headline matriarch
-  figure matriarch-clients clients_bench --report "$figures_folder/clients.md"
+  figure matriarch-clients clients "$figures_folder/clients.md"
   for pages in 25 250; do
     figure "matriarch-upgrade-$pages" bench_program UpgradeMain \
       "${MATRIARCH_UPGRADED_POSTGRES_BIN:-${MATRIARCH_POSTGRES_BIN:-}}" "${MATRIARCH_NEWEST_POSTGRES_BIN:-}" "$pages"
@@ -50,6 +50,9 @@ store_figures() { figure "$1-etcd-nodes" timed_faults "${@:2}" --only store-lead
 
 # The package on the machines of docs/install.md.
 built_in_store() { system-tests/install/own-store install failovers failovers failovers; }
+
+# clients REPORT
+clients() { system-tests/install/applications switchovers crash silence && cp target/verify/applications.md "$1"; }
 
 # site_figures AGENT OPTIONS...
 site_figures() {
@@ -185,9 +188,9 @@ $(harm Patroni)
 
 ## What clients notice
 
-Four clients write to three synchronous nodes at once. With their proxies they overload two cores, which prolongs each step.
+All clients write at once to the cluster of [the installation guide](install.md), with the settings of [their page](applications.md).
 
-$(sed '$d' "$figures_folder/clients.md" | grep '' || say 'Not measured.')
+$(grep -s '' "$figures_folder/clients.md" || say 'Not measured.')
 
 ## Major upgrade
 

@@ -81,3 +81,8 @@ ready_for_machines() {
   ensure_image || die "the machines have no image; see $logs/image.log"
   ensure_package || die "the machines have no package; see $logs/deb.log"
 }
+
+ready_for_applications() {
+  ready_for_machines
+  ensure_clients || die "the application's machine has no packages; see $logs/clients.log"
+}

@@ -94,6 +94,7 @@ more faults on each store, and larger searches: ./verify --long faults
 older versions, the published jars, the packages, and the lints on unchanged files: ./verify --long releases
 the chart: ./verify --long chart chart-operations
 a year's operations: ./verify --long year
+the applications' page, and what clients notice: ./verify --long applications
 the guide with etcd, and an adopted server: ./verify --long install
 the install guide and the built-in store's life: ./verify --long own-store
 TEXT
@@ -208,6 +209,11 @@ has_machines() {
 part_own_store() {
   has_machines "the built-in store's life" || return 0
   timed "the built-in store" try_own_store
+}
+
+part_applications() {
+  has_machines "the applications' page" || return 0
+  timed "the applications' page" try_applications
 }
 
 part_install() {

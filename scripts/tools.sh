@@ -101,7 +101,7 @@ only_busy() {
 
 ready_for_timings() {
   ready_for_clusters
-  need patroni-4.1 etcd-3.5 consul kubernetes haproxy pgbouncer
+  need patroni-4.1 etcd-3.5 consul kubernetes
 }
 
 only_figures() {
@@ -110,14 +110,15 @@ only_figures() {
   work_in_memory
   train_class_archives
   [[ ! matriarch-built-in =~ ${1:-} || -n $(why_no_machines) ]] || ready_for_machines
+  [[ ! matriarch-clients =~ ${1:-} || -n $(why_no_machines) ]] || ready_for_applications
   figures "${1:-}"
 }
 
 bench() {
   ready_for_timings
   case ${1:-} in
-    --silent | --clients)
-      "${1#--}_bench" "${@:2}"
+    --silent)
+      silent_bench "${@:2}"
       return
       ;;
     --packaged)
@@ -136,6 +137,12 @@ try_install() {
   need etcd-3.5 etcdctl
   step "docs/install-etcd.md as printed, and a failover; see $logs/install.log" \
     quietly "$logs/install.log" "Following docs/install-etcd.md" system-tests/install/trial || true
+}
+
+try_applications() {
+  ready_for_applications
+  step "docs/applications.md as printed, and what clients notice; see $logs/applications.log and target/verify/applications.md" \
+    quietly "$logs/applications.log" "Following docs/applications.md" system-tests/install/applications || true
 }
 
 # try_own_store [CHAPTER...]
