@@ -97,7 +97,8 @@ public final class ApiLeaders implements Leaders {
       Ticker ticker) {
     ApiLeaders leaders = new ApiLeaders(scope, given, authority, memory, ticker);
     leaders.reloadCredentials(Map.of());
-    leaders.ask(Stream.concat(given.stream(), memory.stream().flatMap(ApiLeaders::recall)).toList());
+    leaders.ask(
+        Stream.concat(given.stream(), memory.stream().flatMap(ApiLeaders::recall)).toList());
     return leaders;
   }
 

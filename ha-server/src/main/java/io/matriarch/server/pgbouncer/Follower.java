@@ -72,10 +72,7 @@ public final class Follower implements AutoCloseable {
    * @param leaders closed with this follower
    */
   public Follower(
-      PgBouncerSettings settings,
-      PgBouncerSettings.Login login,
-      Leaders leaders,
-      Ticker ticker) {
+      PgBouncerSettings settings, PgBouncerSettings.Login login, Leaders leaders, Ticker ticker) {
     this.leaders = leaders;
     this.login = login;
     this.ticker = ticker;

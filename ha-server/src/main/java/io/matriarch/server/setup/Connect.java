@@ -124,7 +124,8 @@ final class Connect implements Callable<Integer> {
     Console.say(
         "In %s mode %s.".formatted(chosen, chosen.equals("session") ? SESSION : TRANSACTION));
     if (!chosen.equals("session") && !Pooler.keepsPreparedStatements(version)) {
-      Console.say("This PgBouncer is older: give JDBC prepareThreshold=0, and Prisma pgbouncer=true.");
+      Console.say(
+          "This PgBouncer is older: give JDBC prepareThreshold=0, and Prisma pgbouncer=true.");
     }
     return 0;
   }

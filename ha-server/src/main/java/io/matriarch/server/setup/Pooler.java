@@ -20,14 +20,17 @@ import org.yaml.snakeyaml.Yaml;
 
 /**
  * The files of {@code matriarch connect}. A drop-in gives Debian's service another {@code
- * pgbouncer.ini}, so the package's own files stay as they are, for its upgrades and for the undoing.
+ * pgbouncer.ini}, so the package's own files stay as they are, for its upgrades and for the
+ * undoing.
  *
  * @param root of the file system
  */
 record Pooler(Path root) {
   static final int PORT = 6432;
-  private static final String WRITTEN = "Written by matriarch connect, which overwrites any change.";
-  private static final String OWN = "; Your own settings, such as default_pool_size.\n[pgbouncer]\n";
+  private static final String WRITTEN =
+      "Written by matriarch connect, which overwrites any change.";
+  private static final String OWN =
+      "; Your own settings, such as default_pool_size = 50. Write no line [pgbouncer]: it would reset all others.\n";
 
   private static final String SETTINGS =
       """

@@ -18,7 +18,16 @@ import picocli.CommandLine.ScopeType;
 /** Reads the command line of {@code init}, {@code join} and the commands of the store. */
 @Command(
     name = "matriarch",
-    subcommands = {Init.class, Join.class, Reset.class, Invite.class, Store.class, Recover.class, InviteApplication.class, Connect.class})
+    subcommands = {
+      Init.class,
+      Join.class,
+      Reset.class,
+      Invite.class,
+      Store.class,
+      Recover.class,
+      InviteApplication.class,
+      Connect.class
+    })
 public final class Setup {
   private static final Set<String> NAMES =
       Set.of("init", "join", "reset", "token", "store", "recover-store", "invite", "connect");

@@ -112,7 +112,7 @@ class ConnectTest {
   @Test
   void keepsTheOperatorsSettingsWhenRepeatedAndUndone() throws IOException {
     Pooler files = connected("PgBouncer 1.18.0");
-    Files.writeString(files.local(), "[pgbouncer]\ndefault_pool_size = 50\n");
+    Files.writeString(files.local(), "default_pool_size = 50\n");
 
     assertThat(connected("PgBouncer 1.18.0").delete()).isTrue();
 
