@@ -60,7 +60,7 @@ class ApiLeadersTest {
     Member(String name, int leadsOnTimeline) throws IOException {
       this.name = name;
       this.leadsOnTimeline = leadsOnTimeline;
-      server = HttpServer.create(new InetSocketAddress(InetAddress.getByName("127.0.0.1"), 0), 0);
+      server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
       server.createContext("/", this::answer);
       server.start();
       open.add(() -> server.stop(0));
