@@ -34,6 +34,7 @@
     <module>dcs-support</module>
     <module>dcs-consul</module>
     <module>dcs-kubernetes</module>
+    <module>dcs-jdbc</module>
     <module>ha-postgres</module>
     <module>ha-datasource</module>
     <module>ha-agent</module>
@@ -146,6 +147,11 @@
       <dependency>
         <groupId>io.matriarch</groupId>
         <artifactId>dcs-consul</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.matriarch</groupId>
+        <artifactId>dcs-jdbc</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

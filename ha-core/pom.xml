@@ -76,6 +76,7 @@
               <module>
                 <moduleInfoSource>
                   module ${module.name} {
+                    requires transitive java.sql;
                     requires org.slf4j;
                     requires tools.jackson.core;
                     exports io.matriarch.core.api;

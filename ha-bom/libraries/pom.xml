@@ -62,6 +62,11 @@
       </dependency>
       <dependency>
         <groupId>io.matriarch</groupId>
+        <artifactId>dcs-jdbc</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.matriarch</groupId>
         <artifactId>dcs-kubernetes</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -63,6 +63,9 @@ final class KubernetesStore extends RequestStore implements PeerLeaseStore {
   /** The identity that all elections have. */
   private static final Versioned ELECTION = new Versioned("election", "");
 
+  /** The document in which an election keeps its notes, and the only one that a Lease has. */
+  private static final String NOTES = "history";
+
   private final ApiClient api;
   private final ClusterObjects objects;
   private final Pods pods;
@@ -223,6 +226,9 @@ final class KubernetesStore extends RequestStore implements PeerLeaseStore {
   }
 
   private String objectOf(String document) {
+    if (objects.kind == Kind.LEASES && document.equals(NOTES)) {
+      return objects.leaderName();
+    }
     return objects.scope + "-" + (FIELDS.containsKey(document) ? document : "config");
   }
 
@@ -256,7 +262,7 @@ final class KubernetesStore extends RequestStore implements PeerLeaseStore {
   @Override
   protected boolean write(String name, Optional<String> text, Expected expected, Call call)
       throws StoreException {
-    if (objects.kind == Kind.LEASES) {
+    if (objects.kind == Kind.LEASES && !name.equals(NOTES)) {
       throw new StoreRejectedException(
           "kubernetes.use_lease: a Lease keeps an election and no "
               + name

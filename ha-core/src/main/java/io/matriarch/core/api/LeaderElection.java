@@ -2,8 +2,10 @@ package io.matriarch.core.api;
 
 import io.matriarch.core.internal.runtime.leadership.ElectionRun;
 import io.matriarch.core.store.StoreConnection;
+import io.matriarch.core.store.StoreException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -20,7 +22,7 @@ import java.util.concurrent.CompletionStage;
  *
  * <p>Any number of elections may share a connection, and they then share its threads. All methods
  * may be called from any thread, those of the listener included. None blocks, except {@link
- * #awaitLeadership} and {@link #close}.
+ * #awaitLeadership}, {@link #notes} and {@link #close}.
  */
 public interface LeaderElection extends AutoCloseable {
 
@@ -62,6 +64,19 @@ public interface LeaderElection extends AutoCloseable {
     throw new UnsupportedOperationException(getClass().getName() + " does not tell its name");
   }
 
+  /**
+   * Reads from the store what the leaders have {@linkplain LeadershipPermit#note(String, String)
+   * noted}, whether this participant leads or not. Blocks for a third of the ttl at most, but may
+   * take 1 s and takes no more than 10 s.
+   *
+   * @return the notes by key; empty if there are none
+   * @throws StoreException the store did not answer
+   * @throws UnsupportedOperationException by default, in an implementation of your own
+   */
+  default Map<String, String> notes() throws StoreException {
+    throw new UnsupportedOperationException(getClass().getName() + " keeps no notes");
+  }
+
   /** {@return what is known now} Cheap. */
   ElectionStatus status();
 
@@ -92,7 +107,7 @@ public interface LeaderElection extends AutoCloseable {
   /**
    * Ends this participant: {@link LeadershipListener#revoked} if it leads, then the lease is
    * released. The last participant also removes the election's keys, except on Kubernetes and where
-   * an operator has written a configuration. Waits for that within bounded time: two ttl and ten
+   * an operator has written a configuration. Notes stay. Waits for that within bounded time: two ttl and ten
    * seconds at the very longest, milliseconds if the listener and the store answer. Idempotent. If
    * called by the listener it does not wait. An interrupt does not shorten the wait; the flag is
    * kept.

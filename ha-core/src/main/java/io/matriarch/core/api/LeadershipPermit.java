@@ -1,10 +1,13 @@
 package io.matriarch.core.api;
 
+import io.matriarch.core.store.StoreException;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Proof of one leadership. All methods may be called from any thread and none blocks. Answers
+ * Proof of one leadership. All methods may be called from any thread, and only {@code note} and {@code fence} block. Answers
  * follow the renewals of the lease, and compare with the clock at the call: in a process that was
  * stopped for too long a permit has expired as soon as it wakes up, before anything else was
  * noticed.
@@ -54,4 +57,61 @@ public interface LeadershipPermit {
    * @throws NotLeadingException it is not
    */
   LeadershipPermit orThrow();
+
+  /**
+   * Keeps a note beside the election, such as a job's last turn. It outlasts this leadership and
+   * all participants, and each of them can {@linkplain LeaderElection#notes read} it. Blocks as
+   * that method does.
+   *
+   * <p>A former leader never overwrites a note of a later one. With {@code dcs-jdbc}, no note
+   * arrives after the next election. In other stores it can, if this process freezes in the call.
+   *
+   * @param key from 1 to 200 characters; other keys keep their values
+   * @param value up to 1000 characters
+   * @throws NotLeadingException the leadership has ended, and nothing was written
+   * @throws StoreException the subclass tells whether the note may have been written
+   * @throws IllegalArgumentException key or value is too long, or contains the character 0
+   * @throws UnsupportedOperationException by default, in an implementation of your own
+   */
+  default void note(String key, String value) throws StoreException {
+    throw new UnsupportedOperationException(getClass().getName() + " keeps no notes");
+  }
+
+  /**
+   * {@linkplain #fence Fences} a transaction and writes a note in it, so that the note stands
+   * exactly if the transaction commits.
+   *
+   * @param transaction as for {@link #fence}
+   * @param key as for {@link #note(String, String)}
+   * @param value as there
+   * @throws SQLException as {@link #fence} does, like its other exceptions
+   */
+  default void note(Connection transaction, String key, String value) throws SQLException {
+    throw new UnsupportedOperationException(getClass().getName() + " cannot fence");
+  }
+
+  /** {@return whether the election is held in a database, so that {@link #fence} works} */
+  default boolean canFence() {
+    return false;
+  }
+
+  /**
+   * Makes a transaction commit before the next leader is elected, or not at all. Blocks as a
+   * statement on the connection does.
+   *
+   * <p>Call it first in the transaction, which may then take any time. The next leader ends the
+   * session of a fenced transaction that is still open, so a frozen process keeps no locks. A later
+   * call protects the commit just as well. A rollback to an earlier savepoint undoes the fence.
+   *
+   * @param transaction a writable connection to the election's database, without auto-commit
+   * @throws NotLeadingException the leadership has ended. The transaction has failed in the
+   *     database too, and can only be rolled back
+   * @throws SQLException the statement failed. Under repeatable read, state 40001 can mean that
+   *     another leader was elected
+   * @throws IllegalArgumentException the connection is in auto-commit mode
+   * @throws UnsupportedOperationException {@link #canFence} is false
+   */
+  default void fence(Connection transaction) throws SQLException {
+    throw new UnsupportedOperationException(getClass().getName() + " cannot fence");
+  }
 }

@@ -1,14 +1,17 @@
 package io.matriarch.core.api;
 
+import io.matriarch.core.internal.runtime.leadership.LeaseConnection;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.store.ClusterStore;
 import io.matriarch.core.store.ClusterStoreProvider;
+import io.matriarch.core.store.LeaseStore;
 import io.matriarch.core.store.StoreConnection;
 import io.matriarch.core.store.StoreSettings;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.ServiceLoader;
@@ -84,6 +87,21 @@ public final class Stores {
     return provider(name).connect(settings, ticker);
   }
 
+  /**
+   * Makes a connection of a store that serves only elections. It refuses nodes and clients of a
+   * cluster, and its elections list no participants but the leader and the one that is asked.
+   *
+   * @param name short name for messages, e.g. {@code redis}
+   * @param store is closed with the connection
+   * @return a client that its caller closes
+   */
+  public static StoreConnection forElections(String name, LeaseStore store) {
+    return new LeaseConnection(
+        Objects.requireNonNull(name, "name"),
+        Objects.requireNonNull(store, "store"),
+        new SystemTicker());
+  }
+
   /** {@return their names} */
   public static SortedSet<String> names() {
     return new TreeSet<>(find().keySet());
@@ -129,6 +147,9 @@ public final class Stores {
   }
 
   private static String missing(String name, Set<String> found) {
+    if (name.equals("jdbc")) {
+      return LeaseConnection.refusal(name) + ", and an election JdbcStore.connect(dataSource)";
+    }
     SortedMap<String, String> artifacts = new TreeMap<>();
     KNOWN.stream()
         .filter(store -> !store.artifact().isEmpty())

@@ -28,6 +28,18 @@ public interface StoreConnection extends AutoCloseable {
   ClusterStore cluster(ClusterId cluster, NodeName node);
 
   /**
+   * The same for an election. A store that serves only elections refuses {@link #cluster}, so a
+   * wrapper of a connection must pass this call on. By default it is that method.
+   *
+   * @param election whose keys
+   * @param participant on whose behalf
+   * @return the election's store, which its user closes
+   */
+  default ClusterStore election(ClusterId election, NodeName participant) {
+    return cluster(election, participant);
+  }
+
+  /**
    * The clock on which the validity of leases is counted here, and on which whoever holds one must
    * count it. Sharing it is cheaper than having one each.
    *

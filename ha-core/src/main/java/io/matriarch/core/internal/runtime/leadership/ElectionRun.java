@@ -19,6 +19,7 @@ import io.matriarch.core.internal.runtime.PermitBoard;
 import io.matriarch.core.internal.runtime.ThreadPools;
 import io.matriarch.core.internal.state.ElectionPolicy;
 import io.matriarch.core.internal.state.LeadershipState;
+import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderRecord;
@@ -30,10 +31,12 @@ import io.matriarch.core.model.Ticker;
 import io.matriarch.core.store.ClusterStore;
 import io.matriarch.core.store.SharedLeaseStore;
 import io.matriarch.core.store.StoreConnection;
+import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreTraits;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -47,6 +50,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** A participant at work: a node whose resource is the application's listener. */
 public final class ElectionRun implements LeaderElection {
@@ -60,6 +64,7 @@ public final class ElectionRun implements LeaderElection {
   private final LeadershipListener listener;
   private final Ticker ticker;
   private final boolean membersExpire;
+  private final Notes notes;
   private final PermitBoard permits = new PermitBoard();
   private final ElectionOnlyResource resource;
   private final NodeRuntime node;
@@ -82,6 +87,7 @@ public final class ElectionRun implements LeaderElection {
       sharing.shareLease();
     }
     this.membersExpire = store.traits().expiry() == StoreTraits.ExpirySide.SERVER;
+    this.notes = store instanceof Notes own ? own : new DocumentNotes(store, ticker);
     this.election = election;
     this.self = self;
     this.policy = policy.keptBy(store.traits());
@@ -106,7 +112,7 @@ public final class ElectionRun implements LeaderElection {
       Supplier<ThreadPools> pools) {
     ElectionRun run =
         new ElectionRun(
-            store.cluster(election, self),
+            store.election(election, self),
             election,
             self,
             policy,
@@ -130,7 +136,7 @@ public final class ElectionRun implements LeaderElection {
   private Leadership leadership(LeasePermit lease) {
     steppingDown = false;
     listenerFailed = false;
-    LivePermit permit = new LivePermit(election.scope(), lease.term(), permits, ticker);
+    LivePermit permit = new LivePermit(election.scope(), lease.term(), permits, ticker, notes, this::call);
     return new Leadership(
         election.scope(),
         permit,
@@ -248,6 +254,15 @@ public final class ElectionRun implements LeaderElection {
   }
 
   @Override
+  public Map<String, String> notes() throws StoreException {
+    return notes.all(call());
+  }
+
+  private Call call() {
+    return new Call(ticker.now().plus(policy.timing().retryTimeout()), policy.timing().ttl());
+  }
+
+  @Override
   public ElectionStatus status() {
     NodeStatus status = node.status();
     Optional<LeadershipPermit> mine = permit();
@@ -271,11 +286,17 @@ public final class ElectionRun implements LeaderElection {
         .map(at -> ticker.wallClock().minus(ticker.now().since(at)));
   }
 
-  private static SortedSet<String> participants(NodeStatus status) {
+  private SortedSet<String> participants(NodeStatus status) {
     return status.view().stream()
-        .flatMap(view -> view.members().keySet().stream())
+        .flatMap(this::listed)
         .map(NodeName::value)
         .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  private Stream<NodeName> listed(ClusterView view) {
+    return notes instanceof LeaseClient
+        ? Stream.concat(Stream.of(self), view.leader().map(LeaderRecord::holder).stream())
+        : view.members().keySet().stream();
   }
 
   @Override

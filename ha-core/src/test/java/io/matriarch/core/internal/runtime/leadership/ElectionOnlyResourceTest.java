@@ -45,7 +45,7 @@ class ElectionOnlyResourceTest {
           this::leadership, (permit, fenced) -> RevocationReason.FAILED, () -> {});
 
   private Leadership leadership(LeasePermit lease) {
-    LivePermit permit = new LivePermit("report", lease.term(), board, clock());
+    LivePermit permit = new LivePermit("report", lease.term(), board, clock(), null, null);
     return new Leadership(
         "report", permit, listener(), this::thread, Duration.ofSeconds(1), () -> {}, () -> {});
   }

@@ -20,7 +20,7 @@ class LivePermitTest {
 
   private final PermitBoard board = new PermitBoard();
   private final Clock clock = new Clock();
-  private final LivePermit permit = new LivePermit("report", TERM, board, clock);
+  private final LivePermit permit = new LivePermit("report", TERM, board, clock, null, null);
 
   private static final class Clock implements Ticker {
     private MonoTime now = new MonoTime(0);
@@ -87,7 +87,7 @@ class LivePermitTest {
     board.publish(Optional.empty());
     assertThat(permit.isValid()).isFalse();
 
-    LivePermit next = new LivePermit("report", new Term(9), board, clock);
+    LivePermit next = new LivePermit("report", new Term(9), board, clock, null, null);
     proved(new Term(9), Duration.ofSeconds(10));
     assertThat(next.isValid()).isTrue();
     next.end();

@@ -1,0 +1,257 @@
+package io.matriarch.dcs.jdbc;
+
+import io.matriarch.core.model.ClusterId;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.store.LeaseStore;
+import io.matriarch.core.store.StoreException;
+import io.matriarch.core.store.StoreRejectedException;
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import javax.sql.DataSource;
+
+/**
+ * The SQL of the store. Each election has one row. A fence locks that row {@code FOR KEY SHARE},
+ * which lets renewals pass, also under repeatable read. An acquisition deletes the row and inserts
+ * another, so it comes after every fenced transaction.
+ *
+ * <p>An asynchronous failover can forget an acquisition. A fence therefore compares the random id
+ * instead of the term. The term is at least the server's time in milliseconds, so it also rises
+ * past a forgotten one. On a server that has not seen the lease renewed, the lease counts as held
+ * and has a new version, so the participants wait for one ttl.
+ */
+final class LeaseTable implements LeaseStore {
+  private static final String VERSION =
+      "concat_ws(' ', acquisition, renewals, released,"
+          + " (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint)";
+
+  private static final String FIND =
+      """
+      SELECT relnamespace::regnamespace::text FROM pg_class
+       WHERE oid = to_regclass('matriarch_election') AND to_regclass('matriarch_note') IS NOT NULL
+      """;
+
+  /** Without the lock, IF NOT EXISTS fails in the second of two concurrent transactions. */
+  private static final String CREATE =
+      "SELECT pg_advisory_xact_lock(hashtext('matriarch_election'));" + JdbcStore.TABLES + FIND;
+
+  private static final String READ =
+      """
+      SELECT %3$s, CASE WHEN NOT released OR server_start <> pg_postmaster_start_time()
+                        THEN holder END, acquisition, term, ttl_ms, key, value
+        FROM %1$s.matriarch_election LEFT JOIN %1$s.matriarch_note USING (election)
+       WHERE election = %2$s
+      """;
+
+  /** The row is locked first, so that a leader that has renewed after all keeps its sessions. */
+  private static final String END_FENCED_SESSIONS =
+      """
+      SELECT pg_terminate_backend(pid)
+        FROM (SELECT acquisition FROM %s FOR NO KEY UPDATE) former JOIN pg_locks
+          ON locktype = 'advisory' AND objsubid = 1
+         AND (classid::bigint << 32 | objid::bigint) = acquisition
+         AND database = (SELECT oid FROM pg_database WHERE datname = current_database());
+      """;
+
+  private static final String ACQUIRE =
+      """
+      WITH former AS (%s)
+      INSERT INTO %s.matriarch_election
+             (election, holder, term, acquisition, ttl_ms, renewals, released, server_start)
+      SELECT %s, %s, greatest(term + 1, (extract(epoch FROM clock_timestamp()) * 1000)::bigint),
+             %s, %s, 0, false, pg_postmaster_start_time() FROM former
+          ON CONFLICT DO NOTHING RETURNING term
+      """;
+
+  private static final String NOTE =
+      """
+      INSERT INTO %1$s.matriarch_note (election, key, value)
+      SELECT election, %2$s, %3$s FROM %1$s.matriarch_election WHERE %4$s FOR KEY SHARE
+          ON CONFLICT (election, key) DO UPDATE SET value = excluded.value RETURNING 1
+      """;
+
+  /** The advisory lock only marks the session for the next leader. */
+  private static final String FENCE =
+      """
+      SELECT pg_advisory_xact_lock_shared(%s);
+      SELECT 1 FROM %s.matriarch_election WHERE %s FOR KEY SHARE
+      """;
+
+  private static final String RAISED = "P0001";
+  private static final String FAIL = "DO $$BEGIN RAISE 'the leadership has ended'; END$$";
+
+  private static final String RIGHTS =
+      "let the role select, insert, update and delete in the tables of JdbcStore.TABLES";
+
+  private final ReservedConnection connection;
+
+  /** Where the tables were found, quoted. A fenced transaction may have another search_path. */
+  private volatile String schema;
+
+  private volatile boolean found;
+
+  LeaseTable(DataSource database) {
+    connection = new ReservedConnection(database);
+  }
+
+  @Override
+  public Lease read(ClusterId election, Duration timeout) throws StoreException {
+    long deadline = deadline(timeout);
+    String sql = READ.formatted(schema(deadline), name(election), VERSION);
+    List<List<String>> rows = run(sql, RIGHTS, deadline);
+    if (rows.isEmpty()) {
+      return Lease.NONE;
+    }
+    Map<String, String> notes = new HashMap<>();
+    rows.stream().filter(row -> row.get(5) != null).forEach(r -> notes.put(r.get(5), r.get(6)));
+    List<String> row = rows.get(0);
+    return new Lease(
+        row.get(0),
+        Optional.ofNullable(row.get(1)).map(NodeName::of),
+        Long.parseLong(row.get(2)),
+        Long.parseLong(row.get(3)),
+        Duration.ofMillis(Long.parseLong(row.get(4))),
+        notes);
+  }
+
+  @Override
+  public OptionalLong acquire(
+      ClusterId election, String version, NodeName holder, long id, Duration ttl, Duration timeout)
+      throws StoreException {
+    long deadline = deadline(timeout);
+    String in = schema(deadline);
+    String row =
+        "%s.matriarch_election WHERE election = %s AND %s = %s"
+            .formatted(in, name(election), VERSION, text(version));
+    String former =
+        version.isEmpty() ? "SELECT 0 AS term" : "DELETE FROM " + row + " RETURNING term";
+    String sql =
+        END_FENCED_SESSIONS.formatted(row)
+            + ACQUIRE.formatted(
+                former, in, name(election), text(holder.value()), id, ttl.toMillis());
+    String remedy =
+        "to end a former leader's fenced transaction, give all participants the same role or grant"
+            + " pg_signal_backend; also "
+            + RIGHTS;
+    return run(sql, remedy, deadline).stream()
+        .mapToLong(term -> Long.parseLong(term.get(0)))
+        .findFirst();
+  }
+
+  @Override
+  public boolean renew(ClusterId election, long id, Duration timeout) throws StoreException {
+    return update(
+        election, id, "renewals = renewals + 1, server_start = pg_postmaster_start_time()", timeout);
+  }
+
+  /** Does not wait for fenced transactions; the next acquisition ends them. */
+  @Override
+  public boolean release(ClusterId election, long id, Duration timeout) throws StoreException {
+    return update(election, id, "released = true", timeout);
+  }
+
+  private boolean update(ClusterId election, long id, String change, Duration timeout)
+      throws StoreException {
+    long deadline = deadline(timeout);
+    String sql =
+        "UPDATE %s.matriarch_election SET %s WHERE %s RETURNING 1"
+            .formatted(schema(deadline), change, held(election, id));
+    return !run(sql, RIGHTS, deadline).isEmpty();
+  }
+
+  @Override
+  public boolean note(ClusterId election, long id, String key, String value, Duration timeout)
+      throws StoreException {
+    long deadline = deadline(timeout);
+    String sql = NOTE.formatted(schema(deadline), text(key), text(value), held(election, id));
+    return !run(sql, RIGHTS, deadline).isEmpty();
+  }
+
+  @Override
+  public boolean canFence() {
+    return true;
+  }
+
+  @Override
+  public boolean fence(
+      ClusterId election, long id, Connection transaction, Map<String, String> notes)
+      throws SQLException {
+    String held = held(election, id);
+    try (Statement statement = transaction.createStatement()) {
+      if (ReservedConnection.lastRows(statement, FENCE.formatted(id, schema, held)).isEmpty()) {
+        // An application that swallows the exception must not commit either.
+        statement.execute(FAIL);
+        return false;
+      }
+      for (Map.Entry<String, String> note : notes.entrySet()) {
+        statement.execute(NOTE.formatted(schema, text(note.getKey()), text(note.getValue()), held));
+      }
+      return true;
+    } catch (SQLException e) {
+      if (RAISED.equals(e.getSQLState())) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  private String schema(long deadline) throws StoreException {
+    if (!found) {
+      List<List<String>> rows = run(FIND, RIGHTS, deadline);
+      if (rows.isEmpty()) {
+        String remedy =
+            "let the role create tables, or run this in a migration, and "
+                + RIGHTS
+                + ": "
+                + JdbcStore.TABLES.strip().replaceAll("\\s+", " ");
+        rows = run(CREATE, remedy, deadline);
+      }
+      schema = rows.get(0).get(0);
+      found = true;
+    }
+    return schema;
+  }
+
+  private List<List<String>> run(String sql, String remedy, long deadline) throws StoreException {
+    try {
+      return connection.run(sql, remedy, deadline);
+    } catch (StoreRejectedException e) {
+      found = false; // The tables may have been dropped or moved.
+      throw e;
+    }
+  }
+
+  private static long deadline(Duration timeout) {
+    return System.nanoTime() + timeout.toNanos();
+  }
+
+  private static String held(ClusterId election, long id) {
+    return "election = " + name(election) + " AND acquisition = " + id + " AND NOT released";
+  }
+
+  private static String name(ClusterId election) {
+    return text(election.basePath());
+  }
+
+  /**
+   * Text goes as hexadecimal digits, which no setting can turn into SQL. With parameters the driver
+   * would soon prepare a named statement, which a pooler may not have in its next session.
+   */
+  private static String text(String value) {
+    String digits = HexFormat.of().formatHex(value.getBytes(StandardCharsets.UTF_8));
+    return "convert_from(decode('" + digits + "', 'hex'), 'UTF8')";
+  }
+
+  @Override
+  public void close() {
+    connection.close();
+  }
+}

@@ -1,0 +1,2 @@
+/** Elections in an application's own PostgreSQL; see {@link io.matriarch.dcs.jdbc.JdbcStore}. */
+package io.matriarch.dcs.jdbc;
