@@ -1,0 +1,29 @@
+package io.matriarch.dcs.jdbc;
+
+import io.matriarch.core.store.LeaseStore;
+import io.matriarch.testkit.tck.LeaseStoreConformanceKit;
+import java.util.function.IntUnaryOperator;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+
+/** The conformance kit, as a plain role. */
+class LeaseTableTest extends LeaseStoreConformanceKit {
+  private static Database database;
+
+  @BeforeAll
+  static void start() throws Exception {
+    database = Database.start();
+  }
+
+  @AfterAll
+  static void stop() throws Exception {
+    if (database != null) {
+      database.stop();
+    }
+  }
+
+  @Override
+  protected LeaseStore open(IntUnaryOperator route) {
+    return new LeaseTable(Database.source("app", route.applyAsInt(database.port)));
+  }
+}
