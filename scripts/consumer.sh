@@ -160,6 +160,7 @@ check_dependencies() {
   expected=$(printf '%s\n' org.slf4j:slf4j-api tools.jackson.core:jackson-core)
   [ "$(below io.matriarch:ha-core)" = "$expected" ] ||
     complain "ha-core brings something else than slf4j-api and jackson-core" "$(below io.matriarch:ha-core)" || return 1
+  [ -z "$(below io.matriarch:dcs-jdbc)" ] || complain "dcs-jdbc brings more than ha-core" "$(below io.matriarch:dcs-jdbc)" || return 1
   bad=$(grep -E ':test$|logback|log4j|slf4j-(simple|nop|jdk14|reload4j)|junit|assertj|awaitility|archunit|testkit' "$consumer/tree" || true)
   [ -z "$bad" ] || complain "test artifacts or logging backends" "$bad" || return 1
   check_one_netty "$consumer/path"
@@ -225,7 +226,7 @@ start_store() {
 
 # Runs the program as a module, with the store on the class path. It ends by itself, with nothing of ours left running.
 run_consumer() {
-  local status=0 modules="/ha-core/|/ha-datasource/|$of_core"
+  local status=0 modules="/ha-core/|/dcs-jdbc/|/ha-datasource/|$of_core"
   timeout "$consumer_seconds" "$java" "${brief_jvm[@]}" -cp "$(jars_like "$consumer/path" "$modules" -v)" \
     --module-path "$(jars_like "$consumer/path" "$modules"):$consumer/clone/examples/consumer/target/classes" \
     --module com.example/com.example.NightlyReport "$(<"$consumer/zookeeper/address")" \

@@ -137,7 +137,7 @@ listed_tests() {
 }
 
 part_modules() {
-  set_up etcd-3.4 promtool
+  set_up etcd-3.4 promtool pgbouncer
   listed_tests
 }
 

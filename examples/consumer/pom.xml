@@ -37,6 +37,10 @@
     </dependency>
     <dependency>
       <groupId>io.matriarch</groupId>
+      <artifactId>dcs-jdbc</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.matriarch</groupId>
       <artifactId>ha-datasource</artifactId>
     </dependency>
   </dependencies>

@@ -1,5 +1,6 @@
 module com.example {
   requires io.matriarch.core;
+  requires io.matriarch.dcs.jdbc;
   requires io.matriarch.postgres.datasource;
   requires java.net.http;
   requires java.sql;

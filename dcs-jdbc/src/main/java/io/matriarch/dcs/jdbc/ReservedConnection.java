@@ -171,6 +171,7 @@ final class ReservedConnection {
     try (Statement statement = borrowed.connection().createStatement()) {
       List<List<String>> rows = lastRows(statement, TRANSACTION.formatted(sql));
       usable = true;
+      lastFailure = null;
       SQLWarning warning = statement.getWarnings();
       if (warning != null) {
         // PostgreSQL only warns if the commit's wait for a synchronous standby was cancelled.

@@ -197,6 +197,19 @@ class KubernetesStoreTest {
     }
   }
 
+  @Test
+  void aLeaseKeepsTheNotesOfItsElection() throws Exception {
+    section.put("use_lease", true);
+    try (StoreConnection store = Stores.connect("kubernetes", section)) {
+      for (String key : List.of("first", "second")) {
+        try (LeaderElection election = LeaderElection.on(store).of(scope).ttl(SOON).start()) {
+          election.awaitLeadership(SOON).orElseThrow().note(key, "done");
+          assertThat(election.notes()).containsKeys("first", key);
+        }
+      }
+    }
+  }
+
   private String grant(ClusterStore holder, LeaseToken token) throws Exception {
     ((PeerLeaseStore) holder).putPeerLease(token, "{}", Expected.ABSENT, call());
     return holder.read(call()).peerLease().orElseThrow().version();

@@ -18,6 +18,14 @@ public final class StoreSelection {
     List<String> given =
         root.keys().stream().filter(key -> known.contains(key) || available.contains(key)).toList();
     Optional<String> chosen = given.stream().filter(available::contains).findFirst();
+    if (chosen.isEmpty() && root.keys().contains("jdbc")) {
+      root.value("jdbc");
+      root.refuseKey(
+          "jdbc",
+          "serves only elections, since a database cannot decide its own failover",
+          "use one of: " + String.join(", ", new TreeSet<>(available)));
+      return new StoreSection("", Map.of());
+    }
     if (chosen.isEmpty()) {
       root.refuseKey(
           String.join(", ", given),

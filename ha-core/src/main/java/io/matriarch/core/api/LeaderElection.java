@@ -66,8 +66,8 @@ public interface LeaderElection extends AutoCloseable {
 
   /**
    * Reads from the store what the leaders have {@linkplain LeadershipPermit#note(String, String)
-   * noted}, whether this participant leads or not. Blocks for a third of the ttl at most, but may
-   * take 1 s and takes no more than 10 s.
+   * noted}, whether this participant leads or not. Its deadline is a third of the ttl, from
+   * 1 s to 10 s.
    *
    * @return the notes by key; empty if there are none
    * @throws StoreException the store did not answer

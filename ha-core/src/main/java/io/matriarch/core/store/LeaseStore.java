@@ -133,7 +133,7 @@ public interface LeaseStore extends AutoCloseable {
     throw new UnsupportedOperationException(getClass().getName() + " cannot fence");
   }
 
-  /** Frees the client's resources within 5 s, and leaves all records as they are. Idempotent. */
+  /** Ends the client within 5 s, so that later calls fail. The records stay. Idempotent. */
   @Override
   void close();
 }

@@ -1,5 +1,6 @@
 /**
- * What a store (DCS) must offer: eight blocking calls and a watch.
+ * What a store (DCS) must offer: eight blocking calls and a watch. One that serves only elections
+ * needs no more than {@link io.matriarch.core.store.LeaseStore}.
  *
  * <p>All calls come from the library's lanes, one at a time per lane, never from the thread that
  * decides. Each names what its failure means for the caller's knowledge: not applied ({@link

@@ -234,6 +234,13 @@ class ValidationTest {
   }
 
   @Test
+  void theDatabaseIsRefusedAsItsOwnStore() throws Exception {
+    assertThat(problems(good.replaceFirst("zookeeper.*\n", "jdbc: {url: secret}\n")))
+        .anyMatch(problem -> problem.contains("jdbc") && problem.contains("its own failover"))
+        .noneMatch(problem -> problem.contains("secret"));
+  }
+
+  @Test
   void aStoreThatPatroniDoesNotHaveIsOneToo() throws Exception {
     String yaml = good.replaceFirst("zookeeper.*\n", "memory: {hosts: nowhere}\n");
 
