@@ -186,21 +186,27 @@ final class LeaseTable implements LeaseStore {
       throws SQLException {
     String held = held(election, id);
     try (Statement statement = transaction.createStatement()) {
-      if (ReservedConnection.lastRows(statement, FENCE.formatted(id, schema, held)).isEmpty()) {
+      boolean leads = id != 0 && hasRow(statement, FENCE.formatted(id, schema, held));
+      for (Map.Entry<String, String> note : notes.entrySet()) {
+        // A release does not wait for the fence, so the note can still be refused.
+        String sql = NOTE.formatted(schema, text(note.getKey()), text(note.getValue()), held);
+        leads = leads && hasRow(statement, sql);
+      }
+      if (!leads) {
         // An application that swallows the exception must not commit either.
         statement.execute(FAIL);
-        return false;
       }
-      for (Map.Entry<String, String> note : notes.entrySet()) {
-        statement.execute(NOTE.formatted(schema, text(note.getKey()), text(note.getValue()), held));
-      }
-      return true;
+      return leads;
     } catch (SQLException e) {
       if (RAISED.equals(e.getSQLState())) {
         return false;
       }
       throw e;
     }
+  }
+
+  private static boolean hasRow(Statement statement, String sql) throws SQLException {
+    return !ReservedConnection.lastRows(statement, sql).isEmpty();
   }
 
   private String schema(long deadline) throws StoreException {

@@ -29,6 +29,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -101,8 +102,28 @@ class FenceTest {
     Connection work = begin("READ COMMITTED");
     insert(work, "former");
     // The permit is still valid, as when the process froze just after it had asked.
-    acquire(table(app()), 2);
+    LeaseTable successor = table(app());
+    await(() -> acquire(successor, 2) > 0);
     assertThatThrownBy(() -> permit.fence(work)).isInstanceOf(NotLeadingException.class);
+    query(work, "COMMIT");
+    assertThat(turns()).isEmpty();
+  }
+
+  @Test
+  void aReleaseBetweenFenceAndNoteFailsTheTransaction() throws Exception {
+    LeaseTable table = table(app());
+    acquire(table, 1);
+    Connection obstacle = begin("READ COMMITTED");
+    query(obstacle, "LOCK matriarch_note IN SHARE MODE");
+    Connection work = begin("READ COMMITTED");
+    insert(work, "unnoted");
+    FutureTask<Boolean> noted =
+        new FutureTask<>(() -> table.fence(election, 1, work, Map.of("turn", "1")));
+    new Thread(noted).start();
+    await(() -> !database.admin("SELECT 1 FROM pg_locks WHERE NOT granted").isEmpty());
+    table.release(election, 1, AMPLE);
+    query(obstacle, "COMMIT");
+    assertThat(noted.get()).isFalse();
     query(work, "COMMIT");
     assertThat(turns()).isEmpty();
   }
@@ -251,7 +272,7 @@ class FenceTest {
   private LeaderElection participant(DataSource source) {
     StoreConnection store = JdbcStore.connect(source);
     opened.push(store);
-    LeaderElection started = LeaderElection.on(store).of(election.scope()).start();
+    LeaderElection started = LeaderElection.on(store).of(election.scope()).ttl(AMPLE).start();
     opened.push(started);
     return started;
   }

@@ -156,9 +156,9 @@ class TroubledDatabaseTest {
 
   @Test
   void aLeaderThatStepsDownLeavesTheLeadToAnother() throws Exception {
-    LeaderElection first = participant(primary.app(), 8);
+    LeaderElection first = participant(primary.app(), 20);
     first.awaitLeadership(AMPLE).orElseThrow();
-    LeaderElection second = participant(primary.app(), 8);
+    LeaderElection second = participant(primary.app(), 20);
     await(() -> second.status().leader().isPresent());
     assertThat(first.stepDown().toCompletableFuture().get()).isEqualTo(StepDownOutcome.STEPPED_DOWN);
     assertThat(second.awaitLeadership(AMPLE)).isPresent();

@@ -72,6 +72,6 @@ class ElectionNotesTest {
   }
 
   private LeaderElection participant() {
-    return LeaderElection.on(store).of("report").start();
+    return LeaderElection.on(store).of("report").ttl(SOON).start();
   }
 }
