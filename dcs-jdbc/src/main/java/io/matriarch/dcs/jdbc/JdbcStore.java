@@ -46,8 +46,8 @@ public final class JdbcStore {
    *
    * <p>From its first use on, the client keeps one connection for itself, so an exhausted pool does
    * not cost the lease. It borrows up to two more while that one does not answer. It has to replace
-   * a broken connection from the same source, so a source without a pool is safest. Give the
-   * source a login timeout, since the store cannot end an attempt to connect.
+   * a broken connection from the same source, so a source without a pool is safest. Give the source
+   * a login timeout, since the store cannot end an attempt to connect.
    *
    * @param database gives connections to the primary, with or without a pool; it is not closed
    * @return a client that its caller closes, after its elections

@@ -149,7 +149,10 @@ final class LeaseTable implements LeaseStore {
   @Override
   public boolean renew(ClusterId election, long id, Duration timeout) throws StoreException {
     return update(
-        election, id, "renewals = renewals + 1, server_start = pg_postmaster_start_time()", timeout);
+        election,
+        id,
+        "renewals = renewals + 1, server_start = pg_postmaster_start_time()",
+        timeout);
   }
 
   /** Does not wait for fenced transactions; the next acquisition ends them. */

@@ -148,7 +148,8 @@ final class ReservedConnection {
             Connection connection = source.getConnection();
             borrowed = new Borrowed(connection, true, 0);
             borrowed =
-                new Borrowed(connection, connection.getAutoCommit(), connection.getNetworkTimeout());
+                new Borrowed(
+                    connection, connection.getAutoCommit(), connection.getNetworkTimeout());
             connection.setNetworkTimeout(Runnable::run, SILENCE_MILLIS);
             connection.setAutoCommit(true);
             lastFailure = null;

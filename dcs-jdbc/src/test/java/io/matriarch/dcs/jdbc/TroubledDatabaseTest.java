@@ -62,7 +62,8 @@ class TroubledDatabaseTest {
     LeadershipPermit permit = leader.awaitLeadership(AMPLE).orElseThrow();
     closing(pool.getConnection());
     assertThatThrownBy(pool::getConnection).isInstanceOf(SQLException.class);
-    await(() -> !primary.admin("SELECT 1 FROM app.matriarch_election WHERE renewals > 1").isEmpty());
+    await(
+        () -> !primary.admin("SELECT 1 FROM app.matriarch_election WHERE renewals > 1").isEmpty());
     assertThat(permit.isValid()).isTrue();
     leader.close();
     store.close();
@@ -110,8 +111,7 @@ class TroubledDatabaseTest {
     before.release(REPORT, 1, AMPLE);
     String version = before.read(REPORT, AMPLE).version();
     Database replica = replica();
-    LeadershipPermit forgotten =
-        participant(primary.app(), 3).awaitLeadership(AMPLE).orElseThrow();
+    LeadershipPermit forgotten = participant(primary.app(), 3).awaitLeadership(AMPLE).orElseThrow();
     replica.admin("SELECT pg_promote()");
 
     LeaseTable after = closing(new LeaseTable(replica.app()));
@@ -160,7 +160,8 @@ class TroubledDatabaseTest {
     first.awaitLeadership(AMPLE).orElseThrow();
     LeaderElection second = participant(primary.app(), 20);
     await(() -> second.status().leader().isPresent());
-    assertThat(first.stepDown().toCompletableFuture().get()).isEqualTo(StepDownOutcome.STEPPED_DOWN);
+    assertThat(first.stepDown().toCompletableFuture().get())
+        .isEqualTo(StepDownOutcome.STEPPED_DOWN);
     assertThat(second.awaitLeadership(AMPLE)).isPresent();
   }
 

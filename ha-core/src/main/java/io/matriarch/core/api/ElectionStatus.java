@@ -16,8 +16,8 @@ import java.util.SortedSet;
  * @param since when this participant first saw that leadership, on its wall clock
  * @param leading this participant leads, with a valid permit
  * @param remaining how long it is going to stay so without another renewal; zero if it does not
- * @param participants who takes part, this one included once it is known to the store. A store
- *     that serves only elections lists only this one and the leader
+ * @param participants who takes part, this one included once it is known to the store. A store that
+ *     serves only elections lists only this one and the leader
  */
 public record ElectionStatus(
     boolean storeReachable,

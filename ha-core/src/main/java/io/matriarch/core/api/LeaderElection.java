@@ -66,8 +66,8 @@ public interface LeaderElection extends AutoCloseable {
 
   /**
    * Reads from the store what the leaders have {@linkplain LeadershipPermit#note(String, String)
-   * noted}, whether this participant leads or not. Its deadline is a third of the ttl, from
-   * 1 s to 10 s.
+   * noted}, whether this participant leads or not. Its deadline is a third of the ttl, from 1 s to
+   * 10 s.
    *
    * @return the notes by key; empty if there are none
    * @throws StoreException the store did not answer
@@ -107,10 +107,10 @@ public interface LeaderElection extends AutoCloseable {
   /**
    * Ends this participant: {@link LeadershipListener#revoked} if it leads, then the lease is
    * released. The last participant also removes the election's keys, except on Kubernetes and where
-   * an operator has written a configuration. Notes stay. Waits for that within bounded time: two ttl and ten
-   * seconds at the very longest, milliseconds if the listener and the store answer. Idempotent. If
-   * called by the listener it does not wait. An interrupt does not shorten the wait; the flag is
-   * kept.
+   * an operator has written a configuration. Notes stay. Waits for that within bounded time: two
+   * ttl and ten seconds at the very longest, milliseconds if the listener and the store answer.
+   * Idempotent. If called by the listener it does not wait. An interrupt does not shorten the wait;
+   * the flag is kept.
    */
   @Override
   void close();

@@ -7,10 +7,10 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Proof of one leadership. All methods may be called from any thread, and only {@code note} and {@code fence} block. Answers
- * follow the renewals of the lease, and compare with the clock at the call: in a process that was
- * stopped for too long a permit has expired as soon as it wakes up, before anything else was
- * noticed.
+ * Proof of one leadership. All methods may be called from any thread, and only {@code note} and
+ * {@code fence} block. Answers follow the renewals of the lease, and compare with the clock at the
+ * call: in a process that was stopped for too long a permit has expired as soon as it wakes up,
+ * before anything else was noticed.
  *
  * <p>Time is counted on a monotonic clock that on Linux goes on while the machine is suspended;
  * wall clocks play no part.

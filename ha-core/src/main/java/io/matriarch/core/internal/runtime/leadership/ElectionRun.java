@@ -136,7 +136,8 @@ public final class ElectionRun implements LeaderElection {
   private Leadership leadership(LeasePermit lease) {
     steppingDown = false;
     listenerFailed = false;
-    LivePermit permit = new LivePermit(election.scope(), lease.term(), permits, ticker, notes, this::call);
+    LivePermit permit =
+        new LivePermit(election.scope(), lease.term(), permits, ticker, notes, this::call);
     return new Leadership(
         election.scope(),
         permit,

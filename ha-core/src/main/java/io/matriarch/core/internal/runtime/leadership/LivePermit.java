@@ -28,7 +28,13 @@ final class LivePermit implements LeadershipPermit {
   private final Supplier<Call> calls;
   private volatile boolean ended;
 
-  LivePermit(String election, Term term, PermitBoard lease, Ticker ticker, Notes notes, Supplier<Call> calls) {
+  LivePermit(
+      String election,
+      Term term,
+      PermitBoard lease,
+      Ticker ticker,
+      Notes notes,
+      Supplier<Call> calls) {
     this.notes = notes;
     this.calls = calls;
     this.election = election;
