@@ -35,6 +35,10 @@
       <groupId>io.matriarch</groupId>
       <artifactId>ha-core</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.matriarch</groupId>
+      <artifactId>dcs-jdbc</artifactId>
+    </dependency>
     <!-- Used if the application has Micrometer. -->
     <dependency>
       <groupId>io.matriarch</groupId>
@@ -85,6 +89,12 @@
     <dependency>
       <groupId>io.matriarch</groupId>
       <artifactId>ha-datasource</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-jdbc</artifactId>
+      <version>6.1.21</version>
       <optional>true</optional>
     </dependency>
     <dependency>

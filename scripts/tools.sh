@@ -99,6 +99,15 @@ only_busy() {
   busy_run "$seconds" "${@:2}"
 }
 
+# only_jobs [TIME]
+only_jobs() {
+  local seconds
+  seconds=$(in_seconds "${1:-10m}")
+  ready_for_clusters
+  work_in_memory
+  MATRIARCH_LOGS=$PWD/$logs/servers system-tests/jobs/trial "$seconds"
+}
+
 ready_for_timings() {
   ready_for_clusters
   need patroni-4.1 etcd-3.5 consul kubernetes

@@ -32,6 +32,7 @@
       <groupId>io.matriarch</groupId>
       <artifactId>ha-spring-boot-starter</artifactId>
     </dependency>
+    <!-- Only for matriarch.store.type=etcd3. -->
     <dependency>
       <groupId>io.matriarch</groupId>
       <artifactId>dcs-etcd</artifactId>

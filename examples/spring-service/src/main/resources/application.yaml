@@ -14,13 +14,11 @@ management:
   endpoint.health.show-details: always
 
 ---
-# The election for the reports needs a store of the application's own.
+# The election for the reports is held in that database.
 spring.config.activate.on-profile: reports
 matriarch:
   store:
-    type: etcd3
-    settings:
-      hosts: 127.0.0.1:2379
+    type: jdbc
   elections:
     report:
       ttl: 10s

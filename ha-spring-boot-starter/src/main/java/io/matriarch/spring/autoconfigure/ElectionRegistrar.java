@@ -23,7 +23,7 @@ final class ElectionRegistrar implements ImportBeanDefinitionRegistrar {
   @Override
   public void registerBeanDefinitions(
       AnnotationMetadata importer, BeanDefinitionRegistry registry) {
-    for (String name : MatriarchProperties.of(environment).elections().keySet()) {
+    for (String name : MatriarchProperties.of(environment).electionsOf(environment).keySet()) {
       RootBeanDefinition definition = new RootBeanDefinition(MatriarchAutoConfiguration.class);
       definition.setFactoryMethodName("election");
       definition.getConstructorArgumentValues().addIndexedArgumentValue(0, name);

@@ -119,6 +119,11 @@ public class LeaderDataSourceAutoConfiguration {
     if ((settings.cluster() == null) == settings.members().isEmpty()) {
       throw new IllegalArgumentException("matriarch.datasource: set either cluster or members");
     }
+    if (settings.cluster() != null
+        && MatriarchProperties.Store.JDBC.equalsIgnoreCase(properties.store().type())) {
+      throw new IllegalArgumentException(
+          "matriarch.datasource.cluster: the store jdbc knows no cluster; set matriarch.datasource.members");
+    }
     PoolSettings boot = new PoolSettings(settings, environment);
     boot.refuseWhatHasNoEffect(beans);
     Pool pool = new Pool();

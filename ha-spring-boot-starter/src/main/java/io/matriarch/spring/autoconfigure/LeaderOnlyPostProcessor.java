@@ -6,29 +6,70 @@ import io.matriarch.spring.LeaderOnly;
 import io.matriarch.spring.Leadership;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.SpringProxy;
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.autoproxy.AbstractBeanFactoryAwareAdvisingPostProcessor;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.aop.support.annotation.AnnotationMatchingPointcut;
-import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.config.EmbeddedValueResolver;
+import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.annotation.Schedules;
+import org.springframework.scheduling.annotation.SchedulingConfigurer;
+import org.springframework.scheduling.config.OneTimeTask;
+import org.springframework.scheduling.config.ScheduledTaskRegistrar;
+import org.springframework.scheduling.support.ScheduledMethodRunnable;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
+import org.springframework.util.StringUtils;
 
-/** Puts the check of leadership around {@link LeaderOnly} methods. */
+/** Puts the check of leadership around {@link LeaderOnly} methods, and finds the jobs. */
 final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProcessor
-    implements Leadership {
+    implements Leadership, SchedulingConfigurer {
+  private static final Logger LOG = LoggerFactory.getLogger(LeaderOnlyPostProcessor.class);
+
+  /** A running leader-only method, within the {@code outer} one if that is not null. */
+  record Call(String name, LeadershipPermit permit, Optional<Job.Turn> turn, Call outer) {}
+
+  private record Found(Object bean, Method method, Job job) {
+    @SuppressWarnings("ReferenceEquality") // Equal beans have a job each.
+    boolean is(Object target, Method called) {
+      return bean == target && method.equals(called);
+    }
+  }
+
   @SuppressWarnings("ThreadLocalUsage") // One for each application, and emptied after each call.
-  private final ThreadLocal<LeadershipPermit> current = new ThreadLocal<>();
+  private final ThreadLocal<Call> current = new ThreadLocal<>();
 
   private final Set<String> elections;
-  private final BeanFactory beans;
+  private final ConfigurableListableBeanFactory beans;
+  private final Map<String, ManagedElection> known = new ConcurrentHashMap<>();
+  private final List<Found> jobs = new CopyOnWriteArrayList<>();
+  private final List<Consumer<Job>> jobListeners = new ArrayList<>();
+  private final List<Consumer<Call>> callListeners = new CopyOnWriteArrayList<>();
+  private volatile Optional<ScheduledTaskRegistrar> tasks = Optional.empty();
 
-  LeaderOnlyPostProcessor(Set<String> elections, BeanFactory beans) {
+  LeaderOnlyPostProcessor(Set<String> elections, ConfigurableListableBeanFactory beans) {
     this.elections = elections;
     this.beans = beans;
     advisor =
@@ -74,33 +115,195 @@ final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPost
     return name;
   }
 
+  @Override
+  public Object postProcessAfterInitialization(Object bean, String beanName) {
+    Object proxy = super.postProcessAfterInitialization(bean, beanName);
+    Class<?> type = AopProxyUtils.ultimateTargetClass(proxy);
+    // A scope's proxy has no one target; each of those passes here itself.
+    if (AopProxyUtils.getSingletonTarget(proxy) != null) {
+      for (Method method :
+          MethodIntrospector.selectMethods(
+              type,
+              (ReflectionUtils.MethodFilter)
+                  each -> AnnotatedElementUtils.hasAnnotation(each, LeaderOnly.class))) {
+        remember(proxy, beanName, type, method);
+      }
+    }
+    return proxy;
+  }
+
+  private void remember(Object proxy, String beanName, Class<?> type, Method method) {
+    Set<Scheduled> annotations = schedulesOf(method);
+    String name = beanName + "." + method.getName();
+    List<Schedule> schedules;
+    try {
+      schedules = Schedule.of(annotations, new EmbeddedValueResolver(beans)::resolveStringValue);
+    } catch (IllegalArgumentException e) {
+      // Whether a schedule is wrong is for Spring to say.
+      LOG.warn("job {} loses the turns in which nobody leads: {}", name, e.getMessage());
+      return;
+    }
+    if (schedules.isEmpty()) {
+      return;
+    }
+    if (schedules.size() > 1
+        || AnnotatedElementUtils.hasAnnotation(method, Async.class)
+        || AnnotatedElementUtils.hasAnnotation(type, Async.class)
+        || !beans.containsBeanDefinition(beanName)
+        || !beans.getMergedBeanDefinition(beanName).isSingleton()) {
+      LOG.warn(
+          "job {} loses the turns in which nobody leads; to have them remembered, use a singleton"
+              + " bean without @Async, and either one interval or only cron expressions",
+          name);
+      return;
+    }
+    Runnable call =
+        new ScheduledMethodRunnable(
+            proxy,
+            AopUtils.selectInvocableMethod(method, proxy.getClass()),
+            StringUtils.hasLength(annotations.iterator().next().scheduler())
+                ? annotations.iterator().next().scheduler()
+                : null,
+            () -> tasks.map(ScheduledTaskRegistrar::getObservationRegistry).orElse(null));
+    Job job =
+        new Job(
+            name,
+            electionOf(method),
+            schedules.get(0),
+            at ->
+                tasks
+                    .map(ScheduledTaskRegistrar::getScheduler)
+                    .map(scheduler -> scheduler.schedule(call, at)));
+    synchronized (jobs) {
+      jobs.add(new Found(AopProxyUtils.getSingletonTarget(proxy), method, job));
+      jobListeners.forEach(listener -> listener.accept(job));
+    }
+  }
+
+  private static Set<Scheduled> schedulesOf(Method method) {
+    return AnnotatedElementUtils.getMergedRepeatableAnnotations(
+        method, Scheduled.class, Schedules.class);
+  }
+
+  /** Spring calls this only if scheduling is enabled. A later configurer may set the scheduler. */
+  @Override
+  public void configureTasks(ScheduledTaskRegistrar registrar) {
+    Runnable begin =
+        () -> {
+          tasks = Optional.of(registrar);
+          elections.forEach(name -> election(name).wakeJobs());
+        };
+    if (jobs.isEmpty()) {
+      tasks = Optional.of(registrar);
+    } else {
+      registrar.addOneTimeTask(new OneTimeTask(begin, Duration.ZERO));
+    }
+  }
+
+  /** Tells of each job, also of those that are found later. */
+  void onJob(Consumer<Job> listener) {
+    synchronized (jobs) {
+      jobs.forEach(found -> listener.accept(found.job));
+      jobListeners.add(listener);
+    }
+  }
+
+  /** Tells of each call that is admitted, on its thread. */
+  void onCall(Consumer<Call> listener) {
+    callListeners.add(listener);
+  }
+
+  boolean hasElections() {
+    return !elections.isEmpty();
+  }
+
+  /** The calls that this thread is in, the innermost first. */
+  List<Call> calls() {
+    return Stream.iterate(current.get(), Objects::nonNull, Call::outer).toList();
+  }
+
+  /** Keeps the bean, since Spring hands out none while it destroys them. */
+  private ManagedElection election(String name) {
+    if (!known.containsKey(name)) {
+      known.put(name, beans.getBean(ElectionRegistrar.beanName(name), ManagedElection.class));
+    }
+    return known.get(name);
+  }
+
   private Object invoke(MethodInvocation call) throws Throwable {
-    String name =
-        electionOf(
-            AopUtils.getMostSpecificMethod(
-                call.getMethod(), AopUtils.getTargetClass(call.getThis())));
-    ManagedElection election =
-        beans.getBean(ElectionRegistrar.beanName(name), ManagedElection.class);
-    Optional<LeadershipPermit> permit = election.enter();
+    Class<?> type = AopUtils.getTargetClass(call.getThis());
+    Method method = AopUtils.getMostSpecificMethod(call.getMethod(), type);
+    ManagedElection election = election(electionOf(method));
+    Optional<Job> job =
+        jobs.stream()
+            .filter(found -> found.is(call.getThis(), method) && byScheduler(call.getMethod()))
+            .map(Found::job)
+            .findAny();
+    job.ifPresent(Job::called);
+    boolean scheduled = job.isPresent() || !schedulesOf(method).isEmpty();
+    Optional<LeadershipPermit> permit = election.enter(scheduled);
     if (permit.isEmpty()) {
       return null;
     }
-    LeadershipPermit outer = current.get();
+    Call outer = current.get();
+    Optional<Job.Turn> turn = Optional.empty();
+    Optional<Throwable> failure = Optional.empty();
     try {
-      current.set(permit.get());
-      return call.proceed();
+      turn = job.flatMap(due -> due.begin(election, permit.get()));
+      if (job.isEmpty() || turn.isPresent()) {
+        String name = ClassUtils.getQualifiedMethodName(method, type);
+        current.set(new Call(name, permit.get(), turn, outer));
+        callListeners.forEach(listener -> listener.accept(current.get()));
+        call.proceed();
+      }
+      return null;
+    } catch (Throwable e) {
+      failure = Optional.of(e);
+      throw e;
     } finally {
       if (outer == null) {
         current.remove();
       } else {
         current.set(outer);
       }
-      election.leave();
+      try {
+        if (turn.isPresent()) {
+          turn.get().end(failure);
+        }
+      } finally {
+        election.leave(scheduled);
+      }
     }
+  }
+
+  /**
+   * Whether Spring's scheduler has called this very method, which only the stack shows. The
+   * application's own call, such as "run it now", is no turn and is never too early.
+   */
+  private static boolean byScheduler(Method method) {
+    return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
+        .walk(
+            frames ->
+                frames
+                    .takeWhile(frame -> frame.getDeclaringClass() != ScheduledMethodRunnable.class)
+                    .reduce((callee, caller) -> caller))
+        .filter(frame -> SpringProxy.class.isAssignableFrom(frame.getDeclaringClass()))
+        .filter(frame -> method.getDeclaringClass().isAssignableFrom(frame.getDeclaringClass()))
+        .filter(frame -> frame.getMethodName().equals(method.getName()))
+        .isPresent();
   }
 
   @Override
   public LeadershipPermit permit() {
+    return call().permit;
+  }
+
+  @Override
+  public Optional<Instant> turn() {
+    return call().turn.map(Job.Turn::due);
+  }
+
+  private Call call() {
     return Optional.ofNullable(current.get())
         .orElseThrow(
             () ->

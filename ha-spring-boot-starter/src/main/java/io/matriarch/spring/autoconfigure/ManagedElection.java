@@ -11,33 +11,56 @@ import io.matriarch.core.api.LeadershipPermit;
 import io.matriarch.core.api.RevocationReason;
 import io.matriarch.core.api.StepDownOutcome;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.store.StoreException;
+import io.matriarch.core.store.StoreUnavailableException;
 import io.matriarch.spring.ElectedEvent;
 import io.matriarch.spring.RevokedEvent;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.scheduling.TaskScheduler;
 
 /**
- * An election that starts after the application's other beans and stops before them. It can be
- * injected before it runs, and started again.
+ * An election that starts after the application's other beans, and stops before them unless a job
+ * is running. It can be injected before it runs, and started again.
  */
 final class ManagedElection implements LeaderElection, SmartLifecycle {
+  private static final Logger LOG = LoggerFactory.getLogger(ManagedElection.class);
+
   private final String name;
   private final String participant;
   private final Supplier<LeaderElectionBuilder> builder;
   private final ApplicationEventPublisher events;
+  private final ConfigurableListableBeanFactory beans;
+  private final ServiceName service;
+  private final List<Job> jobs = new CopyOnWriteArrayList<>();
 
   /** The threads in leader-only methods, once for each call. Its own lock. */
   private final List<Thread> working = new ArrayList<>();
 
+  // Guarded by working: how many of those calls are scheduled, and whether a stop waits for them.
+  private int runningJobs;
+  private boolean draining;
+
+  /** Keeps a restart from overtaking the end of a drained election. */
+  private final Object restart = new Object();
+
+  private volatile Instant electedAt = Instant.EPOCH;
   private volatile Optional<LeadershipPermit> permit = Optional.empty();
   private volatile Optional<LeaderElection> election = Optional.empty();
   private final CompletableFuture<ExitReason> firstEnd = new CompletableFuture<>();
@@ -47,11 +70,15 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
       String name,
       String participant,
       Supplier<LeaderElectionBuilder> builder,
-      ApplicationEventPublisher events) {
+      ApplicationEventPublisher events,
+      ConfigurableListableBeanFactory beans,
+      Optional<String> application) {
     this.name = name;
     this.participant = participant;
     this.builder = builder;
     this.events = events;
+    this.beans = beans;
+    service = new ServiceName(application, this);
   }
 
   String name() {
@@ -64,7 +91,19 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
   }
 
   @Override
-  public synchronized void start() {
+  public void start() {
+    synchronized (restart) {
+      synchronized (working) {
+        running |= draining;
+        draining = false;
+      }
+      join();
+    }
+    wakeJobs();
+    service.check();
+  }
+
+  private synchronized void join() {
     if (running) {
       return;
     }
@@ -79,15 +118,39 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
     }
   }
 
+  /**
+   * A running job keeps the lease for as long as its scheduler waits for it. The last job to return
+   * ends the election, or else the destruction of this bean does, which follows the scheduler's.
+   */
   @Override
   public void stop() {
-    running = false;
-    election.ifPresent(LeaderElection::close);
+    boolean wait;
+    synchronized (working) {
+      running = false;
+      wait = runningJobs > 0;
+      draining = wait;
+      jobs.forEach(Job::cancel);
+    }
+    if (!wait) {
+      close();
+      return;
+    }
+    LOG.info("election {}: the lease is kept while a job is running", name);
+    for (Class<?> type : List.of(TaskScheduler.class, Executor.class)) {
+      for (String scheduler : beans.getBeanNamesForType(type, false, false)) {
+        beans.registerDependentBean(ElectionRegistrar.beanName(name), scheduler);
+      }
+    }
   }
 
   @Override
   public void close() {
-    stop();
+    synchronized (working) {
+      running = false;
+      draining = false;
+      jobs.forEach(Job::cancel);
+    }
+    election.ifPresent(LeaderElection::close);
   }
 
   @Override
@@ -96,27 +159,75 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
   }
 
   /** Admits the calling thread if this process leads; it then has to {@link #leave}. */
-  Optional<LeadershipPermit> enter() {
+  Optional<LeadershipPermit> enter(boolean job) {
     synchronized (working) {
       Optional<LeadershipPermit> valid = permit();
-      valid.ifPresent(admitted -> working.add(Thread.currentThread()));
-      return valid;
+      // A running job may call leader-only methods, also on other threads, but no job begins.
+      if (valid.isPresent() && (running || !job || working.contains(Thread.currentThread()))) {
+        working.add(Thread.currentThread());
+        runningJobs += job ? 1 : 0;
+        return valid;
+      }
     }
+    if (running) {
+      service.check();
+    }
+    return Optional.empty();
   }
 
-  void leave() {
+  void leave(boolean job) {
     synchronized (working) {
+      runningJobs -= job ? 1 : 0;
       working.remove(Thread.currentThread());
       if (permit.isEmpty() && !working.contains(Thread.currentThread())) {
         Thread.interrupted(); // The revocation meant the method, not what its caller does next.
       }
       working.notifyAll();
+      if (!draining || runningJobs > 0 || working.contains(Thread.currentThread())) {
+        return;
+      }
     }
+    synchronized (restart) {
+      if (!running) {
+        close();
+      }
+    }
+  }
+
+  void add(Job job) {
+    if (job.election().equals(name)) {
+      jobs.add(job);
+      wake(job, Instant.now());
+    }
+  }
+
+  /** Lets each job look whether a turn is overdue. */
+  void wakeJobs() {
+    jobs.forEach(job -> wake(job, Instant.now()));
+  }
+
+  void wake(Job job, Instant at) {
+    synchronized (working) {
+      if (running && permit.isPresent()) {
+        job.wake(at);
+      }
+    }
+  }
+
+  Instant electedAt() {
+    return electedAt;
   }
 
   @Override
   public Optional<LeadershipPermit> permit() {
     return permit.filter(LeadershipPermit::isValid);
+  }
+
+  @Override
+  public Map<String, String> notes() throws StoreException {
+    return election
+        .orElseThrow(() -> new StoreUnavailableException("the application is still starting", null))
+        .notes();
   }
 
   @Override
@@ -175,8 +286,11 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
     @Override
     public void elected(LeadershipPermit granted) {
       synchronized (ManagedElection.this) { // Listeners of the event find start() complete.
+        electedAt = Instant.now();
         permit = Optional.of(granted);
       }
+      wakeJobs();
+      service.announce(granted);
       events.publishEvent(new ElectedEvent(name, granted));
     }
 
@@ -185,6 +299,7 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
       synchronized (working) {
         permit = Optional.empty();
         working.forEach(Thread::interrupt);
+        jobs.forEach(Job::cancel);
       }
       try {
         events.publishEvent(new RevokedEvent(name, reason));

@@ -4,6 +4,7 @@ import io.matriarch.core.api.HaThreads;
 import io.matriarch.core.api.LeaderElection;
 import io.matriarch.core.store.StoreConnection;
 import io.matriarch.micrometer.ElectionMetrics;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -11,6 +12,7 @@ import java.util.Objects;
 import java.util.UUID;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -21,6 +23,7 @@ import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 
 /** The store's connection and the elections, with their health and meters. */
@@ -31,8 +34,17 @@ public class MatriarchAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   @ConditionalOnProperty("matriarch.store.type")
-  StoreConnection matriarchStore(MatriarchProperties properties) {
-    return properties.store().connect();
+  StoreConnection matriarchStore(
+      MatriarchProperties properties, ObjectProvider<ElectionDatabase> databases) {
+    ElectionDatabase database = databases.getIfAvailable();
+    return database == null ? properties.store().connect() : database.connect();
+  }
+
+  @Bean
+  @Lazy // Unused beside a StoreConnection of the application's own.
+  @ConditionalOnProperty(name = "matriarch.store.type", havingValue = "jdbc")
+  ElectionDatabase matriarchElectionDatabase(MatriarchProperties properties, BeanFactory beans) {
+    return new ElectionDatabase(properties, beans);
   }
 
   @Bean
@@ -68,37 +80,74 @@ public class MatriarchAutoConfiguration {
       MatriarchProperties properties,
       ObjectProvider<StoreConnection> stores,
       HaThreads threads,
+      LeaderOnlyPostProcessor leadership,
+      Environment environment,
+      ConfigurableListableBeanFactory beans,
       ApplicationEventPublisher events) {
     StoreConnection store = MatriarchProperties.Store.required(stores);
-    MatriarchProperties.Election settings = properties.elections().get(name);
-    return new ManagedElection(
-        name,
-        participant.name(),
-        () ->
-            LeaderElection.on(store)
-                .namespace(properties.namespace())
-                .threads(threads)
-                .ttl(settings.ttl())
-                .minimumBetweenElections(settings.minimumBetweenElections()),
-        events);
+    MatriarchProperties.Election settings = properties.electionsOf(environment).get(name);
+    ManagedElection election =
+        new ManagedElection(
+            name,
+            participant.name(),
+            () ->
+                LeaderElection.on(store)
+                    .namespace(properties.namespace())
+                    .threads(threads)
+                    .ttl(settings.ttl())
+                    .minimumBetweenElections(settings.minimumBetweenElections()),
+            events,
+            beans,
+            ServiceName.of(environment));
+    leadership.onJob(election::add);
+    return election;
   }
 
   @Bean
-  static LeaderOnlyPostProcessor matriarchLeadership(Environment environment, BeanFactory beans) {
+  static LeaderOnlyPostProcessor matriarchLeadership(
+      Environment environment, ConfigurableListableBeanFactory beans) {
     return new LeaderOnlyPostProcessor(
-        MatriarchProperties.of(environment).elections().keySet(), beans);
+        MatriarchProperties.of(environment).electionsOf(environment).keySet(), beans);
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(name = "org.springframework.jdbc.datasource.ConnectionHolder")
+  static class Transactions {
+    @Bean
+    static Fences matriarchFences(
+        LeaderOnlyPostProcessor leadership, Environment environment, BeanFactory beans) {
+      return new Fences(
+          leadership,
+          () ->
+              ElectionDatabase.find(MatriarchProperties.of(environment).store().settings(), beans));
+    }
   }
 
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(MeterBinder.class)
   static class Meters {
     @Bean
-    MeterBinder matriarchMeters(ObjectProvider<ManagedElection> elections) {
-      return registry ->
-          elections.forEach(
-              election ->
-                  new ElectionMetrics(election, election.name(), election.participant())
-                      .bindTo(registry));
+    MeterBinder matriarchMeters(
+        ObjectProvider<ManagedElection> elections,
+        LeaderOnlyPostProcessor leadership,
+        Participant participant) {
+      return registry -> {
+        elections.forEach(
+            election ->
+                new ElectionMetrics(election, election.name(), election.participant())
+                    .bindTo(registry));
+        // Prometheus has its own label "job".
+        leadership.onJob(
+            job ->
+                Gauge.builder(
+                        "matriarch.job.last.success", job, it -> it.lastSuccess().getEpochSecond())
+                    .description(
+                        "When the job last succeeded, as far as this process knows; 0 if never.")
+                    .baseUnit("seconds")
+                    .tags(
+                        "cluster", job.election(), "node", participant.name(), "method", job.name())
+                    .register(registry));
+      };
     }
   }
 

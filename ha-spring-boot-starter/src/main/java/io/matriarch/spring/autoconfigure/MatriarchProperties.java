@@ -66,13 +66,25 @@ public record MatriarchProperties(
     }
   }
 
+  /** With the store {@code jdbc} and no election of its own, a service has one of its name. */
+  Map<String, Election> electionsOf(Environment environment) {
+    return elections.isEmpty() && Store.JDBC.equalsIgnoreCase(store.type())
+        ? Map.of(
+            ServiceName.of(environment).orElse("application"),
+            new Election(Duration.ofSeconds(10), Duration.ZERO))
+        : elections;
+  }
+
   /**
    * A store.
    *
-   * @param type Kind of the store, whose module has to be on the class path.
+   * @param type Kind of the store, whose module has to be on the class path. With "jdbc", elections
+   *     are held in the application's own PostgreSQL.
    * @param settings The store's own settings, such as "hosts", named as in a Patroni file.
    */
   public record Store(String type, @DefaultValue Map<String, Object> settings) {
+    static final String JDBC = "jdbc";
+
     StoreConnection connect() {
       Map<String, Object> section = new LinkedHashMap<>(settings);
       // Spring hands a list over as a map by index.
@@ -89,7 +101,7 @@ public record MatriarchProperties(
           .orElseThrow(
               () ->
                   new IllegalArgumentException(
-                      "matriarch.store.type: is missing; name a store, such as zookeeper, or define a StoreConnection bean"));
+                      "matriarch.store.type: is missing; name a store, such as jdbc, or define a StoreConnection bean"));
     }
 
     @Override

@@ -282,6 +282,7 @@ class ElectionsTest {
         "elections.report.tll=5s | matriarch.elections.report.tll: there is no such property",
         "datasource.pasword=hunter2 | matriarch.datasource.pasword: there is no such property",
         "elections.report.ttl=10s | matriarch.store.type: is missing",
+        "store.type=jdbc | matriarch.store.type: 'jdbc' needs one DataSource",
         "store.type=etcd3 | add io.matriarch:dcs-etcd"
       })
   void aWrongPropertyIsNamed(String property, String line) {

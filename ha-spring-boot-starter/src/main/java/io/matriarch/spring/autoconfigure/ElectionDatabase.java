@@ -1,0 +1,100 @@
+package io.matriarch.spring.autoconfigure;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.matriarch.core.store.StoreConnection;
+import io.matriarch.dcs.jdbc.JdbcStore;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.util.ClassUtils;
+
+/** The application's database as the store of its elections. */
+final class ElectionDatabase implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ElectionDatabase.class);
+  private static final String SETTING = "data-source";
+
+  private final DataSource application;
+  private final Optional<? extends DataSource> reserve;
+
+  ElectionDatabase(MatriarchProperties properties, BeanFactory beans) {
+    for (String key : properties.store().settings().keySet()) {
+      if (!key.equals(SETTING)) {
+        throw new IllegalArgumentException(
+            "matriarch.store.settings.%s: the store jdbc has no such setting; remove it"
+                .formatted(key));
+      }
+    }
+    application =
+        find(properties.store().settings(), beans)
+            .orElseThrow(
+                () ->
+                    new IllegalArgumentException(
+                        "matriarch.store.type: 'jdbc' needs one DataSource; set spring.datasource.url"
+                            + " or matriarch.datasource, or name one of several beans in"
+                            + " matriarch.store.settings.data-source"));
+    reserve =
+        ClassUtils.isPresent("com.zaxxer.hikari.HikariDataSource", getClass().getClassLoader())
+            ? Reserve.beside(application)
+            : Optional.empty();
+    if (reserve.isEmpty()) {
+      LOG.info(
+          "elections keep one connection of the application's DataSource, which is not HikariCP;"
+              + " if it breaks while the pool is exhausted, the lease can run out");
+    }
+  }
+
+  /** The bean that the settings name, or else the primary one. */
+  static Optional<DataSource> find(Map<String, Object> settings, BeanFactory beans) {
+    return settings.containsKey(SETTING)
+        ? Optional.of(beans.getBean(settings.get(SETTING).toString(), DataSource.class))
+        : Optional.ofNullable(beans.getBeanProvider(DataSource.class).getIfUnique());
+  }
+
+  StoreConnection connect() {
+    return JdbcStore.connect(reserve.isPresent() ? reserve.get() : application);
+  }
+
+  @Override
+  public void close() {
+    reserve.ifPresent(pool -> ((Reserve) pool).close());
+  }
+
+  /** A pool with the settings of the application's, which the application cannot exhaust. */
+  private static final class Reserve extends HikariDataSource {
+    private final HikariDataSource model;
+
+    private Reserve(HikariDataSource model) {
+      this.model = model;
+      model.copyStateTo(this);
+      setPoolName(Objects.requireNonNullElse(model.getPoolName(), "HikariPool") + "-elections");
+      setMaximumPoolSize(3); // As many as the store asks for.
+      setMinimumIdle(0);
+      setLeakDetectionThreshold(0);
+      setInitializationFailTimeout(-1);
+    }
+
+    static Optional<Reserve> beside(DataSource source) {
+      try {
+        return source.isWrapperFor(HikariDataSource.class)
+            ? Optional.of(new Reserve(source.unwrap(HikariDataSource.class)))
+            : Optional.empty();
+      } catch (SQLException e) {
+        return Optional.empty();
+      }
+    }
+
+    /** The application may have rotated its pool's credentials. */
+    @Override
+    public Connection getConnection() throws SQLException {
+      setUsername(model.getUsername());
+      setPassword(model.getPassword());
+      return super.getConnection();
+    }
+  }
+}

@@ -1,0 +1,286 @@
+package io.matriarch.spring.autoconfigure;
+
+import io.matriarch.core.api.LeadershipPermit;
+import io.matriarch.core.store.StoreException;
+import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A scheduled leader-only method, whose last turn is noted beside the election. Each process's
+ * timer has a phase of its own, so the note decides whether a call of Spring's scheduler is a turn.
+ * For a turn that no timer is going to meet, the job asks that scheduler for one more call.
+ */
+final class Job {
+  private static final Logger LOG = LoggerFactory.getLogger(Job.class);
+  private static final Duration SECOND = Duration.ofSeconds(1);
+  private static final Duration EARLY_TIMER = Duration.ofMillis(500);
+  private static final Duration LARGEST_SKEW = Duration.ofMinutes(1);
+  private static final int LONGEST_NAME = 190;
+
+  /** The stored form. A job that has never succeeded has the epoch as its last success. */
+  private record Note(Instant doneUntil, Instant lastSuccess) {
+    String text() {
+      return doneUntil + " " + lastSuccess;
+    }
+  }
+
+  private final String name;
+  private final String election;
+  private final Schedule schedule;
+  private final Function<Instant, Optional<Future<?>>> callAt;
+
+  // Guarded by this.
+  private boolean initialDelayOver;
+  private boolean busy;
+  private boolean calledWhileBusy;
+  private Optional<Future<?>> pending = Optional.empty();
+
+  // These belong to the thread that has set busy.
+  private LeadershipPermit readUnder;
+  private Optional<Instant> doneUntil = Optional.empty();
+  private Instant written = Instant.EPOCH;
+  private boolean repeating;
+
+  private volatile Instant lastSuccess = Instant.EPOCH;
+
+  /**
+   * @param callAt has Spring's scheduler call the method; empty while scheduling is not enabled
+   */
+  Job(
+      String name,
+      String election,
+      Schedule schedule,
+      Function<Instant, Optional<Future<?>>> callAt) {
+    this.name = name;
+    this.election = election;
+    this.schedule = schedule;
+    this.callAt = callAt;
+    initialDelayOver = schedule instanceof Schedule.Cron;
+  }
+
+  String name() {
+    return name;
+  }
+
+  String election() {
+    return election;
+  }
+
+  /** The latest that this process knows of; the epoch if it knows of none. */
+  Instant lastSuccess() {
+    return lastSuccess;
+  }
+
+  /** Spring's scheduler has called, on a leader or a follower. */
+  synchronized void called() {
+    initialDelayOver = true;
+  }
+
+  /** Asks for a call at that time, in place of the one that was asked for before. */
+  synchronized void wake(Instant at) {
+    cancel();
+    try {
+      pending = initialDelayOver ? callAt.apply(at) : Optional.empty();
+    } catch (RejectedExecutionException e) {
+      LOG.debug("job {}: the scheduler has been shut down", name, e);
+    }
+  }
+
+  /** A pending call would hold up a scheduler that awaits its termination. */
+  synchronized void cancel() {
+    pending.ifPresent(call -> call.cancel(false));
+    pending = Optional.empty();
+  }
+
+  /** The turn that is due, which the caller has to {@link Turn#end}. May wait for the store. */
+  Optional<Turn> begin(ManagedElection leader, LeadershipPermit permit) {
+    synchronized (this) {
+      if (busy) {
+        calledWhileBusy = true;
+        return Optional.empty();
+      }
+      busy = true;
+    }
+    try {
+      if (!permit.equals(readUnder)) {
+        read(leader, permit);
+      }
+    } catch (StoreException | RuntimeException e) {
+      LOG.warn("job {} waits, because its last turn cannot be read: {}", name, e.getMessage());
+      release(leader);
+      leader.wake(this, Instant.now().plus(SECOND));
+      return Optional.empty();
+    }
+    Instant now = Instant.now();
+    if (doneUntil.filter(now.plus(LARGEST_SKEW)::isBefore).isPresent()) {
+      LOG.warn(
+          "job {} is noted as done until {}, and counts from now instead; check the clocks",
+          name,
+          doneUntil.get());
+      doneUntil = Optional.of(now);
+    }
+    Instant due = doneUntil.map(schedule::next).orElse(now.truncatedTo(ChronoUnit.MILLIS));
+    if (due.isAfter(now) || !permit.isValid()) {
+      release(leader);
+      // The timer of a cron expression meets each turn, unless it has just come too early for it.
+      if (schedule instanceof Schedule.Interval || due.isBefore(now.plus(EARLY_TIMER))) {
+        leader.wake(this, due);
+      }
+      return Optional.empty();
+    }
+    if (due.isBefore(leader.electedAt()) && doneUntil.isPresent()) {
+      LOG.info("job {} has been due since {}, and runs now", name, due);
+    }
+    return Optional.of(new Turn(leader, permit, schedule.latest(due, now), now));
+  }
+
+  private void read(ManagedElection leader, LeadershipPermit permit) throws StoreException {
+    Optional<Note> note = Optional.ofNullable(leader.notes().get(key())).flatMap(this::parse);
+    doneUntil = note.map(Note::doneUntil);
+    note.ifPresent(found -> lastSuccess = found.lastSuccess);
+    if (note.isEmpty() && schedule instanceof Schedule.Cron) {
+      // Earlier turns may have been run by a version that noted nothing.
+      doneUntil = Optional.of(leader.electedAt());
+      write(permit, new Note(leader.electedAt(), Instant.EPOCH));
+    }
+    readUnder = permit;
+  }
+
+  private Optional<Note> parse(String text) {
+    String[] words = text.split(" ", -1);
+    try {
+      return Optional.of(new Note(Instant.parse(words[0]), Instant.parse(words[1])));
+    } catch (DateTimeException | IndexOutOfBoundsException e) {
+      LOG.warn("job {} counts as new, because its note '{}' is not two instants", name, text);
+      return Optional.empty();
+    }
+  }
+
+  private void write(LeadershipPermit permit, Note note) {
+    try {
+      permit.note(key(), note.text());
+    } catch (StoreException | RuntimeException e) {
+      LOG.warn(
+          "job {}: its turn may not be noted, so the next leader may repeat it: {}",
+          name,
+          e.getMessage());
+    }
+  }
+
+  private String key() {
+    return "job:" + name.substring(Math.max(0, name.length() - LONGEST_NAME));
+  }
+
+  private void release(ManagedElection leader) {
+    boolean again;
+    synchronized (this) {
+      busy = false;
+      again = calledWhileBusy;
+      calledWhileBusy = false;
+    }
+    if (again) {
+      leader.wake(this, Instant.now());
+    }
+  }
+
+  private static boolean lostItsConnection(Throwable failure) {
+    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+        .limit(20)
+        .anyMatch(
+            cause ->
+                cause instanceof SQLTransientConnectionException
+                    || (cause instanceof SQLException sql
+                        && String.valueOf(sql.getSQLState()).matches("08...|57P..|25006")));
+  }
+
+  /** One run, on the thread that has begun it. */
+  final class Turn {
+    private final ManagedElection leader;
+    private final LeadershipPermit permit;
+    private final Instant due;
+    private final Instant begun;
+    private boolean inOwnTransaction;
+    private boolean committed;
+
+    private Turn(ManagedElection leader, LeadershipPermit permit, Instant due, Instant begun) {
+      this.leader = leader;
+      this.permit = permit;
+      this.due = due;
+      this.begun = begun;
+    }
+
+    Instant due() {
+      return due;
+    }
+
+    String key() {
+      return Job.this.key();
+    }
+
+    /** The note for a run that succeeds now. */
+    String note() {
+      return noteAt(Instant.now()).text();
+    }
+
+    /** The job has a transaction of its own, in which the note goes. */
+    void inOwnTransaction() {
+      inOwnTransaction = true;
+    }
+
+    /** The job's own transaction has committed that note. */
+    void committed() {
+      committed = true;
+    }
+
+    private Note noteAt(Instant ended) {
+      return new Note(schedule.doneUntil(due, begun, ended), ended);
+    }
+
+    /**
+     * As in Spring, a failed turn is not tried again, but it stays overdue for the next leader. A
+     * lease can outlast a failover that the job's transaction does not. The note then shows whether
+     * that has committed, so this leader looks at it as a new one would, but only once in a row.
+     */
+    void end(Optional<Throwable> failure) {
+      Note note = noteAt(Instant.now());
+      doneUntil = Optional.of(note.doneUntil);
+      boolean again =
+          !repeating && inOwnTransaction && failure.filter(Job::lostItsConnection).isPresent();
+      repeating = again;
+      // A method that was interrupted may return without having done its work.
+      boolean finished =
+          failure.isEmpty() && permit.isValid() && !Thread.currentThread().isInterrupted();
+      if (committed || finished) {
+        lastSuccess = note.lastSuccess;
+        if (!committed && !wouldFloodTheStore()) {
+          written = begun;
+          write(permit, note);
+        }
+      } else if (again) {
+        readUnder = null;
+      }
+      release(leader);
+      if (again) {
+        leader.wake(Job.this, Instant.now().plus(SECOND));
+      }
+    }
+
+    private boolean wouldFloodTheStore() {
+      return schedule instanceof Schedule.Interval interval
+          && interval.length().compareTo(SECOND) < 0
+          && Duration.between(written, begun).abs().compareTo(SECOND) < 0;
+    }
+  }
+}

@@ -1,0 +1,268 @@
+package io.matriarch.spring.autoconfigure;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.matriarch.core.api.LeaderElection;
+import io.matriarch.core.api.SystemTicker;
+import io.matriarch.core.store.StoreConnection;
+import io.matriarch.spring.LeaderOnly;
+import io.matriarch.spring.Leadership;
+import io.matriarch.testkit.store.InMemoryConnection;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.api.parallel.Resources;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.target.SingletonTargetSource;
+import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.autoconfigure.task.TaskSchedulingAutoConfiguration;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.ApplicationContext;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
+
+@ExtendWith(OutputCaptureExtension.class)
+@ResourceLock(Resources.SYSTEM_ERR)
+class RememberedJobsTest {
+  private static final Duration SOON = Duration.ofMinutes(2);
+
+  private final InMemoryConnection store = new InMemoryConnection(new SystemTicker());
+  private final List<Instant> turns = new CopyOnWriteArrayList<>();
+  private volatile Callable<?> work = () -> null;
+  private final ApplicationContextRunner service =
+      new ApplicationContextRunner()
+          .withConfiguration(
+              AutoConfigurations.of(
+                  MatriarchAutoConfiguration.class, TaskSchedulingAutoConfiguration.class))
+          .withBean(StoreConnection.class, () -> store, bean -> bean.setDestroyMethodName(""))
+          .withBean(RememberedJobsTest.class, () -> this, bean -> bean.setDestroyMethodName(""))
+          .withBean("reports", Reports.class)
+          .withUserConfiguration(Scheduling.class)
+          .withPropertyValues("matriarch.elections.report.ttl=60");
+
+  @EnableScheduling
+  static class Scheduling {}
+
+  static class Reports {
+    private final RememberedJobsTest test;
+    private final Leadership leadership;
+
+    Reports(RememberedJobsTest test, Leadership leadership) {
+      this.test = test;
+      this.leadership = leadership;
+    }
+
+    @Scheduled(
+        cron = "${cron:}",
+        zone = "UTC",
+        fixedRateString = "${rate:}",
+        fixedDelayString = "${delay:}",
+        initialDelayString = "${initial:}")
+    @LeaderOnly
+    void write() throws Exception {
+      test.turns.add(leadership.turn().orElse(Instant.MIN));
+      test.work.call();
+    }
+  }
+
+  /** Public, since a proxy of the JDK calls it. */
+  public interface Nightly {
+    void start();
+  }
+
+  record BehindAnInterface(Leadership leadership, List<Instant> turns) implements Nightly {
+    @Override
+    @Scheduled(fixedDelayString = "PT24H")
+    @LeaderOnly
+    public void start() {
+      turns.add(leadership.turn().orElse(Instant.MIN));
+    }
+  }
+
+  @AfterEach
+  void end() {
+    store.close();
+  }
+
+  private static void until(Callable<Boolean> condition) {
+    await().atMost(SOON).pollInterval(Duration.ofMillis(10)).until(condition);
+  }
+
+  private static double lastSuccess(ApplicationContext context) {
+    SimpleMeterRegistry registry = new SimpleMeterRegistry();
+    context.getBean(MeterBinder.class).bindTo(registry);
+    return registry
+        .get("matriarch.job.last.success")
+        .tags("cluster", "report", "method", "reports.write")
+        .gauge()
+        .value();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"rate=PT24H", "delay=PT24H"})
+  void aDailyJobRunsOnceThroughThreeDeployments(String schedule) {
+    long before = Instant.now().getEpochSecond();
+    for (int i = 0; i < 3; i++) {
+      service.withPropertyValues(schedule).run(it -> until(() -> lastSuccess(it) >= before));
+    }
+    assertThat(turns).hasSize(1);
+  }
+
+  @Test
+  void aSuccessorKeepsTheRateOfTheFormerLeader() {
+    ApplicationContextRunner often = service.withPropertyValues("rate=1100");
+    often.run(first -> until(() -> lastSuccess(first) > 0));
+    int former = turns.size();
+    often.run(second -> until(() -> turns.size() > former));
+    assertThat(turns)
+        .doesNotHaveDuplicates()
+        .allMatch(turn -> Duration.between(turns.get(0), turn).toMillis() % 1100 == 0);
+  }
+
+  @Test
+  void aCronTurnBetweenTwoLeadersIsRunOnce() {
+    ApplicationContextRunner always = service.withPropertyValues("cron=* * * * * *");
+    always.run(first -> until(() -> lastSuccess(first) > 0));
+    Instant missed = Instant.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
+    turns.clear();
+    until(() -> Instant.now().isAfter(missed));
+
+    String cron = DateTimeFormatter.ofPattern("s m H * * *").format(missed.atZone(ZoneOffset.UTC));
+    for (int i = 0; i < 2; i++) {
+      service
+          .withPropertyValues("cron=" + cron)
+          .run(later -> until(() -> lastSuccess(later) >= missed.getEpochSecond()));
+    }
+    assertThat(turns).containsExactly(missed);
+  }
+
+  @Test
+  void aFailedTurnIsLeftToTheNextLeader() {
+    ApplicationContextRunner daily = service.withPropertyValues("delay=PT24H");
+    work = () -> Optional.empty().orElseThrow();
+    daily.run(
+        first -> {
+          until(() -> turns.size() == 1);
+          assertThat(lastSuccess(first)).isZero();
+        });
+    work = () -> null;
+    daily.run(second -> until(() -> lastSuccess(second) > 0));
+    assertThat(turns).hasSize(2);
+  }
+
+  @Test
+  void theApplicationsOwnCallIsNoTurnAndIsNeverTooEarly() {
+    service
+        .withPropertyValues("delay=PT24H")
+        .run(
+            context -> {
+              until(() -> lastSuccess(context) > 0);
+              context.getBean(Reports.class).write();
+            });
+    assertThat(turns).hasSize(2).endsWith(Instant.MIN);
+  }
+
+  @Test
+  void aJobBehindAProxyOfTheJdkHasTurnsToo() {
+    service
+        .withInitializer(
+            context ->
+                ((GenericApplicationContext) context)
+                    .registerBean(
+                        Nightly.class,
+                        () ->
+                            ProxyFactory.getProxy(
+                                Nightly.class,
+                                new SingletonTargetSource(
+                                    new BehindAnInterface(
+                                        context.getBean(Leadership.class), turns)))))
+        .run(context -> until(() -> !turns.isEmpty()));
+    assertThat(turns).doesNotContain(Instant.MIN);
+  }
+
+  @Test
+  void anElectionDoesNotCutTheInitialDelayShort() {
+    Instant before = Instant.now();
+    service
+        .withPropertyValues("delay=PT24H", "initial=1000")
+        .run(context -> until(() -> !turns.isEmpty()));
+    assertThat(turns.get(0)).isAfter(before.plusMillis(990));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aShutdownKeepsTheLeaseUntilTheJobHasFinished(boolean awaitTermination) {
+    CountDownLatch finish = new CountDownLatch(1);
+    work = () -> finish.await(2, TimeUnit.MINUTES);
+    ApplicationContextRunner daily =
+        service.withPropertyValues(
+            "delay=PT24H",
+            "spring.task.scheduling.shutdown.await-termination=" + awaitTermination,
+            "spring.task.scheduling.shutdown.await-termination-period=5m");
+    daily.run(
+        first -> {
+          until(() -> turns.size() == 1);
+          ManagedElection election = first.getBean(ManagedElection.class);
+          Thread closing = new Thread(first::close);
+          closing.start();
+          until(() -> !election.isRunning() && closing.getState() == Thread.State.TIMED_WAITING);
+          assertThat(election.permit()).isPresent();
+          finish.countDown();
+          until(() -> !closing.isAlive());
+          assertThat(election.ended()).succeedsWithin(SOON);
+        });
+    daily.run(second -> until(() -> lastSuccess(second) > 0));
+    assertThat(turns).hasSize(1);
+  }
+
+  @Test
+  void aJobThatOutlastsSpringsPatienceIsInterruptedAndTheLeaseReleased() {
+    work = () -> new CountDownLatch(1).await(5, TimeUnit.MINUTES);
+    ApplicationContextRunner daily =
+        service.withPropertyValues(
+            "delay=PT24H",
+            "matriarch.elections.report.ttl=1h",
+            "spring.task.scheduling.shutdown.await-termination=true",
+            "spring.task.scheduling.shutdown.await-termination-period=100ms");
+    daily.run(first -> until(() -> turns.size() == 1));
+    work = () -> null;
+    daily.run(second -> until(() -> turns.size() == 2));
+  }
+
+  @Test
+  void aSecondServiceInTheSameElectionWarns(CapturedOutput log) {
+    ApplicationContextRunner often = service.withPropertyValues("delay=100");
+    often
+        .withPropertyValues("spring.application.name=billing")
+        .run(
+            billing -> {
+              until(() -> billing.getBean(LeaderElection.class).permit().isPresent());
+              often
+                  .withPropertyValues("spring.application.name=shipping")
+                  .run(
+                      shipping ->
+                          until(
+                              () -> log.getAll().contains("the service 'billing' has led it too")));
+            });
+  }
+}
