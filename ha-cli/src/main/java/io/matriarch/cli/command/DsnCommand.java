@@ -1,8 +1,8 @@
 package io.matriarch.cli.command;
 
 import io.matriarch.agent.client.Member;
+import io.matriarch.agent.config.ConnectionString;
 import io.matriarch.cli.CtlException;
-import io.matriarch.cli.cluster.ConnectionString;
 import io.matriarch.core.model.Endpoint;
 import java.util.List;
 import java.util.Optional;

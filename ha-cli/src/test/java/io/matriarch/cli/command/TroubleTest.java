@@ -303,12 +303,14 @@ class TroubleTest {
   void an_application_gets_all_hosts_and_is_told_what_is_left_to_it() {
     FakeTerminal libpq = run(0, "dsn", "--for", "libpq");
     assertThat(libpq.printed())
-        .matches("host=[^ ,]+,[^ ,]+,[^ ,]+ port=\\d+,\\d+,\\d+ target_session_attrs=read-write .*\n")
+        .matches(
+            "host=[^ ,]+,[^ ,]+,[^ ,]+ port=\\d+,\\d+,\\d+ target_session_attrs=read-write .*\n")
         .contains("tcp_user_timeout=")
         .doesNotContain("sslmode");
     assertThat(libpq.errors()).contains("(pg0, pg1, pg2)", "sslmode=verify-full");
 
-    batman.member("pg1", batman.replica(1, RecordedMembers.POSITION, "").replace("http:", "https:"));
+    batman.member(
+        "pg1", batman.replica(1, RecordedMembers.POSITION, "").replace("http:", "https:"));
     assertThat(run(0, "dsn", "--for", "jdbc").printed())
         .startsWith("jdbc:postgresql://")
         .endsWith("&sslmode=verify-full&sslrootcert=ca.crt\n");

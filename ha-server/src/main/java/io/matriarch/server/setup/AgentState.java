@@ -3,6 +3,7 @@ package io.matriarch.server.setup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.matriarch.core.config.Json;
+import io.matriarch.core.model.Endpoint;
 import io.matriarch.core.settings.Section;
 import io.matriarch.core.tls.ClientCertificates;
 import io.matriarch.server.store.LocalNode;
@@ -11,8 +12,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.Proxy;
 import java.net.URI;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.HttpsURLConnection;
@@ -37,13 +40,7 @@ final class AgentState {
   /** Empty once the node is the primary, or streams from it. */
   Optional<String> progress() {
     try {
-      String address = node.root().section("restapi").text("connect_address").orElseThrow();
-      HttpsURLConnection call =
-          (HttpsURLConnection)
-              URI.create("https://" + address + "/leader").toURL().openConnection(Proxy.NO_PROXY);
-      call.setSSLSocketFactory(sockets);
-      call.setConnectTimeout(ANSWER_MILLIS);
-      call.setReadTimeout(ANSWER_MILLIS);
+      HttpsURLConnection call = get("/leader");
       boolean leads = call.getResponseCode() == 200;
       try (InputStream body = leads ? call.getInputStream() : call.getErrorStream()) {
         String text = body == null ? "" : new String(body.readAllBytes(), UTF_8);
@@ -73,6 +70,36 @@ final class AgentState {
     } catch (IOException silent) {
       return Optional.of("the agent does not answer yet");
     }
+  }
+
+  /** The servers of all members; none if the agent does not tell them. */
+  List<Endpoint> servers() {
+    try (InputStream body = get("/cluster").getInputStream()) {
+      Map<String, Object> cluster =
+          Json.object(new String(body.readAllBytes(), UTF_8)).orElse(Map.of());
+      List<Endpoint> servers = new ArrayList<>();
+      for (Object one : cluster.get("members") instanceof List<?> all ? all : List.of()) {
+        if (one instanceof Map<?, ?> member
+            && member.get("host") instanceof String host
+            && member.get("port") instanceof Number port) {
+          servers.add(new Endpoint(host, port.intValue()));
+        }
+      }
+      return servers;
+    } catch (IOException silent) {
+      return List.of();
+    }
+  }
+
+  private HttpsURLConnection get(String path) throws IOException {
+    String address = node.root().section("restapi").text("connect_address").orElseThrow();
+    HttpsURLConnection call =
+        (HttpsURLConnection)
+            URI.create("https://" + address + path).toURL().openConnection(Proxy.NO_PROXY);
+    call.setSSLSocketFactory(sockets);
+    call.setConnectTimeout(ANSWER_MILLIS);
+    call.setReadTimeout(ANSWER_MILLIS);
+    return call;
   }
 
   /** Follows the links to tablespaces. A file that vanishes meanwhile counts as empty. */

@@ -125,6 +125,7 @@ final class Init implements Callable<Integer> {
       machine.awaitDatabase(node);
       machine.warnOfReboot(node);
       Console.say(node + " is the primary of the cluster " + node.cluster().scope() + ".");
+      machine.sayConnectionString(node);
     }
     invite(node);
     Files.delete(nextStep());

@@ -107,6 +107,9 @@ final class Join implements Callable<Integer> {
         () -> Survey.of(node.store()).pendingVotes(),
         "open the store's ports between all nodes, and see matriarch store");
     Files.deleteIfExists(machine.unfinished("join"));
+    if (!node.isWitness()) {
+      machine.sayConnectionString(node);
+    }
     Console.say(node + " has joined the cluster " + node.cluster().scope() + ".");
     Console.say(Survey.of(node.store()).verdict());
     return 0;

@@ -1,8 +1,11 @@
 package io.matriarch.server.setup;
 
+import io.matriarch.agent.config.ConnectionString;
 import io.matriarch.agent.config.HostPort;
+import io.matriarch.core.model.Endpoint;
 import io.matriarch.postgres.os.ProcessFiles;
 import io.matriarch.server.store.Disk;
+import io.matriarch.server.store.Keys;
 import io.matriarch.server.store.LocalNode;
 import io.matriarch.server.store.OwnStore;
 import io.matriarch.server.store.Refusal;
@@ -296,6 +299,23 @@ final class Machine {
     AgentState agent = new AgentState(node);
     Console.await(
         agent::progress, "see " + ctl() + " why, and " + log(AGENT) + "; then repeat this command");
+  }
+
+  void sayConnectionString(LocalNode node) {
+    List<Endpoint> servers = new AgentState(node).servers();
+    if (!servers.isEmpty()) {
+      Console.say(
+          """
+          Applications connect with a role, a copy of %s, and this string:
+
+            %s
+
+          It needs the hosts of all nodes. %s dsn --for libpq, or --for jdbc, prints it anew."""
+              .formatted(
+                  node.store().keys().path(Keys.CA),
+                  ConnectionString.LIBPQ.of(servers, true),
+                  ctl()));
+    }
   }
 
   void warnOfReboot(LocalNode node) {

@@ -134,7 +134,9 @@ class RestoreAloneEndToEnd {
   private void withoutTheStore(String rows) throws Exception {
     try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       String file = Files.readString(herd.cluster.nodes().get(0).spec().configuration());
-      Files.writeString(herd.root.resolve("silent.yml"), file.replace(herd.cluster.file().hosts(), "127.0.0.1:" + silent.getLocalPort()));
+      Files.writeString(
+          herd.root.resolve("silent.yml"),
+          file.replace(herd.cluster.file().hosts(), "127.0.0.1:" + silent.getLocalPort()));
       String ctl = "matriarchctl -c silent.yml ";
       assertThat(herd.run(ctl + "backups")).contains("only the agent", "Restorable: 2");
       String address =

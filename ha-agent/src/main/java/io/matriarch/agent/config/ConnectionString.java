@@ -1,4 +1,4 @@
-package io.matriarch.cli.cluster;
+package io.matriarch.agent.config;
 
 import static java.util.stream.Collectors.joining;
 
