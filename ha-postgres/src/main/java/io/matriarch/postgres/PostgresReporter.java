@@ -40,6 +40,7 @@ import io.matriarch.postgres.tasks.upgrade.MarkFile;
 import io.matriarch.postgres.timeline.LocalPosition;
 import io.matriarch.postgres.timeline.LocalTimeline;
 import io.matriarch.postgres.wal.LocalHistory;
+import io.matriarch.postgres.wal.Segments;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -62,6 +63,9 @@ final class PostgresReporter {
 
   /** Less is replayed in a moment once a promotion has ended the queries. */
   private static final long MUCH_TO_REPLAY_BYTES = 64L << 20;
+
+  /** Less is recovered in about the time of a failover, and needs no rewind afterwards. */
+  private static final long MUCH_TO_RECOVER_BYTES = 32L << 20;
 
   private static final String GONE =
       "PostgreSQL runs, and its data directory is empty or gone: it may write to files that nobody"
@@ -463,6 +467,12 @@ final class PostgresReporter {
     if (!control.isInProduction() && promotion.isSet()) {
       attributes.put(ResourceReport.PROMOTING, true);
     }
+    if (phase != RunPhase.UNRESPONSIVE
+        && (control.isInProduction() || control.isInCrashRecovery())
+        && role(control, phase) == Role.PRIMARY
+        && !attributes.containsKey(ResourceReport.STOPPING)) {
+      attributes.put(ResourceReport.LONG_RECOVERY, hasMuchToRecover(control));
+    }
     Optional<Position> end = localPosition.ofFiles(control);
     return new ResourceReport(
         DataState.PRESENT,
@@ -488,6 +498,18 @@ final class PostgresReporter {
         OptionalInt.empty(),
         Optional.empty(),
         attributes);
+  }
+
+  private boolean hasMuchToRecover(ControlFile control) {
+    try {
+      return new Segments(control.systemId(), control.segmentBytes())
+          .hasAfter(
+              instance.data().path().resolve("pg_wal"),
+              new Position(control.checkpointTimeline(), control.redo().bytes()),
+              MUCH_TO_RECOVER_BYTES);
+    } catch (IOException unknown) {
+      return false;
+    }
   }
 
   /** A server that runs cannot be asked: a signal file says what it is to be, not what it is. */

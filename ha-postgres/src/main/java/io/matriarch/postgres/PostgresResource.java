@@ -196,7 +196,13 @@ public final class PostgresResource
       hint();
       return;
     }
-    interruptible(() -> stop.run(mode, task));
+    interruptible(
+        () -> {
+          if (mode == StopMode.GRACEFUL && !task.successors().isEmpty()) {
+            archive.beforeHandOver(task);
+          }
+          stop.run(mode, task);
+        });
   }
 
   @Override
@@ -233,6 +239,11 @@ public final class PostgresResource
           new FollowTask(instance).endAbandonedFetch();
           promote.run(permit, stamp, task);
         });
+  }
+
+  @Override
+  public void expectPromotion() {
+    archive.expectPromotion();
   }
 
   @Override

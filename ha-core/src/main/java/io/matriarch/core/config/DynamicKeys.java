@@ -18,7 +18,7 @@ public final class DynamicKeys {
       retry_timeout | int 1.. | 10 | Time limit of calls to the store.
       maximum_lag_on_failover | int 0.. | 1048576 | A replica more bytes behind is not promoted.
       check_timeline | flag | `false` | A replica on an older timeline is not promoted.
-      primary_start_timeout master_start_timeout | int 0.. | 300 | Time for a crashed primary to restart before a failover, and for a stopped leader to bring back commits that no replica has.
+      primary_start_timeout master_start_timeout | int 0.. | 300 | Time for a crashed primary to restart before a failover, and for a stopped leader to bring back commits that no replica has. Unless it is set, fast failover waits for no long recovery.
       primary_hang_timeout | int 0.. | 18 | Time without progress until a hung primary is fenced for a candidate, or a hung stop is ended. Noticing a hang takes 5 s. 0 switches this off.
       primary_drain_timeout | seconds 0..60 | 3 | Longest wait for [listening clients](applications.md#planned-changes) before a planned stop. Keep it well below the 15 s for which they hold their work. With 0, no client is told.
       archive_patience | seconds 1..86399 | 60 | Time without progress until [the archive is given up](archive.md#a-slow-or-silent-archive).

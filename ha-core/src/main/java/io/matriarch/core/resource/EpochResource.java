@@ -67,4 +67,12 @@ public interface EpochResource extends SynchronousResource {
    */
   Divergence fetch(FollowRequest request, Position upTo, TaskContext task)
       throws ResourceException, TaskCancelled;
+
+  /**
+   * Tells a replica that it may soon be promoted, because a switchover is asked for or its leader
+   * is gone. It can begin slow work that the promotion would wait for, and use the result if {@link
+   * TaskContext#expectedSince} allows. Maintenance lane; must return at once. By default nothing is
+   * done.
+   */
+  default void expectPromotion() {}
 }

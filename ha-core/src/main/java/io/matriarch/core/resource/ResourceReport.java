@@ -90,6 +90,13 @@ public record ResourceReport(
   public static final String RECOVERY = "recovery";
 
   /**
+   * Name of the attribute of a crashed primary that is yet to recover: true if that will probably
+   * take longer than a failover, and else false. With fast failover, a synchronous standby then
+   * takes over, at once or after 10 s. Without the attribute, {@code primary_start_timeout} counts.
+   */
+  public static final String LONG_RECOVERY = "long_recovery";
+
+  /**
    * Name of the attribute of a replica whose readers keep it from replaying much of what it has
    * received. The node publishes it as a tag, and no switchover goes to it.
    */

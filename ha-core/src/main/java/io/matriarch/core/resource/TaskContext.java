@@ -71,6 +71,15 @@ public interface TaskContext {
   }
 
   /**
+   * {@return since when this promotion has been {@linkplain EpochResource#expectPromotion
+   * expected}} No other member was promoted after the one whose history this copy is on, so what
+   * was learned since then still holds. Empty if that is not known. Never blocks.
+   */
+  default Optional<MonoTime> expectedSince() {
+    return Optional.empty();
+  }
+
+  /**
    * {@return whether a rebuild may delete the present copy first, if two do not fit} An operator
    * has ordered it, or a major upgrade has made the copy obsolete. Never blocks.
    */

@@ -41,6 +41,11 @@ public final class ArchivedTimelines implements AutoCloseable {
   /** Zero for an archive that did not answer. */
   private volatile Optional<Duration> answerTime = Optional.empty();
 
+  /** The last question in the background that the archive has answered. */
+  private volatile Answered answered = new Answered(MonoTime.MIN, Optional.empty());
+
+  private record Answered(MonoTime at, Optional<Lineage> newest) {}
+
   public ArchivedTimelines(Instance instance, ArchiveKeeper keeper) {
     this.instance = instance;
     this.keeper = keeper;
@@ -57,7 +62,11 @@ public final class ArchivedTimelines implements AutoCloseable {
   private void measure() throws IOException, ResourceException, InterruptedException {
     askingSince = instance.ticker().now();
     try {
-      ask("timelines", instance.settings().archive().patience(), () -> false, true);
+      Optional<Lineage> newest =
+          ask("timelines", instance.settings().archive().patience(), () -> false, true);
+      if (!answerTime.equals(Optional.of(Duration.ZERO))) {
+        answered = new Answered(instance.ticker().now(), newest);
+      }
     } catch (TaskCancelled impossible) {
       throw new IllegalStateException(impossible);
     } finally {
@@ -107,6 +116,27 @@ public final class ArchivedTimelines implements AutoCloseable {
   public Optional<Lineage> ask(Duration patience, Poll.Condition meanwhile)
       throws IOException, ResourceException, TaskCancelled, InterruptedException {
     return ask("history", patience, meanwhile, false);
+  }
+
+  /**
+   * Likewise for a promotion, to which an answer from the background will do if it has come since
+   * then. A question that is open there is not asked again.
+   */
+  public Optional<Lineage> askAtPromotion(Optional<MonoTime> since, Poll.Condition meanwhile)
+      throws IOException, ResourceException, TaskCancelled, InterruptedException {
+    Duration patience = waitAtPromotion();
+    if (since.isPresent()) {
+      boolean ended =
+          Poll.until(
+              () -> answered.at.hasReached(since.get()) || !background.isBusy() || meanwhile.met(),
+              instance.in(patience),
+              instance.ticker());
+      Answered last = answered;
+      if (!ended || last.at.hasReached(since.get())) {
+        return last.newest.filter(any -> ended);
+      }
+    }
+    return ask(patience, meanwhile);
   }
 
   private Optional<Lineage> ask(

@@ -28,12 +28,16 @@ public final class Background {
 
   /** Does nothing while earlier work goes on. */
   public synchronized void run(Work work) {
-    if (thread.filter(Thread::isAlive).isEmpty()) {
+    if (!isBusy()) {
       Thread fresh = new Thread(() -> attempt(work), name);
       fresh.setDaemon(true);
       thread = Optional.of(fresh);
       fresh.start();
     }
+  }
+
+  synchronized boolean isBusy() {
+    return thread.filter(Thread::isAlive).isPresent();
   }
 
   private void attempt(Work work) {

@@ -10,6 +10,7 @@ import java.util.Map;
  * @param systemId identity of the cluster
  * @param state in the server's words, e.g. {@code in production}
  * @param checkpoint address of the latest checkpoint
+ * @param redo where a recovery from it begins
  * @param checkpointTimeline timeline of it
  * @param minRecovery until where recovery must come; 0/0 if it need not
  * @param minRecoveryTimeline timeline of it
@@ -21,6 +22,7 @@ public record ControlFile(
     String systemId,
     String state,
     Lsn checkpoint,
+    Lsn redo,
     long checkpointTimeline,
     Lsn minRecovery,
     long minRecoveryTimeline,
@@ -38,6 +40,7 @@ public record ControlFile(
         systemId,
         newer.state(),
         newer.checkpoint(),
+        newer.redo(),
         newer.checkpointTimeline(),
         minRecovery,
         minRecoveryTimeline,
@@ -59,6 +62,11 @@ public record ControlFile(
   /** Writable when the file was last written. */
   public boolean isInProduction() {
     return state.equals("in production");
+  }
+
+  /** A primary replays its own WAL after a crash. */
+  public boolean isInCrashRecovery() {
+    return state.equals("in crash recovery");
   }
 
   /** A primary writes its shutdown checkpoint. */

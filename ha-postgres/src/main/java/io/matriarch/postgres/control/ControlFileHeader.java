@@ -16,9 +16,10 @@ import java.util.zip.CRC32C;
  * @param systemId identity of the cluster
  * @param state in the server's words
  * @param checkpoint address of the latest checkpoint
+ * @param redo where a recovery from it begins
  * @param checkpointTimeline timeline of it
  */
-record ControlFileHeader(String systemId, String state, Lsn checkpoint, long checkpointTimeline) {
+record ControlFileHeader(String systemId, String state, Lsn checkpoint, Lsn redo, long checkpointTimeline) {
   private static final Set<Integer> KNOWN_LAYOUTS = Set.of(1300, 1800);
   private static final List<String> STATES =
       List.of(
@@ -32,6 +33,7 @@ record ControlFileHeader(String systemId, String state, Lsn checkpoint, long che
   private static final int LAYOUT = 8;
   private static final int STATE = 16;
   private static final int CHECKPOINT = 32;
+  private static final int REDO = 40;
   private static final int TIMELINE = 48;
   private static final int FIXED_PART = 56;
   private static final int LONGEST = 512;
@@ -51,6 +53,7 @@ record ControlFileHeader(String systemId, String state, Lsn checkpoint, long che
             Long.toUnsignedString(bytes.getLong(0)),
             STATES.get(bytes.getInt(STATE)),
             new Lsn(bytes.getLong(CHECKPOINT)),
+            new Lsn(bytes.getLong(REDO)),
             Integer.toUnsignedLong(bytes.getInt(TIMELINE))));
   }
 

@@ -87,6 +87,7 @@ public final class ControlFileReader {
           fields.get("Database system identifier"),
           fields.get("Database cluster state"),
           Lsn.parse(fields.get("Latest checkpoint location")),
+          Lsn.parse(fields.get("Latest checkpoint's REDO location")),
           Long.parseLong(fields.get("Latest checkpoint's TimeLineID")),
           Lsn.parse(fields.get("Minimum recovery ending location")),
           Long.parseLong(fields.get("Min recovery ending loc's timeline")),

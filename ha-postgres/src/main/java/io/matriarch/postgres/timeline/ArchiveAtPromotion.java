@@ -11,6 +11,7 @@ import io.matriarch.postgres.archive.ArchiveKeeper;
 import io.matriarch.postgres.archive.ArchivedTimelines;
 import io.matriarch.postgres.archive.Fetch;
 import io.matriarch.postgres.archive.Fetch.Answer;
+import io.matriarch.postgres.archive.NextSegment;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.os.Poll;
 import io.matriarch.postgres.os.ProgressMonitor;
@@ -49,7 +50,7 @@ final class ArchiveAtPromotion {
   /** For a copy whose WAL comes from the archive in any case. */
   void askForTimelines()
       throws IOException, ResourceException, TaskCancelled, InterruptedException {
-    timelines.ask(timelines.waitAtPromotion(), this::waiting);
+    timelines.askAtPromotion(task.expectedSince(), this::waiting);
   }
 
   /**
@@ -59,22 +60,28 @@ final class ArchiveAtPromotion {
    * @param guarded the copy takes no timeline from the archive, and an election has shown that it
    *     has every acknowledged commit
    */
-  boolean hasMore(String command, Position end, boolean guarded)
+  boolean hasMore(String command, Position end, boolean guarded, NextSegment next)
       throws IOException, ResourceException, TaskCancelled, InterruptedException {
     Segments segments = instance.control().segments(instance.in(BETWEEN));
     // The leader can have archived this copy's last segment only after it has left it.
     boolean behind = keeper.leaderLsn() >= segments.start(end.offset()) + segments.bytes();
-    boolean complete =
-        !behind
-            && (guarded || segments.endsInShutdown(instance.data().path().resolve("pg_wal"), end));
+    boolean handedOver = segments.endsInShutdown(instance.data().path().resolve("pg_wal"), end);
+    boolean complete = !behind && (guarded || handedOver);
+    String name = segments.name(end.epoch(), end.offset());
+    Optional<MonoTime> expected = task.expectedSince().filter(any -> guarded && !behind);
+    // A server never archives the segment of its shutdown checkpoint.
+    if (expected.isPresent()
+        && (handedOver || next.wasAbsent(name, expected.get(), this::waiting))) {
+      askForTimelines();
+      return false;
+    }
     Duration patience = instance.settings().archive().patience();
     Duration usual = complete ? ArchivedTimelines.BRIEFLY : timelines.usualWait();
     MonoTime limit = instance.in(patience);
-    String name = segments.name(end.epoch(), end.offset());
     Answer answer;
     boolean partial;
     try (Fetch fetch = new Fetch(instance, command, name, "segment")) {
-      Optional<Lineage> newest = timelines.ask(timelines.waitAtPromotion(), this::waiting);
+      Optional<Lineage> newest = timelines.askAtPromotion(expected, this::waiting);
       Optional<Lineage> local = new LocalHistory(instance.data().path()).newest(end.epoch());
       if (!guarded && newest.or(() -> local).filter(l -> l.continues(end)).isPresent()) {
         return true;

@@ -14,6 +14,7 @@ import io.matriarch.core.resource.TaskContext;
 import io.matriarch.postgres.archive.ArchiveGate;
 import io.matriarch.postgres.archive.ArchiveKeeper;
 import io.matriarch.postgres.archive.ArchivedTimelines;
+import io.matriarch.postgres.archive.NextSegment;
 import io.matriarch.postgres.archive.Receipts;
 import io.matriarch.postgres.control.ControlFile;
 import io.matriarch.postgres.control.DataDirectory;
@@ -43,6 +44,7 @@ public final class ArchiveGuard {
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveGuard.class);
   private static final Duration ASKING = Duration.ofSeconds(2);
   private static final Duration CONNECT = Duration.ofSeconds(1);
+  private static final Duration NOTICE_LASTS = Duration.ofSeconds(20);
   private static final Duration REPLAY_ENDS_WITHIN = Duration.ofSeconds(1);
 
   /**
@@ -67,6 +69,8 @@ public final class ArchiveGuard {
   private final ArchiveKeeper keeper;
   private final ArchiveGate gate;
   private final ArchivedTimelines timelines;
+  private final NextSegment next;
+  private volatile MonoTime expectedUntil = MonoTime.MIN;
   private volatile boolean nostream;
   private volatile boolean streaming;
   private volatile boolean hasStreamed;
@@ -77,6 +81,7 @@ public final class ArchiveGuard {
     this.keeper = keeper;
     this.gate = gate;
     this.timelines = new ArchivedTimelines(instance, keeper);
+    this.next = new NextSegment(instance);
     this.instance = instance;
     this.comparison = comparison;
     this.foreign = new ForeignTimelines(instance, comparison);
@@ -106,7 +111,35 @@ public final class ArchiveGuard {
       }
     }
     if (report.role() == Role.REPLICA) {
-      timelines.refresh(lost);
+      timelines.refresh(lost && instance.ticker().now().hasReached(expectedUntil));
+    }
+  }
+
+  /** Asks in the background what a promotion will want to know. */
+  public void expectPromotion() {
+    if (applies()) {
+      expectedUntil = instance.in(NOTICE_LASTS);
+      timelines.refresh(true);
+      end.ifPresent(own -> next.ask(own.epoch()));
+    }
+  }
+
+  /**
+   * For a primary that is to hand over. Its successor has put the same question a moment earlier,
+   * so waiting for this answer lets that one arrive while clients still write.
+   */
+  public void beforeHandOver(TaskContext task) throws TaskCancelled, InterruptedException {
+    try {
+      if (applies()) {
+        timelines.ask(
+            timelines.usualWait(),
+            () -> {
+              task.checkCancelled();
+              return task.urgent();
+            });
+      }
+    } catch (IOException | ResourceException e) {
+      LOG.debug("the archive is not asked before the stop: {}", e.getMessage());
     }
   }
 
@@ -119,6 +152,7 @@ public final class ArchiveGuard {
   public void rest() {
     keeper.close();
     timelines.close();
+    next.close();
   }
 
   private boolean applies() {
@@ -297,7 +331,7 @@ public final class ArchiveGuard {
           || !hasStreamed && keeper.leaderLsn() == 0) {
         archive.askForTimelines();
       } else {
-        needed = archive.hasMore(command.get(), local.get(), applies());
+        needed = archive.hasMore(command.get(), local.get(), applies(), next);
       }
       // If recovery may follow one of them, it replaces the placeholder by the archive's file.
       for (long number = history.highest() + 1; number <= timelines.highest(); number++) {

@@ -93,6 +93,29 @@ public record Segments(String systemId, long bytes) {
   }
 
   /**
+   * Whether about so many bytes of WAL follow this position. It reads one page in each megabyte,
+   * and so does not count the empty rest of a segment that was switched.
+   */
+  public boolean hasAfter(Path directory, Position from, long wanted) throws IOException {
+    Optional<WalFormat> format = WalFormat.find(directory, new BigInteger(systemId).longValue());
+    if (format.isEmpty()) {
+      return false;
+    }
+    long step = 1 << 20;
+    long found = 0;
+    try (WalPages pages = new WalPages(directory, format.get(), from.epoch())) {
+      for (long at = (from.offset() / step + 1) * step; found < wanted; at += step) {
+        if (pages.load(at)) {
+          found += step;
+        } else if (at == start(at)) {
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+
+  /**
    * Where the last commit after this checkpoint ends, or else the checkpoint's record.
    *
    * @param end the end of the WAL, which is also the result if the files do not lead there

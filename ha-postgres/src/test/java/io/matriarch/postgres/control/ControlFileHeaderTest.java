@@ -15,7 +15,7 @@ class ControlFileHeaderTest {
   private static byte[] file(int layout, int state) {
     ByteBuffer bytes = ByteBuffer.allocate(8192).order(ByteOrder.nativeOrder());
     bytes.putLong(0, 7712146504387745069L).putInt(8, layout).putInt(16, state);
-    bytes.putLong(32, 0x1_0500_0148L).putInt(48, 7);
+    bytes.putLong(32, 0x1_0500_0148L).putLong(40, 0x1_0400_0028L).putInt(48, 7);
     CRC32C checksum = new CRC32C();
     checksum.update(bytes.array(), 0, CHECKSUM_AT);
     return bytes.putInt(CHECKSUM_AT, (int) checksum.getValue()).array();
@@ -25,7 +25,7 @@ class ControlFileHeaderTest {
   void theFieldsThatNeverMovedAreRead() {
     assertThat(ControlFileHeader.of(file))
         .contains(
-            new ControlFileHeader("7712146504387745069", "shut down", Lsn.parse("1/5000148"), 7));
+            new ControlFileHeader("7712146504387745069", "shut down", Lsn.parse("1/5000148"), Lsn.parse("1/4000028"), 7));
     assertThat(ControlFileHeader.of(file(1800, 6)).orElseThrow().state())
         .isEqualTo("in production");
   }

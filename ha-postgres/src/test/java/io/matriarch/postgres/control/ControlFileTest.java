@@ -17,6 +17,7 @@ class ControlFileTest {
               Map.entry("Database system identifier", "7711454993525836909"),
               Map.entry("Database cluster state", "shut down"),
               Map.entry("Latest checkpoint location", "0/2000060"),
+              Map.entry("Latest checkpoint's REDO location", "0/2000060"),
               Map.entry("Latest checkpoint's TimeLineID", "3"),
               Map.entry("Minimum recovery ending location", "0/0"),
               Map.entry("Min recovery ending loc's timeline", "0"),

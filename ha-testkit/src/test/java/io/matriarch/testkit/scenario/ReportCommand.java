@@ -17,6 +17,7 @@ import java.util.TreeMap;
  * What the resource is from now on, with a hint: {@code report replica 1:0/5000000 follows a
  * streaming}, {@code report primary 1:0/5000000}; further words: {@code stopped clean starting
  * unresponsive hung realignable spoiled checkpoint-pending stopping silently}, {@code system 7…},
+ * {@code recovery long|short},
  * {@code ended 1 [at 0/100]}; or {@code report empty [restorable]}, {@code report inaccessible the
  * reason}.
  */
@@ -67,12 +68,19 @@ final class ReportCommand implements Command {
         new TreeMap<>(),
         OptionalInt.empty(),
         Optional.empty(),
-        words.has("stopping")
-            ? Map.of(ResourceReport.STOPPING, true)
-            : words.has("at-end") ? Map.of(ResourceReport.AT_END, true) : Map.of(),
+        attributes(words),
         words.has("stuck"),
         words.has("restorable"),
         phase(words, stopped) == RunPhase.RUNNING ? confirmations : Optional.empty());
+  }
+
+  private static Map<String, Object> attributes(Words words) {
+    if (words.has("recovery")) {
+      return Map.of(ResourceReport.LONG_RECOVERY, words.has("long"));
+    }
+    return words.has("stopping")
+        ? Map.of(ResourceReport.STOPPING, true)
+        : words.has("at-end") ? Map.of(ResourceReport.AT_END, true) : Map.of();
   }
 
   private static RunPhase phase(Words words, boolean stopped) {

@@ -41,6 +41,11 @@ public final class PromotionCause {
                     .orElseGet(() -> new Promotion(position.epoch(), cause(s, former))));
   }
 
+  /** Nobody had asked for that promotion. */
+  static boolean wasFailure(Promotion promotion) {
+    return promotion.cause().startsWith("failover");
+  }
+
   private static String cause(Situation s, Optional<NodeName> former) {
     Optional<FailoverRequest> request =
         s.move()

@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.machine;
 
+import io.matriarch.core.internal.election.CrashedPrimary;
 import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Hangs;
 import io.matriarch.core.internal.election.Identity;
@@ -101,6 +102,7 @@ final class ConditionTimers {
                     .hungSince(since(old.hungSince(), hung, now))
                     .hangFenced(Hangs.fenced(situation))
                     .mayHaveCrashed(LostData.mayHaveCrashed(situation))
+                    .crashSeriesEnd(CrashedPrimary.nextSeriesEnd(situation))
                     .stalledSince(since(old.stalledSince(), stalled, now))
                     .sourceAwayAt(sourceAwayAt(old.sourceAwayAt(), situation))
                     .build());

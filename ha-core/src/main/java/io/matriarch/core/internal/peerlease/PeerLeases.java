@@ -86,6 +86,15 @@ public final class PeerLeases {
     return step;
   }
 
+  /** Whether this voter's leader has just fallen silent, so that a take-over may follow. */
+  public boolean missesLeader(MonoTime now) {
+    return voter
+        .times()
+        .filter(times -> now.hasReached(voter.grantedUntil().minus(times.length())))
+        .filter(times -> now.isBefore(voter.grantedUntil().plus(times.retry())))
+        .isPresent();
+  }
+
   /** Answers another member's message. */
   public PeerMessage answer(PeerMessage question, NodeState state, MonoTime now) {
     return voter.answer(question, state, complete, links.unreached(), now);

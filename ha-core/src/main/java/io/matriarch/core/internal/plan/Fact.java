@@ -178,7 +178,8 @@ public enum Fact {
   PROMOTION_REFUSED,
   /**
    * A leader's resource has been down for longer than {@code primary_start_timeout}, or does not
-   * even begin to start, or is down while an operator asks for a failover.
+   * even begin to start, or is down while an operator asks for a failover, or has crashed where a
+   * failover is quicker.
    */
   START_GIVEN_UP,
   /** And the task that starts it makes progress, but has had the time that it was given. */

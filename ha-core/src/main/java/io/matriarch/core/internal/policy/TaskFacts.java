@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.policy;
 
+import io.matriarch.core.internal.election.CrashedPrimary;
 import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Hangs;
 import io.matriarch.core.internal.election.Situation;
@@ -150,6 +151,7 @@ public final class TaskFacts implements FactFinder {
     boolean timeIsUp = since.filter(at -> s.reached(at.plus(timeout))).isPresent();
     return since.isPresent()
         && (timeIsUp
+            || CrashedPrimary.makesWay(s)
             || endedByHand(s, since.get())
             || failedAtLeast(s.state().tasks().failures(), TaskSpec.Start.class, STARTS));
   }

@@ -7,14 +7,17 @@ import io.matriarch.core.internal.effect.ResourceEffect;
 import io.matriarch.core.internal.effect.StoreEffect;
 import io.matriarch.core.internal.effect.TaskEffect;
 import io.matriarch.core.internal.effect.WatchdogEffect;
+import io.matriarch.core.internal.election.PromotionNotice;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.event.LeaseEvent;
 import io.matriarch.core.internal.event.PeerEvent;
 import io.matriarch.core.internal.event.ResourceEvent;
 import io.matriarch.core.internal.event.StoreEvent;
+import io.matriarch.core.internal.event.TimerEvent;
 import io.matriarch.core.internal.event.WatchdogEvent;
 import io.matriarch.core.internal.state.GuardOrders;
 import io.matriarch.core.internal.state.NodeState;
+import io.matriarch.core.model.Call;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
@@ -56,6 +59,7 @@ final class Dispatcher implements AutoCloseable {
   private final Lane<Event> maintenanceLane;
   private final Lane<Event> watchdogLane;
   private final TaskRunner tasks;
+  private final PromotionNotice notice = new PromotionNotice();
 
   Dispatcher(
       Plugins plugins,
@@ -82,6 +86,22 @@ final class Dispatcher implements AutoCloseable {
   void stepped(NodeState state) {
     tasks.urgent(
         state.watchdog().missing() && !state.config().paused() && state.resource().mayWrite());
+  }
+
+  /** Tells the resource and the tasks whether a promotion is expected. */
+  void beforeStep(NodeState state, boolean leaderSilent) {
+    MonoTime now = ticker.now();
+    if (notice.update(state, leaderSilent, now) && resource instanceof EpochResource replica) {
+      Duration ttl = state.config().timing().ttl();
+      maintenanceLane.submit(
+          new Call(now.plus(ttl), ttl),
+          () -> {
+            replica.expectPromotion();
+            return new TimerEvent.Woke();
+          },
+          failure -> new TimerEvent.Woke());
+    }
+    tasks.expectedSince(notice.since());
   }
 
   void perform(Effect effect) {

@@ -524,6 +524,7 @@ public final class NodeRuntime implements HaNode {
   }
 
   private Optional<ExitReason> step(MonoTime now, Event event) {
+    peerLeases.ifPresent(runner -> dispatcher.beforeStep(state, runner.missesLeader()));
     Occurrence occurrence = new Occurrence(now, ticker.wallClock(), event);
     Step step = machine.step(state, occurrence);
     // Before anybody fences because of it.

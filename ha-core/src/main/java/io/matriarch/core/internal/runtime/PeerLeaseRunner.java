@@ -138,6 +138,11 @@ final class PeerLeaseRunner implements AutoCloseable {
         : Optional.of(new SuspensionEvent(step.suspension()));
   }
 
+  /** In the node's turn. */
+  boolean missesLeader() {
+    return leases.missesLeader(ticker.now());
+  }
+
   MonoTime wakeAt() {
     return wakeAt;
   }

@@ -47,6 +47,7 @@ final class TaskRunner implements AutoCloseable {
   private final PeerGateway peers;
   private volatile Running current;
   private volatile boolean urgent;
+  private volatile Optional<MonoTime> expectedSince = Optional.empty();
 
   TaskRunner(
       ManagedResource resource,
@@ -99,6 +100,11 @@ final class TaskRunner implements AutoCloseable {
   /** Sets {@link TaskContext#urgent} for the running task and for later ones. */
   void urgent(boolean value) {
     urgent = value;
+  }
+
+  /** Sets {@link TaskContext#expectedSince} for the running task and for later ones. */
+  void expectedSince(Optional<MonoTime> value) {
+    expectedSince = value;
   }
 
   /** Tells the running task that the lease is being released. */
@@ -291,6 +297,11 @@ final class TaskRunner implements AutoCloseable {
     @Override
     public boolean mayDeleteFirst() {
       return mayDeleteFirst;
+    }
+
+    @Override
+    public Optional<MonoTime> expectedSince() {
+      return expectedSince;
     }
 
     @Override

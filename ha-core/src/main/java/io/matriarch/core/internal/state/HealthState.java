@@ -17,6 +17,7 @@ import java.util.Optional;
  *     dropped when the replica streams or has been told to follow
  * @param mayHaveCrashed the resource was down or primary under this lease, so the election no
  *     longer vouches for it as a replica
+ * @param crashSeriesEnd a primary that crashes before then recovers in place; ends with the lease
  */
 @RecordBuilder
 public record HealthState(
@@ -26,7 +27,8 @@ public record HealthState(
     MonoTime fencedAt,
     Optional<MonoTime> stalledSince,
     Optional<MonoTime> sourceAwayAt,
-    boolean mayHaveCrashed)
+    boolean mayHaveCrashed,
+    MonoTime crashSeriesEnd)
     implements HealthStateBuilder.With {
-  static final HealthState INITIAL = HealthStateBuilder.builder().fencedAt(MonoTime.MIN).build();
+  static final HealthState INITIAL = HealthStateBuilder.builder().fencedAt(MonoTime.MIN).crashSeriesEnd(MonoTime.MIN).build();
 }

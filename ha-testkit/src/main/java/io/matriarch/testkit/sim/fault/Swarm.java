@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.fault;
 
+import io.matriarch.core.config.FailoverPolicy;
 import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.testkit.sim.world.Dice;
 import io.matriarch.testkit.store.StoreFlavour;
@@ -385,7 +386,11 @@ public record Swarm(
     keys.put("maximum_lag_on_failover", maximumLag);
     keys.put("check_timeline", timelinesChecked);
     keys.put("failsafe_mode", failsafe);
-    keys.put("primary_start_timeout", primaryStartTimeout.toSeconds());
+    // With fast failover, a crashed primary makes way only if the key is absent.
+    if (fastFailoverScale == 0
+        || !primaryStartTimeout.equals(FailoverPolicy.DEFAULT.primaryStartTimeout())) {
+      keys.put("primary_start_timeout", primaryStartTimeout.toSeconds());
+    }
     keys.putAll(replication.keys());
     if (!sites.equals(Sites.NONE)) {
       keys.put("synchronous_cross_site", "\"" + sites.rule().text() + "\"");

@@ -91,6 +91,11 @@ public final class Reporter {
         && !server.replay().behind()) {
       all.put(ResourceReport.AT_END, true);
     }
+    if ((server.phase() == ServerPhase.STOPPED || server.phase() == ServerPhase.STARTING)
+        && server.hasCrashedAsPrimary()) {
+      // The estimate may err either way, so it is independent of the time that is drawn.
+      all.put(ResourceReport.LONG_RECOVERY, server.wal().orElseThrow().end() % 3 != 0);
+    }
     if (server.promoting()) {
       all.put(ResourceReport.PROMOTING, true);
     }

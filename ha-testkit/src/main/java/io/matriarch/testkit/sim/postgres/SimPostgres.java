@@ -43,6 +43,7 @@ public final class SimPostgres {
   private ServerPhase phase = ServerPhase.STOPPED;
   private boolean writable;
   private boolean promoting;
+  private boolean recovers;
   private boolean checkpointPending;
   private long instance;
   private long activity;
@@ -238,6 +239,11 @@ public final class SimPostgres {
   /** Runs, or would run, as a replica. */
   public boolean standby() {
     return data.standby();
+  }
+
+  /** Of a server that is stopped or starting. */
+  boolean hasCrashedAsPrimary() {
+    return wal().isPresent() && !data.standby() && (alive() ? recovers : !data.clean());
   }
 
   /** Needs crash recovery before a tool can work on it. */
@@ -490,6 +496,7 @@ public final class SimPostgres {
     instance++;
     activity++;
     Duration recovery = data.clean() ? Duration.ZERO : pace.crashRecovery();
+    recovers = !data.clean();
     data = data.standby(!asPrimary).clean(false);
     if (asPrimary && restored) {
       Wal old = data.wal().orElseThrow();

@@ -6,6 +6,7 @@ import static io.matriarch.core.internal.plan.LeaseGoal.NONE;
 import static io.matriarch.core.internal.plan.LeaseGoal.RELEASE;
 import static io.matriarch.core.internal.policy.Rule.row;
 
+import io.matriarch.core.internal.election.CrashedPrimary;
 import io.matriarch.core.internal.election.Eligibility;
 import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.LostData;
@@ -61,7 +62,7 @@ final class LeadingRules {
                       Plan.of(
                           KEEP,
                           new Intent.Run(new TaskSpec.Stop(StopMode.IMMEDIATE)),
-                          "demoting self: postgres did not start within primary_start_timeout")),
+                          "demoting self: " + CrashedPrimary.why(s))),
           row("700.05", "Nobody could take over: the request is withdrawn")
               .when(Fact.LEASE_HELD, Fact.PRIMARY, Fact.STARTED, Fact.MOVE_IN_VAIN)
               .then(s -> Plan.hold(KEEP, withdrawal(s))),
@@ -73,8 +74,7 @@ final class LeadingRules {
                       Plan.of(
                           KEEP,
                           Intent.SURVEY,
-                          "postgres did not start within primary_start_timeout: looking for a"
-                              + " candidate")),
+                          CrashedPrimary.why(s) + ": looking for a candidate")),
           row("700.07", "Step aside as requested")
               .when(Fact.LEASE_HELD, Fact.PRIMARY, Fact.STARTED, Fact.MOVE_DUE, Fact.MOVE_FEASIBLE)
               .then(LeadingRules::stepAside),
@@ -145,8 +145,7 @@ final class LeadingRules {
                   s ->
                       Plan.hold(
                           RELEASE,
-                          "released leader key: postgres did not start within"
-                              + " primary_start_timeout")),
+                          "released leader key: " + CrashedPrimary.why(s))),
           row("700.35", "It was given time to start: could somebody else lead?")
               .when(Fact.LEASE_HELD, Fact.START_GIVEN_UP)
               .unless(Fact.SURVEY_DONE, Fact.SURVEY_RUNNING)
@@ -155,8 +154,7 @@ final class LeadingRules {
                       Plan.of(
                           KEEP,
                           Intent.SURVEY,
-                          "postgres did not start within primary_start_timeout: looking for a"
-                              + " candidate")),
+                          CrashedPrimary.why(s) + ": looking for a candidate")),
           row("700.36", "The copy may have lost data since it won the lock: is anybody ahead?")
               .when(Fact.LEASE_HELD, Fact.SYNC_UNASKED)
               .then(

@@ -7,6 +7,7 @@ import static io.matriarch.core.internal.plan.LeaseGoal.RELEASE;
 import static io.matriarch.core.internal.policy.Rule.row;
 
 import io.matriarch.core.api.ExitReason;
+import io.matriarch.core.internal.election.CrashedPrimary;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.Intent;
@@ -66,8 +67,7 @@ final class RecoveryRules {
                   s ->
                       Plan.hold(
                           RELEASE,
-                          "released leader key: postgres did not start within"
-                              + " primary_start_timeout")),
+                          "released leader key: " + CrashedPrimary.why(s))),
           row("500.25", "It was given time to start: could somebody else lead?")
               .when(Fact.LEASE_HELD, Fact.START_GIVEN_UP)
               .unless(Fact.SURVEY_DONE, Fact.SURVEY_RUNNING)
@@ -76,16 +76,14 @@ final class RecoveryRules {
                       Plan.of(
                           KEEP,
                           Intent.SURVEY,
-                          "postgres did not start within primary_start_timeout: looking for a"
-                              + " candidate")),
+                          CrashedPrimary.why(s) + ": looking for a candidate")),
           row("500.27", "The others have not answered yet")
               .when(Fact.LEASE_HELD, Fact.START_GIVEN_UP, Fact.SURVEY_RUNNING)
               .then(
                   s ->
                       Plan.hold(
                           KEEP,
-                          "postgres did not start within primary_start_timeout: looking for a"
-                              + " candidate")),
+                          CrashedPrimary.why(s) + ": looking for a candidate")),
           row("500.28", "The watchdog first")
               .when(Fact.LEASE_HELD, Fact.PERMIT_VALID, Fact.DATA_OF_PRIMARY, Fact.WATCHDOG_PENDING)
               .then(s -> Plan.hold(KEEP, "arming the leash or watchdog before starting")),

@@ -5,6 +5,7 @@ import static io.matriarch.core.internal.plan.LeaseGoal.LET_LAPSE;
 import static io.matriarch.core.internal.plan.LeaseGoal.RELEASE;
 import static io.matriarch.core.internal.policy.Rule.row;
 
+import io.matriarch.core.internal.election.CrashedPrimary;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.Intent;
@@ -17,8 +18,6 @@ final class TaskRules {
   private TaskRules() {}
 
   static final String LAPSES = "the listener does not return, so the lease is left to lapse";
-
-  private static final String LATE = "postgres did not start within primary_start_timeout";
 
   static final List<Rule> ROWS =
       List.of(
@@ -78,11 +77,11 @@ final class TaskRules {
                       Plan.of(
                           KEEP,
                           new Intent.Cancel("another member can take over"),
-                          "demoting self: " + LATE)),
+                          "demoting self: " + CrashedPrimary.why(s))),
           row("200.22", "A replica recovers for too long: it goes on, and somebody else may lead")
               .when(Fact.RECOVERY_OVERDUE, Fact.FAILOVER_FEASIBLE)
               .unless(Fact.TASK_MAKES_PRIMARY, Fact.PRIMARY, Fact.PAUSED)
-              .then(s -> Plan.hold(RELEASE, "released leader key: " + LATE)),
+              .then(s -> Plan.hold(RELEASE, "released leader key: " + CrashedPrimary.why(s))),
           row("200.23", "It recovers for too long: could somebody else lead?")
               .when(Fact.RECOVERY_OVERDUE)
               .unless(Fact.TASK_CANCELLED, Fact.PAUSED)
@@ -91,7 +90,7 @@ final class TaskRules {
                       Plan.of(
                           KEEP,
                           Intent.SURVEY,
-                          LATE + ": it goes on while no member can take over")),
+                          CrashedPrimary.why(s) + ": it goes on while no member can take over")),
           row("200.24", "Another member has taken over: its WAL is what counts now")
               .when(Fact.FETCH_OVERTAKEN)
               .unless(Fact.TASK_CANCELLED)

@@ -1,0 +1,85 @@
+package io.matriarch.core.internal.election;
+
+import io.matriarch.core.internal.state.NodeState;
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.model.RunState;
+import io.matriarch.core.wire.SyncCodec.Sync;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Says since when this replica has expected a promotion, so that its resource can do slow work
+ * while clients still write. That work is void once another member may have been promoted. Only the
+ * epochs of synchronous replication rule that out, because a winner writes one before it promotes.
+ * Reads no clock; one thread.
+ */
+public final class PromotionNotice {
+  /** The stop of a switchover may follow a long checkpoint, and the work must not grow old. */
+  private static final Duration REPEAT = Duration.ofSeconds(10);
+
+  private static final Duration SHORT_ELECTION = Duration.ofSeconds(5);
+
+  /** The epoch whose leader was seen as the primary of this replica's timeline; or 0. */
+  private long followed;
+
+  private Optional<MonoTime> since = Optional.empty();
+  private MonoTime givenAt = MonoTime.MIN;
+
+  /** Work that was done since then is still valid. */
+  public Optional<MonoTime> since() {
+    return since;
+  }
+
+  /**
+   * To be called before each step of the node.
+   *
+   * @param leaderSilent the heartbeats of fast failover have ceased a moment ago
+   * @return whether the resource is to be told now
+   */
+  public boolean update(NodeState state, boolean leaderSilent, MonoTime now) {
+    Situation s = new Situation(state, now);
+    Sync sync = s.epoch().filter(any -> s.running(Role.REPLICA)).orElse(null);
+    if (sync != null && isOnLeadersTimeline(s, sync)) {
+      since = since.filter(any -> followed == sync.number());
+      followed = sync.number();
+    }
+    if (sync == null || !isUnchanged(s, sync) || !isLikely(s, leaderSilent)) {
+      since = Optional.empty();
+      return false;
+    }
+    if (since.isPresent() && now.isBefore(givenAt.plus(REPEAT))) {
+      return false;
+    }
+    since = Optional.of(since.isPresent() ? givenAt : now);
+    givenAt = now;
+    return true;
+  }
+
+  private static boolean isOnLeadersTimeline(Situation s, Sync sync) {
+    return s.leaderMember()
+        .filter(leader -> leader.name().value().equalsIgnoreCase(sync.leader()))
+        .filter(leader -> leader.role() == Role.PRIMARY && leader.state() == RunState.RUNNING)
+        .flatMap(leader -> s.position().filter(own -> own.epoch() == leader.timeline().orElse(-1)))
+        .isPresent();
+  }
+
+  /** The only epoch since the followed one is that of this node's own victory. */
+  private boolean isUnchanged(Situation s, Sync sync) {
+    return sync.number() == followed
+        || (since.isPresent()
+            && s.lease().isPresent()
+            && sync.leader().equalsIgnoreCase(s.self().value()));
+  }
+
+  private static boolean isLikely(Situation s, boolean leaderSilent) {
+    if (s.otherLeader().isEmpty()) {
+      return !s.leaderlessFor(SHORT_ELECTION);
+    }
+    return leaderSilent
+        || s.move()
+            .filter(move -> FailoverRequests.timeHasCome(s, move))
+            .filter(move -> move.candidate().map(s.self()::equals).orElse(true))
+            .isPresent();
+  }
+}

@@ -1,0 +1,71 @@
+package io.matriarch.postgres;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.matriarch.core.model.Role;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.Statement;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The archive takes two seconds for each call, and never answers one that falls into the gap. */
+class SlowArchiveSwitchoverTest {
+  private static final String RESTORE =
+      """
+      [ -e "$(dirname "$0")/slow" ] || exit 1
+      if grep -qs '^ready' ../../node1/data/postmaster.pid; then when=before; else when=during; fi
+      echo "$(basename "$(dirname "$PWD")") $when $2" >>"$(dirname "$0")/calls"
+      [ $when = before ] && sleep 2 || while [ -e "$(dirname "$0")/slow" ]; do sleep 0.2; done
+      exit 1
+      """;
+
+  @RegisterExtension final PostgresHarness harness = new PostgresHarness();
+
+  @Test
+  void noCallOfTheArchiveHoldsUpACleanSwitchover() throws Exception {
+    Path archive = Files.createDirectories(harness.folder().resolve("archive"));
+    Files.setPosixFilePermissions(archive, PosixFilePermissions.fromString("rwxrwxrwx"));
+    Path script = Files.writeString(archive.resolve("restore"), RESTORE);
+    String settings =
+        """
+        "synchronous_mode": true, "synchronous_mode_strict": true, "archive_patience": 600,
+        "postgresql": {"parameters": {"archive_mode": "on", "archive_command": "true"},
+          "recovery_conf": {"restore_command": "sh %s %%f %%p"}},
+        """
+            .formatted(script);
+    try (ThreeNodes cluster = new ThreeNodes(settings)) {
+      cluster.sql("node1", "INSERT INTO orders VALUES (1)");
+      String standby = await().atMost(ThreeNodes.SOON).until(() -> standby(cluster), it -> !it.isEmpty());
+      Path slow = Files.createFile(archive.resolve("slow"));
+      try {
+        cluster.node("node1").switchover(standby);
+        cluster.node(standby).awaitRole(Role.PRIMARY, ThreeNodes.SOON);
+        cluster.sql(standby, "INSERT INTO orders VALUES (2)");
+      } finally {
+        Files.delete(slow);
+      }
+
+      assertThat(cluster.ids(standby)).containsExactly(1L, 2L);
+      assertThat(Files.readAllLines(archive.resolve("calls")))
+          .as("what the successor's agent has asked")
+          .filteredOn(call -> call.startsWith(standby) && call.contains("matriarch"))
+          .contains(standby + " before pg_wal/pgsql_tmp.matriarch.timelines")
+          .noneMatch(call -> call.contains(" during "));
+    }
+  }
+
+  private static String standby(ThreeNodes cluster) throws Exception {
+    try (Connection connection = cluster.connect("node1");
+        Statement statement = connection.createStatement();
+        ResultSet row =
+            statement.executeQuery(
+                "SELECT application_name FROM pg_stat_replication WHERE sync_state = 'sync'")) {
+      return row.next() ? row.getString(1) : "";
+    }
+  }
+}
