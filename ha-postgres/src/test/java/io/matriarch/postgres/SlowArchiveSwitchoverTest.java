@@ -40,7 +40,8 @@ class SlowArchiveSwitchoverTest {
             .formatted(script);
     try (ThreeNodes cluster = new ThreeNodes(settings)) {
       cluster.sql("node1", "INSERT INTO orders VALUES (1)");
-      String standby = await().atMost(ThreeNodes.SOON).until(() -> standby(cluster), it -> !it.isEmpty());
+      String standby =
+          await().atMost(ThreeNodes.SOON).until(() -> standby(cluster), it -> !it.isEmpty());
       Path slow = Files.createFile(archive.resolve("slow"));
       try {
         cluster.node("node1").switchover(standby);

@@ -19,7 +19,8 @@ import java.util.zip.CRC32C;
  * @param redo where a recovery from it begins
  * @param checkpointTimeline timeline of it
  */
-record ControlFileHeader(String systemId, String state, Lsn checkpoint, Lsn redo, long checkpointTimeline) {
+record ControlFileHeader(
+    String systemId, String state, Lsn checkpoint, Lsn redo, long checkpointTimeline) {
   private static final Set<Integer> KNOWN_LAYOUTS = Set.of(1300, 1800);
   private static final List<String> STATES =
       List.of(

@@ -25,7 +25,12 @@ class ControlFileHeaderTest {
   void theFieldsThatNeverMovedAreRead() {
     assertThat(ControlFileHeader.of(file))
         .contains(
-            new ControlFileHeader("7712146504387745069", "shut down", Lsn.parse("1/5000148"), Lsn.parse("1/4000028"), 7));
+            new ControlFileHeader(
+                "7712146504387745069",
+                "shut down",
+                Lsn.parse("1/5000148"),
+                Lsn.parse("1/4000028"),
+                7));
     assertThat(ControlFileHeader.of(file(1800, 6)).orElseThrow().state())
         .isEqualTo("in production");
   }

@@ -17,9 +17,8 @@ import java.util.TreeMap;
  * What the resource is from now on, with a hint: {@code report replica 1:0/5000000 follows a
  * streaming}, {@code report primary 1:0/5000000}; further words: {@code stopped clean starting
  * unresponsive hung realignable spoiled checkpoint-pending stopping silently}, {@code system 7…},
- * {@code recovery long|short},
- * {@code ended 1 [at 0/100]}; or {@code report empty [restorable]}, {@code report inaccessible the
- * reason}.
+ * {@code recovery long|short}, {@code ended 1 [at 0/100]}; or {@code report empty [restorable]},
+ * {@code report inaccessible the reason}.
  */
 final class ReportCommand implements Command {
   static final String SYSTEM_ID = "7000000000000000001";

@@ -30,5 +30,6 @@ public record HealthState(
     boolean mayHaveCrashed,
     MonoTime crashSeriesEnd)
     implements HealthStateBuilder.With {
-  static final HealthState INITIAL = HealthStateBuilder.builder().fencedAt(MonoTime.MIN).crashSeriesEnd(MonoTime.MIN).build();
+  static final HealthState INITIAL =
+      HealthStateBuilder.builder().fencedAt(MonoTime.MIN).crashSeriesEnd(MonoTime.MIN).build();
 }

@@ -141,11 +141,7 @@ final class LeadingRules {
               .then(s -> Plan.hold(RELEASE, "released leader key: " + modes(s))),
           row("700.30", "It was given time to start, and somebody else could lead")
               .when(Fact.LEASE_HELD, Fact.START_GIVEN_UP, Fact.FAILOVER_FEASIBLE)
-              .then(
-                  s ->
-                      Plan.hold(
-                          RELEASE,
-                          "released leader key: " + CrashedPrimary.why(s))),
+              .then(s -> Plan.hold(RELEASE, "released leader key: " + CrashedPrimary.why(s))),
           row("700.35", "It was given time to start: could somebody else lead?")
               .when(Fact.LEASE_HELD, Fact.START_GIVEN_UP)
               .unless(Fact.SURVEY_DONE, Fact.SURVEY_RUNNING)

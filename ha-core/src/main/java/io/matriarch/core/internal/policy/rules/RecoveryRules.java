@@ -63,11 +63,7 @@ final class RecoveryRules {
               .then(s -> Plan.of(NONE, new Intent.Exit(new ExitReason(1, failure(s))), failure(s))),
           row("500.20", "It was given time to start, and somebody else could lead")
               .when(Fact.LEASE_HELD, Fact.START_GIVEN_UP, Fact.FAILOVER_FEASIBLE)
-              .then(
-                  s ->
-                      Plan.hold(
-                          RELEASE,
-                          "released leader key: " + CrashedPrimary.why(s))),
+              .then(s -> Plan.hold(RELEASE, "released leader key: " + CrashedPrimary.why(s))),
           row("500.25", "It was given time to start: could somebody else lead?")
               .when(Fact.LEASE_HELD, Fact.START_GIVEN_UP)
               .unless(Fact.SURVEY_DONE, Fact.SURVEY_RUNNING)
@@ -79,11 +75,7 @@ final class RecoveryRules {
                           CrashedPrimary.why(s) + ": looking for a candidate")),
           row("500.27", "The others have not answered yet")
               .when(Fact.LEASE_HELD, Fact.START_GIVEN_UP, Fact.SURVEY_RUNNING)
-              .then(
-                  s ->
-                      Plan.hold(
-                          KEEP,
-                          CrashedPrimary.why(s) + ": looking for a candidate")),
+              .then(s -> Plan.hold(KEEP, CrashedPrimary.why(s) + ": looking for a candidate")),
           row("500.28", "The watchdog first")
               .when(Fact.LEASE_HELD, Fact.PERMIT_VALID, Fact.DATA_OF_PRIMARY, Fact.WATCHDOG_PENDING)
               .then(s -> Plan.hold(KEEP, "arming the leash or watchdog before starting")),
