@@ -86,7 +86,10 @@ final class LeaseTable implements LeaseStore {
       """;
 
   private static final String RAISED = "P0001";
-  private static final String FAIL = "DO $$BEGIN RAISE 'the leadership has ended'; END$$";
+
+  /** The ROLLBACK leaves no savepoint to return to, not even that of the driver's autosave. */
+  private static final String FAIL =
+      "ROLLBACK; BEGIN; DO $$BEGIN RAISE 'the leadership has ended'; END$$";
 
   private static final String RIGHTS =
       "let the role select, insert, update and delete in the tables of JdbcStore.TABLES";

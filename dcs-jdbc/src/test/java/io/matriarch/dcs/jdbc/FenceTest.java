@@ -37,6 +37,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.postgresql.PGConnection;
+import org.postgresql.jdbc.AutoSave;
 
 /** Fenced transactions and the tables, as plain roles on a real server. */
 @Timeout(120)
@@ -100,11 +102,14 @@ class FenceTest {
     LeaderElection leader = participant(app());
     LeadershipPermit permit = leader.awaitLeadership(AMPLE).orElseThrow();
     Connection work = begin("READ COMMITTED");
+    work.unwrap(PGConnection.class).setAutosave(AutoSave.ALWAYS);
     insert(work, "former");
     // The permit is still valid, as when the process froze just after it had asked.
     LeaseTable successor = table(app());
     await(() -> acquire(successor, 2) > 0);
     assertThatThrownBy(() -> permit.fence(work)).isInstanceOf(NotLeadingException.class);
+    assertThatThrownBy(() -> insert(work, "later")).isInstanceOf(SQLException.class);
+    work.unwrap(PGConnection.class).setAutosave(AutoSave.NEVER);
     query(work, "COMMIT");
     assertThat(turns()).isEmpty();
   }
