@@ -1,5 +1,6 @@
 package io.matriarch.spring.autoconfigure;
 
+import io.matriarch.core.store.StoreException;
 import io.matriarch.spring.autoconfigure.LeaderOnlyPostProcessor.Call;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -16,13 +17,14 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.BeanWrapper;
 import org.springframework.beans.PropertyAccessorFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.dao.ConcurrencyFailureException;
+import org.springframework.dao.RecoverableDataAccessException;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
-import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.function.SingletonSupplier;
@@ -110,6 +112,15 @@ final class Fences implements BeanPostProcessor {
     }
 
     @Override
+    public void afterRollback(TransactionExecution transaction, Throwable failure) {
+      if (failure != null) {
+        calls(transaction)
+            .forEach(call -> turnOf(call, transaction).ifPresent(Job.Turn::disconnected));
+      }
+    }
+
+    /** After a {@code TransactionException} from here, Spring would not roll back. */
+    @Override
     public void beforeCommit(TransactionExecution transaction) {
       for (Call call : calls(transaction)) {
         connection(call).ifPresent(connection -> fence(call, transaction, connection));
@@ -181,11 +192,15 @@ final class Fences implements BeanPostProcessor {
           return;
         }
         call.permit().note(connection, turn.get().key(), turn.get().note());
+        if (turn.get().isDoneAfterAll()) {
+          throw new ConcurrencyFailureException(
+              call.name() + " was rolled back, because its first attempt has committed after all");
+        }
         if (TransactionSynchronizationManager.isSynchronizationActive()) {
           TransactionSynchronizationManager.registerSynchronization(new Noted(turn.get()));
         }
-      } catch (SQLException e) {
-        throw new TransactionSystemException(
+      } catch (SQLException | StoreException e) {
+        throw new RecoverableDataAccessException(
             call.name() + " was rolled back at the fence: " + e.getMessage(), e);
       }
     }

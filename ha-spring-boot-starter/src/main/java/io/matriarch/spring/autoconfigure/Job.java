@@ -2,6 +2,7 @@ package io.matriarch.spring.autoconfigure;
 
 import io.matriarch.core.api.LeadershipPermit;
 import io.matriarch.core.store.StoreException;
+import io.matriarch.core.store.StoreRejectedException;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.time.DateTimeException;
@@ -23,16 +24,21 @@ import org.slf4j.LoggerFactory;
  * For a turn that no timer is going to meet, the job asks that scheduler for one more call.
  */
 final class Job {
+  static final String NOTE_PREFIX = "job:";
+
   private static final Logger LOG = LoggerFactory.getLogger(Job.class);
   private static final Duration SECOND = Duration.ofSeconds(1);
-  private static final Duration EARLY_TIMER = Duration.ofMillis(500);
   private static final Duration LARGEST_SKEW = Duration.ofMinutes(1);
   private static final int LONGEST_NAME = 190;
 
   /** The stored form. A job that has never succeeded has the epoch as its last success. */
-  private record Note(Instant doneUntil, Instant lastSuccess) {
+  private record Note(Instant doneUntil, Instant lastSuccess, String schedule) {
     String text() {
-      return doneUntil + " " + lastSuccess;
+      return doneUntil + " " + lastSuccess + " " + schedule;
+    }
+
+    boolean isBefore(Note other) {
+      return doneUntil.isBefore(other.doneUntil);
     }
   }
 
@@ -51,6 +57,7 @@ final class Job {
   private LeadershipPermit readUnder;
   private Optional<Instant> doneUntil = Optional.empty();
   private Instant written = Instant.EPOCH;
+  private Optional<Note> unwritten = Optional.empty();
   private boolean repeating;
 
   private volatile Instant lastSuccess = Instant.EPOCH;
@@ -119,8 +126,7 @@ final class Job {
       }
     } catch (StoreException | RuntimeException e) {
       LOG.warn("job {} waits, because its last turn cannot be read: {}", name, e.getMessage());
-      release(leader);
-      leader.wake(this, Instant.now().plus(SECOND));
+      release(leader, Instant.now().plus(SECOND));
       return Optional.empty();
     }
     Instant now = Instant.now();
@@ -133,11 +139,13 @@ final class Job {
     }
     Instant due = doneUntil.map(schedule::next).orElse(now.truncatedTo(ChronoUnit.MILLIS));
     if (due.isAfter(now) || !permit.isValid()) {
-      release(leader);
-      // The timer of a cron expression meets each turn, unless it has just come too early for it.
-      if (schedule instanceof Schedule.Interval || due.isBefore(now.plus(EARLY_TIMER))) {
-        leader.wake(this, due);
-      }
+      repeating = false;
+      unwritten.ifPresent(note -> write(permit, note));
+      // The timer of a cron expression meets each turn, unless this is its call and too early.
+      boolean needsCall =
+          schedule instanceof Schedule.Interval
+              || due.isBefore(now.plus(Duration.between(doneUntil.orElseThrow(), now)));
+      release(leader, needsCall ? due : Instant.MAX);
       return Optional.empty();
     }
     if (due.isBefore(leader.electedAt()) && doneUntil.isPresent()) {
@@ -147,51 +155,67 @@ final class Job {
   }
 
   private void read(ManagedElection leader, LeadershipPermit permit) throws StoreException {
-    Optional<Note> note = Optional.ofNullable(leader.notes().get(key())).flatMap(this::parse);
+    Optional<Note> stored = stored(leader);
+    unwritten = unwritten.filter(own -> stored.stream().allMatch(it -> it.isBefore(own)));
+    Optional<Note> note = unwritten.or(() -> stored);
     doneUntil = note.map(Note::doneUntil);
     note.ifPresent(found -> lastSuccess = found.lastSuccess);
-    if (note.isEmpty() && schedule instanceof Schedule.Cron) {
-      // Earlier turns may have been run by a version that noted nothing.
-      doneUntil = Optional.of(leader.electedAt());
-      write(permit, new Note(leader.electedAt(), Instant.EPOCH));
+    if (schedule instanceof Schedule.Cron
+        && !note.map(Note::schedule).equals(Optional.of(schedule.mark()))) {
+      // Earlier turns belong to another schedule, or to a version that noted nothing.
+      Instant since = doneUntil.filter(leader.electedAt()::isBefore).orElse(leader.electedAt());
+      LOG.info("job {} has a new schedule, whose turns count from {}", name, since);
+      doneUntil = Optional.of(since);
+      write(permit, new Note(since, lastSuccess, schedule.mark()));
     }
     readUnder = permit;
+  }
+
+  private Optional<Note> stored(ManagedElection leader) throws StoreException {
+    return Optional.ofNullable(leader.notes().get(key())).flatMap(this::parse);
   }
 
   private Optional<Note> parse(String text) {
     String[] words = text.split(" ", -1);
     try {
-      return Optional.of(new Note(Instant.parse(words[0]), Instant.parse(words[1])));
+      return Optional.of(new Note(Instant.parse(words[0]), Instant.parse(words[1]), words[2]));
     } catch (DateTimeException | IndexOutOfBoundsException e) {
-      LOG.warn("job {} counts as new, because its note '{}' is not two instants", name, text);
+      LOG.warn("job {} counts as new, because its note '{}' cannot be read", name, text);
       return Optional.empty();
     }
   }
 
+  /** What the store has missed is written again, since the lease may outlast an outage. */
   private void write(LeadershipPermit permit, Note note) {
     try {
       permit.note(key(), note.text());
+      unwritten = Optional.empty();
     } catch (StoreException | RuntimeException e) {
-      LOG.warn(
-          "job {}: its turn may not be noted, so the next leader may repeat it: {}",
-          name,
-          e.getMessage());
+      if (unwritten.isEmpty()) {
+        LOG.warn(
+            "job {}: its turn is not noted yet, so another leader may repeat it: {}",
+            name,
+            e.getMessage());
+      }
+      unwritten = e instanceof StoreRejectedException ? Optional.empty() : Optional.of(note);
     }
   }
 
   private String key() {
-    return "job:" + name.substring(Math.max(0, name.length() - LONGEST_NAME));
+    return NOTE_PREFIX + name.substring(Math.max(0, name.length() - LONGEST_NAME));
   }
 
-  private void release(ManagedElection leader) {
-    boolean again;
+  /** Asks for a call by that time at the latest; {@code Instant.MAX} leaves it to the timer. */
+  private void release(ManagedElection leader, Instant latest) {
+    Instant soon = Instant.now().plus(SECOND);
+    Instant at = unwritten.isPresent() && soon.isBefore(latest) ? soon : latest;
     synchronized (this) {
       busy = false;
-      again = calledWhileBusy;
+      at = calledWhileBusy ? Instant.now() : at;
       calledWhileBusy = false;
     }
-    if (again) {
-      leader.wake(this, Instant.now());
+    if (at.isBefore(Instant.MAX)) {
+      leader.wake(this, at);
     }
   }
 
@@ -212,6 +236,7 @@ final class Job {
     private final Instant due;
     private final Instant begun;
     private boolean inOwnTransaction;
+    private boolean disconnected;
     private boolean committed;
 
     private Turn(ManagedElection leader, LeadershipPermit permit, Instant due, Instant begun) {
@@ -239,13 +264,32 @@ final class Job {
       inOwnTransaction = true;
     }
 
+    /** That transaction could not be rolled back, and Spring throws this in place of the cause. */
+    void disconnected() {
+      disconnected = true;
+    }
+
+    /**
+     * Whether a commit that had lost its connection has ended only after this run began. To be
+     * asked when this run's note is written, which has waited for that commit.
+     */
+    boolean isDoneAfterAll() throws StoreException {
+      Optional<Note> done =
+          repeating
+              ? stored(leader).filter(note -> schedule.next(note.doneUntil).isAfter(due))
+              : Optional.empty();
+      done.ifPresent(note -> lastSuccess = note.lastSuccess);
+      return done.isPresent();
+    }
+
     /** The job's own transaction has committed that note. */
     void committed() {
       committed = true;
+      unwritten = Optional.empty();
     }
 
     private Note noteAt(Instant ended) {
-      return new Note(schedule.doneUntil(due, begun, ended), ended);
+      return new Note(schedule.doneUntil(due, begun, ended), ended, schedule.mark());
     }
 
     /**
@@ -256,8 +300,8 @@ final class Job {
     void end(Optional<Throwable> failure) {
       Note note = noteAt(Instant.now());
       doneUntil = Optional.of(note.doneUntil);
-      boolean again =
-          !repeating && inOwnTransaction && failure.filter(Job::lostItsConnection).isPresent();
+      boolean cutOff = disconnected || failure.filter(Job::lostItsConnection).isPresent();
+      boolean again = !repeating && inOwnTransaction && cutOff;
       repeating = again;
       // A method that was interrupted may return without having done its work.
       boolean finished =
@@ -271,10 +315,7 @@ final class Job {
       } else if (again) {
         readUnder = null;
       }
-      release(leader);
-      if (again) {
-        leader.wake(Job.this, Instant.now().plus(SECOND));
-      }
+      release(leader, again ? Instant.now().plus(SECOND) : Instant.MAX);
     }
 
     private boolean wouldFloodTheStore() {

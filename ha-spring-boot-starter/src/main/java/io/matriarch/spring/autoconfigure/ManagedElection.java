@@ -1,5 +1,7 @@
 package io.matriarch.spring.autoconfigure;
 
+import static org.springframework.scheduling.config.TaskManagementConfigUtils.SCHEDULED_ANNOTATION_PROCESSOR_BEAN_NAME;
+
 import io.matriarch.core.api.ElectionStatus;
 import io.matriarch.core.api.ExitReason;
 import io.matriarch.core.api.Explanation;
@@ -11,6 +13,7 @@ import io.matriarch.core.api.LeadershipPermit;
 import io.matriarch.core.api.RevocationReason;
 import io.matriarch.core.api.StepDownOutcome;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreUnavailableException;
 import io.matriarch.spring.ElectedEvent;
@@ -214,6 +217,22 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
     }
   }
 
+  /** A web process may share its properties with the workers, but not their jobs. */
+  private void warnOfIdleJobs() {
+    try {
+      if (!jobs.isEmpty()
+          || notes().keySet().stream().anyMatch(k -> k.startsWith(Job.NOTE_PREFIX))) {
+        LOG.warn(
+            "election {}: this process leads but schedules none of its jobs, so nobody runs them;"
+                + " unless they were removed, enable them here or give this process another"
+                + " matriarch.namespace",
+            name);
+      }
+    } catch (StoreException e) {
+      LOG.debug("election {}: its jobs were not looked up", name, e);
+    }
+  }
+
   Instant electedAt() {
     return electedAt;
   }
@@ -291,6 +310,9 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
       }
       wakeJobs();
       service.announce(granted);
+      if (jobs.isEmpty() || !beans.containsBean(SCHEDULED_ANNOTATION_PROCESSOR_BEAN_NAME)) {
+        OwnThread.start("ha-idle-jobs", ManagedElection.this::warnOfIdleJobs);
+      }
       events.publishEvent(new ElectedEvent(name, granted));
     }
 

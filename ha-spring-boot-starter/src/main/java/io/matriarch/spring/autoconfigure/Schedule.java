@@ -27,6 +27,9 @@ sealed interface Schedule {
   /** Up to when the job is done by a run of this turn. */
   Instant doneUntil(Instant turn, Instant begun, Instant ended);
 
+  /** One word, which changes if the past would have had other turns. It is stored. */
+  String mark();
+
   /** A {@code fixedRate}, or a {@code fixedDelay}, which counts from the end of a run. */
   record Interval(Duration length, boolean fromEnd) implements Schedule {
     @Override
@@ -44,6 +47,11 @@ sealed interface Schedule {
     @Override
     public Instant doneUntil(Instant turn, Instant begun, Instant ended) {
       return fromEnd ? ended : turn;
+    }
+
+    @Override
+    public String mark() {
+      return "interval";
     }
   }
 
@@ -82,6 +90,14 @@ sealed interface Schedule {
     @Override
     public Instant doneUntil(Instant turn, Instant begun, Instant ended) {
       return ended.isBefore(begun) ? turn : turn.plus(Duration.between(begun, ended));
+    }
+
+    @Override
+    public String mark() {
+      return Integer.toHexString(
+          lines.stream()
+              .mapToInt(line -> (line.expression + " " + line.zone.normalized()).hashCode())
+              .sum());
     }
   }
 

@@ -17,6 +17,8 @@ import io.matriarch.postgres.PostgresNode;
 import io.matriarch.spring.LeaderOnly;
 import io.matriarch.spring.autoconfigure.FrameworksTest.Item;
 import io.matriarch.testkit.host.LoopbackPorts;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import jakarta.persistence.EntityManagerFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +29,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -41,6 +45,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.api.parallel.Resources;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -54,6 +59,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
@@ -76,7 +82,7 @@ class FencedJobsTest {
   private final StoreConnection store = Stores.connect("memory", Map.of());
   private final JdbcTemplate operator =
       new JdbcTemplate(new DriverManagerDataSource(url, "postgres", "super-secret"));
-  private final ApplicationContextRunner service =
+  private final ApplicationContextRunner byDefault =
       new ApplicationContextRunner()
           .withConfiguration(
               AutoConfigurations.of(
@@ -91,6 +97,8 @@ class FencedJobsTest {
               "spring.datasource.url=" + url,
               "spring.datasource.username=app",
               "spring.datasource.password=secret");
+  private final ApplicationContextRunner service =
+      byDefault.withPropertyValues("matriarch.elections.a.ttl=1h");
   private PostgresNode node;
 
   static class Work {
@@ -116,11 +124,10 @@ class FencedJobsTest {
   static class Scheduling {}
 
   static class Daily {
-    private final JdbcTemplate database;
-    private final Runnable afterwards;
+    private final Consumer<JdbcTemplate> afterwards;
+    @Autowired private DataSource source;
 
-    Daily(DataSource source, Runnable afterwards) {
-      database = new JdbcTemplate(source);
+    Daily(Consumer<JdbcTemplate> afterwards) {
       this.afterwards = afterwards;
     }
 
@@ -128,8 +135,19 @@ class FencedJobsTest {
     @LeaderOnly
     @Transactional
     void add() {
+      JdbcTemplate database = new JdbcTemplate(source);
       database.update("INSERT INTO item VALUES (1)");
-      afterwards.run();
+      afterwards.accept(database);
+    }
+  }
+
+  static class Mail {
+    @Autowired private Runnable work;
+
+    @Scheduled(fixedDelayString = "PT24H")
+    @LeaderOnly
+    void send() {
+      work.run();
     }
   }
 
@@ -157,7 +175,8 @@ class FencedJobsTest {
   @BeforeEach
   void emptyDatabase() {
     operator.execute(
-        "DROP SCHEMA IF EXISTS app CASCADE; CREATE SCHEMA AUTHORIZATION app CREATE TABLE item (id int)");
+        "ALTER ROLE app LOGIN; DROP SCHEMA IF EXISTS app CASCADE;"
+            + " CREATE SCHEMA AUTHORIZATION app CREATE TABLE item (id int)");
   }
 
   @AfterAll
@@ -199,8 +218,7 @@ class FencedJobsTest {
   @ParameterizedTest
   @ValueSource(strings = {"jdbc", "jpa", "template", "joined"})
   void aFormerLeaderDoesNotCommit(String kind) {
-    ApplicationContextRunner slow = service.withPropertyValues("matriarch.elections.a.ttl=1h");
-    (kind.equals("jpa") ? withJpa(slow) : slow)
+    (kind.equals("jpa") ? withJpa(service) : service)
         .run(
             context -> {
               elected(context);
@@ -238,35 +256,111 @@ class FencedJobsTest {
 
   @Test
   void theTurnIsNotedInTheJobsTransaction() {
-    service
-        .withUserConfiguration(Scheduling.class, Daily.class)
-        .withBean("nothing", Runnable.class, () -> () -> {})
-        .run(context -> until(() -> !items().isEmpty()));
+    daily(byDefault, database -> {}).run(context -> until(() -> !items().isEmpty()));
     assertThat(
             operator.queryForList(
                 "SELECT key FROM app.matriarch_note n JOIN app.item i ON n.xmin = i.xmin",
                 String.class))
         .singleElement()
         .asString()
-        .endsWith("Daily.add");
+        .endsWith("job:daily.add");
   }
 
-  @Test
-  void aTurnWhoseConnectionWasLostIsRunAgainInTheSameTerm() {
+  @ParameterizedTest
+  @ValueSource(strings = {"at the fence", "in a statement", "in a statement of jpa"})
+  void aTurnWhoseConnectionWasLostIsRunAgainInTheSameTerm(String where) {
     AtomicInteger runs = new AtomicInteger();
-    Runnable failover =
-        () -> {
+    Consumer<JdbcTemplate> failover =
+        database -> {
           if (runs.incrementAndGet() == 1) {
-            endSessions("state = 'idle in transaction'");
+            endSessions("pid = " + database.queryForObject("SELECT pg_backend_pid()", int.class));
+            if (where.contains("statement")) {
+              database.execute("SELECT 1");
+            }
           }
         };
-    service
-        .withPropertyValues("matriarch.elections.a.ttl=1h")
-        .withUserConfiguration(Scheduling.class, Daily.class)
-        .withBean("failover", Runnable.class, () -> failover)
+    daily(where.endsWith("jpa") ? withJpa(service) : service, failover)
         .run(context -> until(() -> !items().isEmpty()));
     assertThat(runs).hasValue(2);
     assertThat(items()).containsExactly(1);
+  }
+
+  @Test
+  void aCommitThatOutlastsItsConnectionIsNotRepeated() throws Exception {
+    operator.execute(
+        """
+        CREATE FUNCTION app.slow() RETURNS trigger LANGUAGE plpgsql
+            AS 'BEGIN PERFORM pg_advisory_xact_lock_shared(7); RETURN NULL; END';
+        CREATE CONSTRAINT TRIGGER slow AFTER INSERT ON app.item INITIALLY DEFERRED
+           FOR EACH ROW EXECUTE FUNCTION app.slow()
+        """);
+    List<Connection> used = new CopyOnWriteArrayList<>();
+    String waiting = "SELECT 1 FROM pg_locks WHERE NOT granted";
+    try (Connection obstacle = operator.getDataSource().getConnection()) {
+      obstacle.createStatement().execute("SELECT pg_advisory_lock(7)");
+      daily(service, database -> used.add(DataSourceUtils.getConnection(database.getDataSource())))
+          .run(
+              context -> {
+                until(() -> operator.queryForList(waiting).size() == 1);
+                used.get(0).abort(Runnable::run);
+                until(() -> operator.queryForList(waiting).size() == 2);
+                obstacle.createStatement().execute("SELECT pg_advisory_unlock(7)");
+                until(() -> lastSuccess(context) > 0);
+              });
+    }
+    assertThat(items()).containsExactly(1);
+  }
+
+  /** With autosave, the driver keeps a transaction alive after an error. */
+  @Test
+  void aFenceThatFailsRollsBack() {
+    service
+        .withPropertyValues(
+            "spring.datasource.hikari.data-source-properties.autosave=always",
+            "spring.datasource.hikari.transaction-isolation=TRANSACTION_REPEATABLE_READ")
+        .run(
+            context -> {
+              elected(context);
+              Runnable late =
+                  () -> {
+                    insert(context, 1).run();
+                    operator.update("DELETE FROM app.matriarch_election");
+                  };
+              assertThatThrownBy(() -> transact(context, "joined", late))
+                  .hasMessageContaining("rolled back at the fence");
+            });
+    assertThat(items()).isEmpty();
+  }
+
+  @Test
+  void aTurnThatEndsWhileTheStoreIsAwayIsNotedLater(CapturedOutput log) {
+    Runnable outage =
+        () -> {
+          operator.execute("ALTER ROLE app NOLOGIN");
+          endSessions("true");
+        };
+    service
+        .withUserConfiguration(Scheduling.class, Mail.class)
+        .withBean("outage", Runnable.class, () -> outage)
+        .run(
+            context -> {
+              until(() -> log.getAll().contains("Mail.send: its turn"));
+              operator.execute("ALTER ROLE app LOGIN");
+              until(() -> !operator.queryForList("TABLE app.matriarch_note").isEmpty());
+            });
+  }
+
+  private static ApplicationContextRunner daily(
+      ApplicationContextRunner service, Consumer<JdbcTemplate> afterwards) {
+    return service
+        .withUserConfiguration(Scheduling.class)
+        .withBean("daily", Daily.class, () -> new Daily(afterwards));
+  }
+
+  private static double lastSuccess(ApplicationContext context) {
+    SimpleMeterRegistry registry = new SimpleMeterRegistry();
+    context.getBean(MeterBinder.class).bindTo(registry);
+    return registry.get("matriarch.job.last.success").gauge().value();
   }
 
   private void endSessions(String condition) {
@@ -280,8 +374,7 @@ class FencedJobsTest {
   @Test
   void anExhaustedPoolDoesNotKeepTheElectionFromANewConnection() {
     service
-        .withPropertyValues(
-            "spring.datasource.hikari.maximum-pool-size=1", "matriarch.elections.a.ttl=1h")
+        .withPropertyValues("spring.datasource.hikari.maximum-pool-size=1")
         .run(
             context -> {
               try (Connection last = context.getBean(DataSource.class).getConnection()) {
@@ -306,9 +399,7 @@ class FencedJobsTest {
           assertThat(reads).hasValue(1);
         });
     assertThat(log).doesNotContain("Work.reading");
-    service
-        .withPropertyValues("matriarch.store.type=memory", "matriarch.elections.a.ttl=1h")
-        .run(context -> write(context));
+    service.withPropertyValues("matriarch.store.type=memory").run(context -> write(context));
     service
         .withBean(
             "elsewhere",

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -38,13 +39,17 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.scheduling.TaskScheduler;
+import org.springframework.scheduling.Trigger;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
 @ExtendWith(OutputCaptureExtension.class)
 @ResourceLock(Resources.SYSTEM_ERR)
 class RememberedJobsTest {
   private static final Duration SOON = Duration.ofMinutes(2);
+  private static final String NOTE = "job:reports.write";
 
   private final InMemoryConnection store = new InMemoryConnection(new SystemTicker());
   private final List<Instant> turns = new CopyOnWriteArrayList<>();
@@ -139,21 +144,63 @@ class RememberedJobsTest {
         .allMatch(turn -> Duration.between(turns.get(0), turn).toMillis() % 1100 == 0);
   }
 
+  private ApplicationContextRunner dailyAt(Instant time) {
+    return service.withPropertyValues(
+        DateTimeFormatter.ofPattern("'cron='s m H * * *").format(time.atZone(ZoneOffset.UTC)));
+  }
+
+  /** Leaves the note of a leader that has last run the job a day before that time. */
+  private void lastRunADayBefore(Instant time) {
+    dailyAt(time)
+        .run(
+            former -> {
+              LeaderElection election = former.getBean(LeaderElection.class);
+              until(() -> election.notes().containsKey(NOTE));
+              String day = time.minus(Duration.ofDays(1)).toString();
+              String note = election.notes().get(NOTE).replaceFirst("\\S+ \\S+", day + " " + day);
+              election.permit().orElseThrow().note(NOTE, note);
+            });
+  }
+
   @Test
   void aCronTurnBetweenTwoLeadersIsRunOnce() {
-    ApplicationContextRunner always = service.withPropertyValues("cron=* * * * * *");
-    always.run(first -> until(() -> lastSuccess(first) > 0));
-    Instant missed = Instant.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
-    turns.clear();
-    until(() -> Instant.now().isAfter(missed));
-
-    String cron = DateTimeFormatter.ofPattern("s m H * * *").format(missed.atZone(ZoneOffset.UTC));
+    Instant missed = Instant.now().truncatedTo(ChronoUnit.SECONDS).minusSeconds(60);
+    lastRunADayBefore(missed);
     for (int i = 0; i < 2; i++) {
-      service
-          .withPropertyValues("cron=" + cron)
-          .run(later -> until(() -> lastSuccess(later) >= missed.getEpochSecond()));
+      dailyAt(missed).run(later -> until(() -> lastSuccess(later) >= missed.getEpochSecond()));
     }
     assertThat(turns).containsExactly(missed);
+  }
+
+  @Test
+  void aChangedCronExpressionHasNoTurnsInThePast() {
+    lastRunADayBefore(Instant.now().minusSeconds(60));
+    dailyAt(Instant.now().minus(Duration.ofHours(5)))
+        .run(
+            changed -> {
+              until(() -> lastSuccess(changed) > 0);
+              // The scheduler has one thread.
+              changed.getBean(ThreadPoolTaskScheduler.class).submit(() -> {}).get();
+            });
+    assertThat(turns).isEmpty();
+  }
+
+  /** So it is after the wall clock has been set back. */
+  @Test
+  void aCronTimerThatComesSecondsTooEarlyLosesNoTurn() {
+    Instant turn = Instant.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(3);
+    lastRunADayBefore(turn);
+    dailyAt(turn)
+        .withBean(
+            TaskScheduler.class,
+            () ->
+                new ThreadPoolTaskScheduler() {
+                  @Override
+                  public ScheduledFuture<?> schedule(Runnable task, Trigger trigger) {
+                    return schedule(task, turn.minusSeconds(2));
+                  }
+                })
+        .run(context -> until(() -> turns.contains(turn)));
   }
 
   @Test
@@ -185,6 +232,7 @@ class RememberedJobsTest {
   @Test
   void aJobBehindAProxyOfTheJdkHasTurnsToo() {
     service
+        .withPropertyValues("cron=-")
         .withInitializer(
             context ->
                 ((GenericApplicationContext) context)
@@ -247,6 +295,13 @@ class RememberedJobsTest {
     daily.run(first -> until(() -> turns.size() == 1));
     work = () -> null;
     daily.run(second -> until(() -> turns.size() == 2));
+  }
+
+  @Test
+  void aLeaderWithoutTheJobsWarns(CapturedOutput log) {
+    String warning = "report: this process leads but schedules none of its jobs";
+    service.withPropertyValues("delay=PT24H").run(worker -> until(() -> lastSuccess(worker) > 0));
+    service.withPropertyValues("cron=-").run(web -> until(() -> log.getAll().contains(warning)));
   }
 
   @Test
