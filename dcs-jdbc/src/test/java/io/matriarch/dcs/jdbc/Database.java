@@ -27,7 +27,7 @@ final class Database {
   static final Duration AMPLE = Duration.ofSeconds(30);
 
   final int port = new LoopbackPorts().next();
-  private final Path bin = Path.of(programs());
+  private final Path bin = programs();
   private final Path folder;
   private Process pooler;
 
@@ -159,12 +159,12 @@ final class Database {
     }
   }
 
-  private static String programs() {
+  private static Path programs() {
     String named = System.getenv("MATRIARCH_POSTGRES_BIN");
-    return named != null ? named : missing("MATRIARCH_POSTGRES_BIN");
+    return named != null ? Path.of(named) : missing("MATRIARCH_POSTGRES_BIN");
   }
 
-  private static <T> T missing(String what) {
+  private static Path missing(String what) {
     if ("true".equals(System.getenv("CI"))) {
       throw new IllegalStateException(what + " is missing");
     }

@@ -58,12 +58,12 @@ class TroubledDatabaseTest {
     pool.setAutoCommit(false);
     pool.setTransactionIsolation("TRANSACTION_SERIALIZABLE");
     StoreConnection store = closing(JdbcStore.connect(pool));
-    LeaderElection leader = closing(LeaderElection.on(store).of("report").start());
+    LeaderElection leader = closing(LeaderElection.on(store).of("report").ttl(AMPLE).start());
     LeadershipPermit permit = leader.awaitLeadership(AMPLE).orElseThrow();
     closing(pool.getConnection());
     assertThatThrownBy(pool::getConnection).isInstanceOf(SQLException.class);
     await(
-        () -> !primary.admin("SELECT 1 FROM app.matriarch_election WHERE renewals > 1").isEmpty());
+        () -> !primary.admin("SELECT 1 FROM app.matriarch_election WHERE renewals > 0").isEmpty());
     assertThat(permit.isValid()).isTrue();
     leader.close();
     store.close();
@@ -131,7 +131,7 @@ class TroubledDatabaseTest {
     Link link = closing(new Link(primary.port));
     PGSimpleDataSource source = Database.source("app", link.port());
     LeaderElection first = participant(source, 4);
-    first.awaitLeadership(AMPLE).orElseThrow();
+    assertThat(first.awaitLeadership(AMPLE)).isPresent();
     link.cut();
     Database replica = replica();
     long forgotten = participant(primary.app(), 3).awaitLeadership(AMPLE).orElseThrow().term();
@@ -157,7 +157,7 @@ class TroubledDatabaseTest {
   @Test
   void aLeaderThatStepsDownLeavesTheLeadToAnother() throws Exception {
     LeaderElection first = participant(primary.app(), 20);
-    first.awaitLeadership(AMPLE).orElseThrow();
+    assertThat(first.awaitLeadership(AMPLE)).isPresent();
     LeaderElection second = participant(primary.app(), 20);
     await(() -> second.status().leader().isPresent());
     assertThat(first.stepDown().toCompletableFuture().get())

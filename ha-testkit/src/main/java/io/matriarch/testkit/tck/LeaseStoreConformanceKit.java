@@ -175,6 +175,8 @@ public abstract class LeaseStoreConformanceKit {
     assertThatThrownBy(() -> store.acquire(election, "", A, 1, TTL, Duration.ofSeconds(1)))
         .isInstanceOf(OutcomeUnknownException.class);
     link.heal();
+    // The claim may still be on its way, so a second one decides.
+    eventually(() -> store.acquire(election, "", A, 2, TTL, AMPLE));
     assertThat(eventually(() -> store.read(election, AMPLE)))
         .isEqualTo(client().read(election, AMPLE));
   }
