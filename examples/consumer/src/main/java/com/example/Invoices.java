@@ -11,7 +11,10 @@ public final class Invoices {
   public static void write(DataSource dataSource) throws SQLException, InterruptedException {
     try (var store = JdbcStore.connect(dataSource);
         var election = LeaderElection.on(store).of("invoices").start()) {
-      var permit = election.awaitLeadership(Duration.ofMinutes(10)).orElseThrow();
+      var permit =
+          election
+              .awaitLeadership(Duration.ofMinutes(1))
+              .orElseThrow(() -> new IllegalStateException(election.why().reason()));
       try (var connection = dataSource.getConnection();
           var bill = connection.prepareStatement("UPDATE orders SET billed = true")) {
         connection.setAutoCommit(false);

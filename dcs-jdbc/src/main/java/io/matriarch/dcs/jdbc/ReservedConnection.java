@@ -7,6 +7,7 @@ import io.matriarch.core.store.StoreUnavailableException;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
 import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.util.ArrayList;
@@ -192,7 +193,11 @@ final class ReservedConnection {
         throw new OutcomeUnknownException(line(e), e);
       }
       throw state.startsWith("42") || state.startsWith("3F")
-          ? new StoreRejectedException(line(e) + "; " + remedy, e)
+          ? new StoreRejectedException(
+              isPostgres(borrowed.connection())
+                  ? line(e) + "; " + remedy
+                  : "jdbc: the database is not PostgreSQL; choose another store, such as memory in tests",
+              e)
           : new StoreUnavailableException(line(e), e);
     } finally {
       if (usable) {
@@ -223,6 +228,14 @@ final class ReservedConnection {
       }
     }
     return rows;
+  }
+
+  private static boolean isPostgres(Connection connection) {
+    try {
+      return connection.getMetaData().getDatabaseProductName().equals("PostgreSQL");
+    } catch (SQLException unknown) {
+      return true;
+    }
   }
 
   private static boolean rollBack(Connection connection) {
@@ -257,7 +270,12 @@ final class ReservedConnection {
   }
 
   private static String line(Throwable cause) {
-    return "jdbc: " + Objects.toString(cause.getMessage(), cause.toString()).split("\n", 2)[0];
+    // A pool's timeout has the reason as its cause.
+    Throwable told =
+        cause instanceof SQLTransientConnectionException && cause.getCause() != null
+            ? cause.getCause()
+            : cause;
+    return "jdbc: " + Objects.toString(told.getMessage(), told.toString()).split("\n", 2)[0];
   }
 
   /** A connection that is at work goes back when its statement ends. */

@@ -76,7 +76,8 @@ final class ElectionDatabase implements AutoCloseable {
       setMaximumPoolSize(3); // As many as the store asks for.
       setMinimumIdle(0);
       setLeakDetectionThreshold(0);
-      setInitializationFailTimeout(-1);
+      // The pool starts at its first use, which then fails at once and with the cause.
+      setInitializationFailTimeout(1);
     }
 
     static Optional<Reserve> beside(DataSource source) {

@@ -14,7 +14,7 @@ record ElectionHealth(String status, Map<String, Object> details) {
     for (ManagedElection election : elections) {
       ElectionStatus status = election.status();
       ExitReason end = election.ended().toCompletableFuture().getNow(null);
-      up &= end == null && status.storeReachable();
+      up &= end == null && (status.storeReachable() || election.abstains());
       Map<String, Object> detail = new LinkedHashMap<>();
       detail.put("leading", status.leading());
       status.leader().ifPresent(leader -> detail.put("leader", leader));

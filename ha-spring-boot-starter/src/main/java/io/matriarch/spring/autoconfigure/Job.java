@@ -137,7 +137,7 @@ final class Job {
           doneUntil.get());
       doneUntil = Optional.of(now);
     }
-    Instant due = doneUntil.map(schedule::next).orElse(now.truncatedTo(ChronoUnit.MILLIS));
+    Instant due = schedule.next(doneUntil.orElseThrow());
     if (due.isAfter(now) || !permit.isValid()) {
       repeating = false;
       unwritten.ifPresent(note -> write(permit, note));
@@ -148,7 +148,7 @@ final class Job {
       release(leader, needsCall ? due : Instant.MAX);
       return Optional.empty();
     }
-    if (due.isBefore(leader.electedAt()) && doneUntil.isPresent()) {
+    if (due.isBefore(leader.electedAt())) {
       LOG.info("job {} has been due since {}, and runs now", name, due);
     }
     return Optional.of(new Turn(leader, permit, schedule.latest(due, now), now));
@@ -167,6 +167,11 @@ final class Job {
       LOG.info("job {} has a new schedule, whose turns count from {}", name, since);
       doneUntil = Optional.of(since);
       write(permit, new Note(since, lastSuccess, schedule.mark()));
+    } else if (note.isEmpty() && schedule instanceof Schedule.Interval interval) {
+      // The first turn is now, and keeps that instant if another leader has to repeat it.
+      doneUntil =
+          Optional.of(Instant.now().truncatedTo(ChronoUnit.MILLIS).minus(interval.length()));
+      write(permit, new Note(doneUntil.get(), lastSuccess, schedule.mark()));
     }
     readUnder = permit;
   }
@@ -306,7 +311,10 @@ final class Job {
       // A method that was interrupted may return without having done its work.
       boolean finished =
           failure.isEmpty() && permit.isValid() && !Thread.currentThread().isInterrupted();
-      if (committed || finished) {
+      if (committed && failure.isPresent()) {
+        // Spring commits after a checked exception, so the turn is done but is no success.
+        write(permit, new Note(note.doneUntil, lastSuccess, note.schedule));
+      } else if (committed || finished) {
         lastSuccess = note.lastSuccess;
         if (!committed && !wouldFloodTheStore()) {
           written = begun;

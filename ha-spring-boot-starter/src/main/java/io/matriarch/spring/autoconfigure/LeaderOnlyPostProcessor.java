@@ -1,5 +1,7 @@
 package io.matriarch.spring.autoconfigure;
 
+import static org.springframework.scheduling.config.TaskManagementConfigUtils.SCHEDULED_ANNOTATION_PROCESSOR_BEAN_NAME;
+
 import io.matriarch.core.api.LeadershipPermit;
 import io.matriarch.core.api.NotLeadingException;
 import io.matriarch.spring.LeaderOnly;
@@ -67,6 +69,8 @@ final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPost
   private final List<Found> jobs = new CopyOnWriteArrayList<>();
   private final List<Consumer<Job>> jobListeners = new ArrayList<>();
   private final List<Consumer<Call>> callListeners = new CopyOnWriteArrayList<>();
+  private volatile boolean hasPlainMethods;
+  private volatile boolean hasScheduledMethods;
   private volatile Optional<ScheduledTaskRegistrar> tasks = Optional.empty();
 
   LeaderOnlyPostProcessor(Set<String> elections, ConfigurableListableBeanFactory beans) {
@@ -96,6 +100,11 @@ final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPost
                 "the method cannot be skipped; make it void, and not private, static or final");
           }
           electionOf(method);
+          if (schedulesOf(method).isEmpty()) {
+            hasPlainMethods = true;
+          } else {
+            hasScheduledMethods = true;
+          }
         },
         method -> AnnotatedElementUtils.hasAnnotation(method, LeaderOnly.class));
     return bean;
@@ -105,6 +114,12 @@ final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPost
     String name = AnnotatedElementUtils.findMergedAnnotation(method, LeaderOnly.class).value();
     if (name.isEmpty() && elections.size() == 1) {
       return elections.iterator().next();
+    }
+    if (elections.isEmpty()) {
+      throw wrong(
+          method,
+          "there is no election; set matriarch.store.type=jdbc, or with another store"
+              + " matriarch.elections.NAME.ttl");
     }
     if (!elections.contains(name)) {
       throw wrong(
@@ -144,6 +159,12 @@ final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPost
       return;
     }
     if (schedules.isEmpty()) {
+      if (annotations.stream().anyMatch(each -> each.cron().isEmpty())) {
+        LOG.warn(
+            "job {} runs only if this process leads at its one turn; to run after each election,"
+                + " listen for ElectedEvent",
+            name);
+      }
       return;
     }
     if (schedules.size() > 1
@@ -211,6 +232,12 @@ final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPost
   /** Tells of each call that is admitted, on its thread. */
   void onCall(Consumer<Call> listener) {
     callListeners.add(listener);
+  }
+
+  /** Whether a leader-only method of the beans so far can be called. */
+  boolean hasWork() {
+    return hasPlainMethods
+        || (hasScheduledMethods && beans.containsBean(SCHEDULED_ANNOTATION_PROCESSOR_BEAN_NAME));
   }
 
   boolean hasElections() {

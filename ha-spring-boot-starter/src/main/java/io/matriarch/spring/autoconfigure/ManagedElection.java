@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +45,8 @@ import org.springframework.scheduling.TaskScheduler;
  */
 final class ManagedElection implements LeaderElection, SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(ManagedElection.class);
+  private static final String ABSTAINS =
+      "this process takes no part, because it runs no @LeaderOnly method";
 
   private final String name;
   private final String participant;
@@ -51,6 +54,7 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
   private final ApplicationEventPublisher events;
   private final ConfigurableListableBeanFactory beans;
   private final ServiceName service;
+  private final BooleanSupplier wanted;
   private final List<Job> jobs = new CopyOnWriteArrayList<>();
 
   /** The threads in leader-only methods, once for each call. Its own lock. */
@@ -68,6 +72,7 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
   private volatile Optional<LeaderElection> election = Optional.empty();
   private final CompletableFuture<ExitReason> firstEnd = new CompletableFuture<>();
   private volatile boolean running;
+  private volatile boolean abstains;
 
   ManagedElection(
       String name,
@@ -75,7 +80,9 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
       Supplier<LeaderElectionBuilder> builder,
       ApplicationEventPublisher events,
       ConfigurableListableBeanFactory beans,
-      Optional<String> application) {
+      Optional<String> application,
+      BooleanSupplier wanted) {
+    this.wanted = wanted;
     this.name = name;
     this.participant = participant;
     this.builder = builder;
@@ -95,6 +102,15 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
 
   @Override
   public void start() {
+    abstains = !wanted.getAsBoolean();
+    if (abstains) {
+      LOG.info(
+          "election {}: {}; to take part anyway, set {}.ttl",
+          name,
+          ABSTAINS,
+          ElectionRegistrar.beanName(name));
+      return;
+    }
     synchronized (restart) {
       synchronized (working) {
         running |= draining;
@@ -128,6 +144,7 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
   @Override
   public void stop() {
     boolean wait;
+    abstains = false;
     synchronized (working) {
       running = false;
       wait = runningJobs > 0;
@@ -163,6 +180,9 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
 
   /** Admits the calling thread if this process leads; it then has to {@link #leave}. */
   Optional<LeadershipPermit> enter(boolean job) {
+    if (abstains && wanted.getAsBoolean()) {
+      start(); // The method's bean was made lazily.
+    }
     synchronized (working) {
       Optional<LeadershipPermit> valid = permit();
       // A running job may call leader-only methods, also on other threads, but no job begins.
@@ -233,6 +253,11 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
     }
   }
 
+  /** A process without work for a leader would keep the lead from those that have some. */
+  boolean abstains() {
+    return abstains;
+  }
+
   Instant electedAt() {
     return electedAt;
   }
@@ -274,7 +299,7 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
                 new Explanation(
                     "",
                     "Not started",
-                    "the application is still starting",
+                    abstains ? ABSTAINS : "the application is still starting",
                     List.of(),
                     List.of(),
                     List.of(),

@@ -98,7 +98,8 @@ public class MatriarchAutoConfiguration {
                     .minimumBetweenElections(settings.minimumBetweenElections()),
             events,
             beans,
-            ServiceName.of(environment));
+            ServiceName.of(environment),
+            () -> !properties.elections().isEmpty() || leadership.hasWork());
     leadership.onJob(election::add);
     return election;
   }

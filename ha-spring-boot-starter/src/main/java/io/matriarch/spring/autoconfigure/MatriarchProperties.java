@@ -70,7 +70,12 @@ public record MatriarchProperties(
   Map<String, Election> electionsOf(Environment environment) {
     return elections.isEmpty() && Store.JDBC.equalsIgnoreCase(store.type())
         ? Map.of(
-            ServiceName.of(environment).orElse("application"),
+            ServiceName.of(environment)
+                .orElseThrow(
+                    () ->
+                        new IllegalArgumentException(
+                            "spring.application.name: is missing, and names the election; set it,"
+                                + " or matriarch.elections.NAME.ttl")),
             new Election(Duration.ofSeconds(10), Duration.ZERO))
         : elections;
   }
@@ -93,6 +98,10 @@ public record MatriarchProperties(
               value instanceof Map<?, ?> map && map.containsKey("0")
                   ? List.copyOf(map.values())
                   : value);
+      if (type.matches("(?i)postgres(ql)?")) {
+        throw new IllegalArgumentException(
+            "matriarch.store.type: '%s' is no store; write jdbc".formatted(type));
+      }
       return Stores.connect(type, section);
     }
 

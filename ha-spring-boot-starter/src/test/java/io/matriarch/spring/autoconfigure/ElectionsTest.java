@@ -283,10 +283,11 @@ class ElectionsTest {
         "datasource.pasword=hunter2 | matriarch.datasource.pasword: there is no such property",
         "elections.report.ttl=10s | matriarch.store.type: is missing",
         "store.type=jdbc | matriarch.store.type: 'jdbc' needs one DataSource",
+        "store.type=postgres | 'postgres' is no store; write jdbc",
         "store.type=etcd3 | add io.matriarch:dcs-etcd"
       })
   void aWrongPropertyIsNamed(String property, String line) {
-    bare.withPropertyValues("matriarch." + property)
+    bare.withPropertyValues("matriarch." + property, "spring.application.name=shop")
         .run(
             context ->
                 assertThat(context)

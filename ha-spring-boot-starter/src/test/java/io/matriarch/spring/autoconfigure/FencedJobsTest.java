@@ -20,11 +20,13 @@ import io.matriarch.testkit.host.LoopbackPorts;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import jakarta.persistence.EntityManagerFactory;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -82,7 +84,7 @@ class FencedJobsTest {
   private final StoreConnection store = Stores.connect("memory", Map.of());
   private final JdbcTemplate operator =
       new JdbcTemplate(new DriverManagerDataSource(url, "postgres", "super-secret"));
-  private final ApplicationContextRunner byDefault =
+  private final ApplicationContextRunner withoutWork =
       new ApplicationContextRunner()
           .withConfiguration(
               AutoConfigurations.of(
@@ -91,12 +93,13 @@ class FencedJobsTest {
                   DataSourceTransactionManagerAutoConfiguration.class,
                   TransactionAutoConfiguration.class,
                   TaskSchedulingAutoConfiguration.class))
-          .withBean(Work.class)
           .withPropertyValues(
               "matriarch.store.type=jdbc",
+              "spring.application.name=shop",
               "spring.datasource.url=" + url,
               "spring.datasource.username=app",
               "spring.datasource.password=secret");
+  private final ApplicationContextRunner byDefault = withoutWork.withBean(Work.class);
   private final ApplicationContextRunner service =
       byDefault.withPropertyValues("matriarch.elections.a.ttl=1h");
   private PostgresNode node;
@@ -138,6 +141,15 @@ class FencedJobsTest {
       JdbcTemplate database = new JdbcTemplate(source);
       database.update("INSERT INTO item VALUES (1)");
       afterwards.accept(database);
+    }
+  }
+
+  static class Export {
+    @Scheduled(fixedDelayString = "PT24H")
+    @LeaderOnly
+    @Transactional
+    void write() throws IOException {
+      throw new IOException("the export has failed");
     }
   }
 
@@ -255,6 +267,60 @@ class FencedJobsTest {
   }
 
   @Test
+  void aProcessThatRunsNoJobLeavesTheLeadToTheWorker() {
+    withoutWork
+        .withBean("daily", Daily.class, () -> new Daily(database -> {}))
+        .run(
+            web -> {
+              daily(withoutWork, database -> {}).run(worker -> until(() -> !items().isEmpty()));
+              assertThat(ElectionHealth.of(web.getBeanProvider(ManagedElection.class)).status())
+                  .isEqualTo("UP");
+              assertThat(web.getBean(LeaderElection.class).why().reason()).contains("no part");
+            });
+  }
+
+  @Test
+  void aServiceWithoutANameIsRefused() {
+    byDefault
+        .withPropertyValues("spring.application.name=")
+        .run(
+            context ->
+                assertThat(context).getFailure().hasMessageContaining("spring.application.name"));
+  }
+
+  @Test
+  void aRefusedLoginIsNamed() {
+    service
+        .withPropertyValues("spring.datasource.password=wrong")
+        .run(
+            context ->
+                until(
+                    () ->
+                        context
+                            .getBean(LeaderElection.class)
+                            .why()
+                            .reason()
+                            .contains("password authentication failed")));
+  }
+
+  @Test
+  void aCheckedExceptionCommitsTheTurnButIsNoSuccess(CapturedOutput log) {
+    service
+        .withUserConfiguration(Scheduling.class, Export.class)
+        .run(
+            context -> {
+              until(() -> log.getAll().contains("the export has failed"));
+              assertThat(lastSuccess(context)).isZero();
+            });
+    assertThat(
+            operator.queryForList(
+                "SELECT value FROM app.matriarch_note WHERE key ^@ 'job:'", String.class))
+        .singleElement()
+        .asString()
+        .contains(" " + Instant.EPOCH + " ");
+  }
+
+  @Test
   void theTurnIsNotedInTheJobsTransaction() {
     daily(byDefault, database -> {}).run(context -> until(() -> !items().isEmpty()));
     assertThat(
@@ -346,7 +412,13 @@ class FencedJobsTest {
             context -> {
               until(() -> log.getAll().contains("Mail.send: its turn"));
               operator.execute("ALTER ROLE app LOGIN");
-              until(() -> !operator.queryForList("TABLE app.matriarch_note").isEmpty());
+              until(
+                  () ->
+                      !operator
+                          .queryForList(
+                              "SELECT 1 FROM app.matriarch_note"
+                                  + " WHERE key ^@ 'job:' AND value NOT LIKE '% 1970-%'")
+                          .isEmpty());
             });
   }
 

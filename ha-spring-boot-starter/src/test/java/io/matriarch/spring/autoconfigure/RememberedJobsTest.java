@@ -134,6 +134,18 @@ class RememberedJobsTest {
   }
 
   @Test
+  void aFirstTurnThatFailsIsRepeatedUnderTheSameInstant() {
+    work =
+        () -> {
+          throw new IllegalStateException("not today");
+        };
+    ApplicationContextRunner daily = service.withPropertyValues("delay=PT24H");
+    daily.run(first -> until(() -> turns.size() == 1));
+    daily.run(second -> until(() -> turns.size() == 2));
+    assertThat(turns.get(1)).isEqualTo(turns.get(0));
+  }
+
+  @Test
   void aSuccessorKeepsTheRateOfTheFormerLeader() {
     ApplicationContextRunner often = service.withPropertyValues("rate=1100");
     often.run(first -> until(() -> lastSuccess(first) > 0));
