@@ -32,7 +32,9 @@ import org.slf4j.LoggerFactory;
 final class AuthFile implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AuthFile.class);
   private static final Duration EVERY = Duration.ofMillis(500);
+  private static final Duration REFUSED_EVERY = Duration.ofSeconds(5);
   private static final Duration ANSWER_WITHIN = Duration.ofSeconds(3);
+  private static final String UNKNOWN_LOGIN = "28P01";
   private static final Pattern LINE = Pattern.compile("(?m)^\"(.+)\" \"([^\"]+)\"$");
   private static final Pattern NAME = Pattern.compile("\\P{Cntrl}+");
   private static final Pattern VERIFIER = Pattern.compile("SCRAM-SHA-256\\$[\\w+/=:$]+");
@@ -63,8 +65,10 @@ final class AuthFile implements AutoCloseable {
   private void run(
       Supplier<Optional<HostPort>> primary, PgBouncerSettings.Login login, Runnable changed) {
     String reported = "";
+    Duration wait;
     try {
       do {
+        wait = EVERY;
         Optional<HostPort> server = primary.get();
         if (server.isEmpty()) {
           continue;
@@ -77,24 +81,33 @@ final class AuthFile implements AutoCloseable {
               changed.run();
             }
             reported = "";
-          } while (rest() && primary.get().equals(server));
+          } while (rest(EVERY) && primary.get().equals(server));
         } catch (SQLException | IOException | RuntimeException e) {
           String state = e instanceof SQLException sql ? String.valueOf(sql.getSQLState()) : "";
           String text = String.valueOf(e.getMessage()).replaceAll("\\s+", " ");
           // The follower reports a server that is away.
           if (!state.matches("(08|57).*") && !text.equals(reported)) {
-            LOG.warn("PgBouncer does not learn of changed roles: {}", text);
+            LOG.warn("PgBouncer does not learn of changed roles: {}{}", text, remedy(state));
             reported = text;
           }
+          // Each refusal is a line in the server's log.
+          wait = state.equals(UNKNOWN_LOGIN) ? REFUSED_EVERY : EVERY;
         }
-      } while (rest());
+      } while (rest(wait));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private boolean rest() throws InterruptedException {
-    return !closed.await(EVERY.toMillis(), TimeUnit.MILLISECONDS);
+  /** A revocation, or a restore to a time before the invitation, has taken the role away. */
+  private static String remedy(String state) {
+    return state.equals(UNKNOWN_LOGIN)
+        ? "; run matriarch invite NAME on a node, and its line here"
+        : "";
+  }
+
+  private boolean rest(Duration wait) throws InterruptedException {
+    return !closed.await(wait.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private static Map<String, String> ask(Connection connection) throws SQLException {

@@ -28,6 +28,7 @@ final class Steering implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Steering.class);
   private static final Duration LOOK_EVERY = Duration.ofMillis(20);
   private static final Duration LOGINS_END_WITHIN = Duration.ofMillis(500);
+  private static final Duration RELOAD_WITHIN = Duration.ofSeconds(10);
   private static final Duration FIRST_RETRY = Duration.ofMillis(100);
   private static final Duration LAST_RETRY = Duration.ofSeconds(2);
   private static final Duration IDLE = Duration.ofDays(1);
@@ -55,6 +56,7 @@ final class Steering implements AutoCloseable {
   private Optional<HostPort> loaded = Optional.empty();
   private boolean pauseSent;
   private int rolesLoaded;
+  private Optional<MonoTime> reloadBy = Optional.empty();
 
   /** Reads the file. A pause that it records goes on until {@link #serve} or the timeout. */
   Steering(PgBouncerSettings settings, Ticker ticker) {
@@ -177,7 +179,11 @@ final class Steering implements AutoCloseable {
       }
       pauseSent = false;
       now.drained().complete(null);
+      if (reloadWaits(now.primary())) {
+        return LOOK_EVERY;
+      }
       runAt(now.primary());
+      reloadBy = Optional.empty();
       return IDLE;
     }
     if (!pauseSent) {
@@ -189,6 +195,19 @@ final class Steering implements AutoCloseable {
     }
     now.drained().complete(null);
     return pauseEnd.get().since(ticker.now());
+  }
+
+  /**
+   * With TLS a reload closes the idle connections, and ends a login as PAUSE does. So a reload that
+   * leaves the clients at their server waits for the logins.
+   */
+  private boolean reloadWaits(Optional<HostPort> primary) throws SQLException {
+    boolean stays = file.state() == State.RUNNING && primary.equals(file.primary());
+    if (!stays || (primary.equals(loaded) && rolesWritten.get() == rolesLoaded)) {
+      return false;
+    }
+    reloadBy = reloadBy.or(() -> Optional.of(ticker.now().plus(RELOAD_WITHIN)));
+    return ticker.now().isBefore(reloadBy.get()) && hasServer("new");
   }
 
   private void sendPause(boolean planned) throws SQLException, IOException, InterruptedException {

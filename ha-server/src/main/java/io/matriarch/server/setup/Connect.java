@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -100,24 +101,23 @@ final class Connect implements Callable<Integer> {
       throw new Refusal(
           "this machine is connected to another cluster; run matriarch connect --undo first");
     }
+    Cluster cluster = readVerified(contact, invitation, authority);
+    List<String> members = withContact(cluster.members(), contact);
     Disk.directory(files.authority().getParent());
     Disk.update(files.authority(), authority, Disk.PUBLIC);
-    // The JDBC driver finds no IPv6 address in a certificate.
-    String sslmode = contact.host().contains(":") ? "verify-ca" : "verify-full";
     String ca = files.authority().toString();
-    Cluster cluster = read(contact, invitation, Map.of("sslmode", sslmode, "sslrootcert", ca));
 
     Map<String, Object> login =
         map("username", Invitation.roleOf(invitation.name()), "password", invitation.password());
-    boolean six = cluster.members().stream().anyMatch(member -> member.contains("["));
+    boolean six = members.stream().anyMatch(member -> member.contains("["));
     login.putAll(map("sslmode", six ? "verify-ca" : "verify-full", "sslrootcert", ca));
     String version = Programs.run("/usr/sbin/pgbouncer", "--version");
-    files.write(cluster.scope(), cluster.members(), login, chosen, version);
+    files.write(cluster.scope(), members, login, chosen, version);
     start();
     Console.await(
         () -> obstacle(invitation),
         "let this machine reach PostgreSQL and the API at %s, see journalctl -u %s -u %s, and repeat this command"
-            .formatted(String.join(", ", cluster.members()), FOLLOWER, PGBOUNCER));
+            .formatted(String.join(", ", members), FOLLOWER, PGBOUNCER));
     Console.say(
         "localhost:%d leads to the primary of the cluster %s, for all roles but superusers and those of replication."
             .formatted(Pooler.PORT, cluster.scope()));
@@ -212,6 +212,30 @@ final class Connect implements Callable<Integer> {
         .connect(ANSWER_WITHIN, Map.of());
   }
 
+  /** A running PgBouncer keeps its ca.crt unless the new one works. */
+  private static Cluster readVerified(HostPort contact, Invitation invitation, String authority)
+      throws IOException {
+    Path ca = Files.createTempFile("matriarch-ca", ".crt");
+    try {
+      Files.writeString(ca, authority);
+      // The JDBC driver finds no IPv6 address in a certificate.
+      String sslmode = contact.host().contains(":") ? "verify-ca" : "verify-full";
+      return read(contact, invitation, Map.of("sslmode", sslmode, "sslrootcert", ca.toString()));
+    } finally {
+      Files.delete(ca);
+    }
+  }
+
+  /** The members of the invitation's day may all be gone. The contact's API has their port. */
+  static List<String> withContact(List<String> invited, HostPort contact) {
+    String host = "//" + contact.toString().replaceFirst("\\d+$", "");
+    if (invited.stream().anyMatch(member -> member.contains(host))) {
+      return invited;
+    }
+    Stream<String> own = invited.stream().map(member -> member.replaceFirst("//.*:", host));
+    return Stream.concat(invited.stream(), own).distinct().toList();
+  }
+
   private static Cluster read(HostPort contact, Invitation invitation, Map<String, String> tls) {
     try (Connection sql = open(contact, invitation, tls);
         Statement statement = sql.createStatement();
@@ -229,7 +253,8 @@ final class Connect implements Callable<Integer> {
           state.equals("28000")
               ? "admit this machine in pg_hba with matriarchctl edit-config, by hostssl and scram-sha-256"
               : state.matches("(08|57).*")
-                  ? "name a running node as its certificate does, and open its PostgreSQL's port"
+                  ? "name a running node as its certificate does, and open its PostgreSQL's port; if the cluster has a new ca.crt, "
+                      + INVITE
                   : INVITE;
       throw new Refusal(contact + ": " + e.getMessage().replaceFirst("\\.$", "") + "; " + remedy);
     }
@@ -248,13 +273,13 @@ final class Connect implements Callable<Integer> {
     return Disk.read(command).contains(files.settings().toString());
   }
 
-  /** Empty once a login through PgBouncer reaches a server. */
+  /** Empty once a login through PgBouncer reaches a primary. */
   private static Optional<String> obstacle(Invitation invitation) {
     HostPort pooler = new HostPort("localhost", Pooler.PORT);
     try (Connection sql = open(pooler, invitation, Map.of("sslmode", "disable"));
-        Statement statement = sql.createStatement()) {
-      statement.execute("SELECT 1");
-      return Optional.empty();
+        Statement statement = sql.createStatement();
+        ResultSet row = statement.executeQuery("SELECT WHERE pg_catalog.pg_is_in_recovery()")) {
+      return row.next() ? Optional.of("PgBouncer still leads to a replica") : Optional.empty();
     } catch (SQLException e) {
       return Optional.of("PgBouncer does not reach the primary yet: " + e.getMessage());
     }

@@ -46,7 +46,7 @@ final class InviteApplication implements Callable<Integer> {
 
   // The schema is made anew, so that no object of another owner is left in it. The function tests
   // its caller itself, since default privileges may grant it to others. It withholds the verifier
-  // of each role that can become a superuser, replicate, or reach the server's files, and those of
+  // of each role that can act as a superuser, replicate, or reach the server's files, and those of
   // other invitations. An MD5 hash is as good as the password, so it is withheld too.
   private static final String OBJECTS =
       """
@@ -55,18 +55,19 @@ final class InviteApplication implements Callable<Integer> {
       CREATE TABLE matriarch_connect.cluster (scope text, members text, authority text);
       CREATE FUNCTION matriarch_connect.verifiers() RETURNS TABLE (role text, verifier text)
         LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
-          WITH mighty AS MATERIALIZED (
+          WITH RECURSIVE mighty AS (
             SELECT oid FROM pg_authid
              WHERE rolsuper OR rolreplication
                 OR rolname IN ('pg_execute_server_program', 'pg_read_server_files',
                                'pg_write_server_files', 'matriarch_connect')
-                OR has_function_privilege(oid, 'pg_read_binary_file(text)', 'EXECUTE'))
-          SELECT rolname::text, rolpassword FROM pg_authid a
+                OR oid IN (SELECT grantee FROM pg_proc, aclexplode(proacl)
+                            WHERE proname = 'pg_read_binary_file')
+            UNION SELECT member FROM pg_auth_members JOIN mighty ON roleid = mighty.oid)
+          SELECT rolname::text, rolpassword FROM pg_authid
            WHERE pg_has_role(session_user, 'matriarch_connect', 'MEMBER')
              AND rolcanlogin AND rolpassword LIKE 'SCRAM-SHA-256$%'
              AND coalesce(rolvaliduntil > now(), true)
-             AND (rolname = session_user
-                  OR NOT EXISTS (SELECT FROM mighty m WHERE pg_has_role(a.oid, m.oid, 'MEMBER')))
+             AND (rolname = session_user OR oid NOT IN (TABLE mighty))
         $$;
       REVOKE ALL ON FUNCTION matriarch_connect.verifiers() FROM PUBLIC;
       GRANT EXECUTE ON FUNCTION matriarch_connect.verifiers() TO matriarch_connect;

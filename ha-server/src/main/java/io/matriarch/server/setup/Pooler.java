@@ -32,15 +32,18 @@ record Pooler(Path root) {
   private static final String OWN =
       "; Your own settings, such as default_pool_size = 50. Write no line [pgbouncer]: it would reset all others.\n";
 
+  // A reload ends at the first mistake, so the primary's address comes before local.ini.
   private static final String SETTINGS =
       """
       ; %s Put yours into local.ini.
+      %%include %s
       [pgbouncer]
       listen_addr = localhost
       listen_port = %d
       unix_socket_dir = /var/run/postgresql
       pool_mode = %s
       max_client_conn = 1000
+      default_pool_size = %d
       auth_type = scram-sha-256
       auth_file = %s
       ignore_startup_parameters = extra_float_digits
@@ -56,7 +59,6 @@ record Pooler(Path root) {
       log_disconnections = 0
       log_stats = 0
       %s%%include %s
-      %%include %s
       """;
 
   // PgBouncer ends on Debian's signal only when all its clients in session mode have left.
@@ -174,13 +176,15 @@ record Pooler(Path root) {
         settings(),
         SETTINGS.formatted(
             WRITTEN,
+            databases(),
             PORT,
             mode,
+            // In session mode, a client beyond the pool's size would wait for an idle one to leave.
+            mode.equals("session") ? 1000 : 20,
             roles(),
             authority(),
             keepsPreparedStatements(version) ? "max_prepared_statements = 200\n" : "",
-            local(),
-            databases()),
+            local()),
         Disk.PUBLIC);
     DumperOptions style = new DumperOptions();
     style.setDefaultFlowStyle(DumperOptions.FlowStyle.BLOCK);

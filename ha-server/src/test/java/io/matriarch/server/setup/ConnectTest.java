@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.matriarch.agent.config.ConfigSource;
+import io.matriarch.agent.config.HostPort;
 import io.matriarch.server.config.FollowerConfig;
 import io.matriarch.server.store.Disk;
 import io.matriarch.server.store.Refusal;
@@ -107,6 +108,36 @@ class ConnectTest {
     assertThat(files.mode()).contains("session");
     assertThat(files.settings()).content().doesNotContain("max_prepared_statements");
     assertThat(connected("PgBouncer 1.24.1").settings()).content().contains("max_prepared");
+  }
+
+  @Test
+  void aMistakeInTheOperatorsSettingsComesAfterThePrimarysAddress() throws IOException {
+    assertThat(connected("PgBouncer 1.18.0").settings())
+        .content()
+        .containsSubsequence("databases.ini\n", "[pgbouncer]", "/local.ini\n");
+  }
+
+  @Test
+  void inSessionModeEachClientGetsAConnection() throws IOException {
+    assertThat(connected("PgBouncer 1.18.0").settings())
+        .content()
+        .contains("max_client_conn = 1000\n", "default_pool_size = 1000\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "10.0.0.1, ''",
+    "10.0.0.11:5433, https://10.0.0.11:8009",
+    "[fd00::3], https://[fd00::3]:8009",
+    "[fd00::2], ''"
+  })
+  void alsoAsksAHostThatHasJoinedSinceTheInvitation(String host, String added) {
+    List<String> invited = List.of("https://10.0.0.1:8009", "https://[fd00::2]:8009");
+
+    List<String> members = Connect.withContact(invited, HostPort.parse(host, 5432));
+
+    assertThat(members).startsWith(invited.toArray(String[]::new));
+    assertThat(String.join(" ", members.subList(2, members.size()))).isEqualTo(added);
   }
 
   @Test
