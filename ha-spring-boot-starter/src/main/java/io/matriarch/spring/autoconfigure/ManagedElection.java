@@ -1,5 +1,7 @@
 package io.matriarch.spring.autoconfigure;
 
+import static org.springframework.scheduling.config.TaskManagementConfigUtils.SCHEDULED_ANNOTATION_PROCESSOR_BEAN_NAME;
+
 import io.matriarch.core.api.ElectionStatus;
 import io.matriarch.core.api.ExitReason;
 import io.matriarch.core.api.Explanation;
@@ -11,6 +13,7 @@ import io.matriarch.core.api.LeadershipPermit;
 import io.matriarch.core.api.RevocationReason;
 import io.matriarch.core.api.StepDownOutcome;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreUnavailableException;
 import io.matriarch.spring.ElectedEvent;
@@ -27,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,6 +45,8 @@ import org.springframework.scheduling.TaskScheduler;
  */
 final class ManagedElection implements LeaderElection, SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(ManagedElection.class);
+  private static final String ABSTAINS =
+      "this process takes no part, because it runs no @LeaderOnly method";
 
   private final String name;
   private final String participant;
@@ -48,6 +54,7 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
   private final ApplicationEventPublisher events;
   private final ConfigurableListableBeanFactory beans;
   private final ServiceName service;
+  private final BooleanSupplier wanted;
   private final List<Job> jobs = new CopyOnWriteArrayList<>();
 
   /** The threads in leader-only methods, once for each call. Its own lock. */
@@ -65,6 +72,7 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
   private volatile Optional<LeaderElection> election = Optional.empty();
   private final CompletableFuture<ExitReason> firstEnd = new CompletableFuture<>();
   private volatile boolean running;
+  private volatile boolean abstains;
 
   ManagedElection(
       String name,
@@ -72,7 +80,9 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
       Supplier<LeaderElectionBuilder> builder,
       ApplicationEventPublisher events,
       ConfigurableListableBeanFactory beans,
-      Optional<String> application) {
+      Optional<String> application,
+      BooleanSupplier wanted) {
+    this.wanted = wanted;
     this.name = name;
     this.participant = participant;
     this.builder = builder;
@@ -92,6 +102,15 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
 
   @Override
   public void start() {
+    abstains = !wanted.getAsBoolean();
+    if (abstains) {
+      LOG.info(
+          "election {}: {}; to take part anyway, set {}.ttl",
+          name,
+          ABSTAINS,
+          ElectionRegistrar.beanName(name));
+      return;
+    }
     synchronized (restart) {
       synchronized (working) {
         running |= draining;
@@ -125,6 +144,7 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
   @Override
   public void stop() {
     boolean wait;
+    abstains = false;
     synchronized (working) {
       running = false;
       wait = runningJobs > 0;
@@ -160,6 +180,9 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
 
   /** Admits the calling thread if this process leads; it then has to {@link #leave}. */
   Optional<LeadershipPermit> enter(boolean job) {
+    if (abstains && wanted.getAsBoolean()) {
+      start(); // The method's bean was made lazily.
+    }
     synchronized (working) {
       Optional<LeadershipPermit> valid = permit();
       // A running job may call leader-only methods, also on other threads, but no job begins.
@@ -214,6 +237,27 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
     }
   }
 
+  /** A web process may share its properties with the workers, but not their jobs. */
+  private void warnOfIdleJobs() {
+    try {
+      if (!jobs.isEmpty()
+          || notes().keySet().stream().anyMatch(k -> k.startsWith(Job.NOTE_PREFIX))) {
+        LOG.warn(
+            "election {}: this process leads but schedules none of its jobs, so nobody runs them;"
+                + " unless they were removed, enable them here or give this process another"
+                + " matriarch.namespace",
+            name);
+      }
+    } catch (StoreException e) {
+      LOG.debug("election {}: its jobs were not looked up", name, e);
+    }
+  }
+
+  /** A process without work for a leader would keep the lead from those that have some. */
+  boolean abstains() {
+    return abstains;
+  }
+
   Instant electedAt() {
     return electedAt;
   }
@@ -255,7 +299,7 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
                 new Explanation(
                     "",
                     "Not started",
-                    "the application is still starting",
+                    abstains ? ABSTAINS : "the application is still starting",
                     List.of(),
                     List.of(),
                     List.of(),
@@ -291,6 +335,9 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
       }
       wakeJobs();
       service.announce(granted);
+      if (jobs.isEmpty() || !beans.containsBean(SCHEDULED_ANNOTATION_PROCESSOR_BEAN_NAME)) {
+        OwnThread.start("ha-idle-jobs", ManagedElection.this::warnOfIdleJobs);
+      }
       events.publishEvent(new ElectedEvent(name, granted));
     }
 
