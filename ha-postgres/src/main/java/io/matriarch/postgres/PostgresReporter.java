@@ -65,7 +65,7 @@ final class PostgresReporter {
   private static final long MUCH_TO_REPLAY_BYTES = 64L << 20;
 
   /** Less is recovered in about the time of a failover, and needs no rewind afterwards. */
-  private static final long MUCH_TO_RECOVER_BYTES = 32L << 20;
+  private static final long MUCH_TO_RECOVER_BYTES = 64L << 20;
 
   private static final String GONE =
       "PostgreSQL runs, and its data directory is empty or gone: it may write to files that nobody"

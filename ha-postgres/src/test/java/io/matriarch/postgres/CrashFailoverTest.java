@@ -22,11 +22,11 @@ class CrashFailoverTest {
             "synchronous_mode": true, "synchronous_mode_strict": true, "fast_failover": true,
             "postgresql": {"use_pg_rewind": true},
             """)) {
-      crash(cluster, "node1", 1, 60);
+      crash(cluster, "node1", 1, 80);
       String second = writes(cluster, 2);
       assertThat(second).isNotEqualTo("node1");
 
-      crash(cluster, second, 3, 60);
+      crash(cluster, second, 3, 80);
       assertThat(writes(cluster, 4)).isEqualTo(second);
       assertThat(cluster.ids(second)).contains(1L, 2L, 3L, 4L);
     }

@@ -70,7 +70,7 @@ public interface EpochResource extends SynchronousResource {
 
   /**
    * Tells a replica that it may soon be promoted, because a switchover is asked for or its leader
-   * is gone. It can begin slow work that the promotion would wait for, and use the result if {@link
+   * is down. It can begin slow work that the promotion would wait for, and use the result if {@link
    * TaskContext#expectedSince} allows. Maintenance lane; must return at once. By default nothing is
    * done.
    */

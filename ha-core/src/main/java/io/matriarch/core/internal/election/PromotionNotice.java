@@ -77,6 +77,7 @@ public final class PromotionNotice {
       return !s.leaderlessFor(SHORT_ELECTION);
     }
     return leaderSilent
+        || s.leaderMember().filter(leader -> leader.state() != RunState.RUNNING).isPresent()
         || s.move()
             .filter(move -> FailoverRequests.timeHasCome(s, move))
             .filter(move -> move.candidate().map(s.self()::equals).orElse(true))
