@@ -81,6 +81,7 @@ add_completion() {
 gather() {
   mkdir -p "$home/libexec"
   cp -r ha-server/target/matriarch/lib ha-server/src/main/dist/{bin,etc} LICENSE "$home"
+  cp deploy/haproxy/haproxy.cfg "$home/etc"
   link_runtime
   add_native_programs
   add_class_path

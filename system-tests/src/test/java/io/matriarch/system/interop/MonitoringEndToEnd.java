@@ -3,12 +3,15 @@ package io.matriarch.system.interop;
 import static io.matriarch.system.interop.MixedCluster.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpServer;
 import io.matriarch.system.cluster.DemoCluster;
 import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.Haproxy;
 import io.matriarch.system.cluster.NodeSpec;
 import io.matriarch.system.cluster.Wait;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -23,6 +26,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -97,6 +101,46 @@ class MonitoringEndToEnd {
         primary.start();
         mixed.awaitHealthy();
       }
+    }
+  }
+
+  /** The test answers in place of the primary's agent, so nobody else becomes the primary. */
+  @Test
+  void haproxyLeadsNoNewConnectionToAFormerPrimary() throws Exception {
+    DemoNode primary = cluster.awaitPrimary(SOON);
+    AtomicInteger status = new AtomicInteger(200);
+    HttpServer agent =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    agent.createContext(
+        "/",
+        call -> {
+          call.sendResponseHeaders(status.get(), -1);
+          call.close();
+        });
+    agent.start();
+    NodeSpec spec =
+        new NodeSpec(
+            "former", primary.spec().sqlPort(), agent.getAddress().getPort(), mixed.directory());
+    List<DemoNode> nodes = new ArrayList<>(cluster.nodes());
+    nodes.set(nodes.indexOf(primary), new DemoNode(spec, Neighbours.ours()));
+    try (Haproxy haproxy = Haproxy.before(nodes, Neighbours.haproxy(), mixed.directory())) {
+      Wait.until("a connection", SOON, () -> !reached(haproxy.primaryPort(), 1).isEmpty());
+      try (Connection proxied = connect(haproxy.primaryPort())) {
+        status.set(503);
+        Wait.until("a refused connection", SOON, () -> isRefused(haproxy.primaryPort()));
+
+        assertThat(proxied.isValid(30)).isTrue();
+      }
+    } finally {
+      agent.stop(0);
+    }
+  }
+
+  private boolean isRefused(int port) {
+    try {
+      return reached(port, 1).isEmpty();
+    } catch (SQLException refused) {
+      return true;
     }
   }
 
