@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.ResourceReport.DataState;
 import io.matriarch.core.resource.StopMode;
+import io.matriarch.postgres.backup.FirstRestore;
 import io.matriarch.postgres.control.WorkMark;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,6 +57,16 @@ class MountedDataTest {
     Process process = new ProcessBuilder(words).redirectErrorStream(true).start();
     process.getInputStream().readAllBytes();
     return process.waitFor() == 0;
+  }
+
+  @Test
+  void aFirstNodeTakesTheBackupOfAnotherMountPoint() throws Exception {
+    Path data = mounted("a").dataDir;
+    Path folder = FirstRestore.folderFor(data, "demo");
+    Files.createDirectories(folder.resolve("data/.matriarch"));
+    Files.createDirectory(folder.resolve("data/global"));
+    FirstRestore.move(folder, data);
+    assertThat(data.resolve("global")).exists();
   }
 
   @Test

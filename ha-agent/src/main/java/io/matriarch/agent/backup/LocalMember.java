@@ -143,7 +143,8 @@ final class LocalMember {
   BackupTool.Known known() {
     return new BackupTool.Known(
         loaded.map(jobs -> jobs.repositories().marks()).orElse(Set.of()),
-        lastDrill().flatMap(Job::result));
+        lastDrill().flatMap(Job::result),
+        status().view().flatMap(UpgradeRun::of).map(UpgradeRun::takenBack).orElse(Set.of()));
   }
 
   /** On the primary. */

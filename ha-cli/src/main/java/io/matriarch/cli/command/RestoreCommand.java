@@ -10,6 +10,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
+import io.matriarch.core.upgrade.Restore;
 import io.matriarch.core.upgrade.UpgradeRun;
 import java.time.Duration;
 import java.util.List;
@@ -159,23 +160,7 @@ final class RestoreCommand extends BackupWork {
       tell(follow(backups, Backups.State.PROMOTED));
       awaitPrimary(cluster);
     } else if (abort) {
-      confirm(
-          last.state() == Backups.State.PAUSED
-              ? "Return to the former data?"
-              : "Any write since the promotion is lost. Return to the former data?");
-      Outcomes.require(backups.abortRestore());
-      tell(follow(backups, Backups.State.FAILED));
-      if (cluster
-          .client()
-          .read()
-          .view()
-          .flatMap(UpgradeRun::of)
-          .filter(run -> run.isAlone() && !run.hasCleanEnd())
-          .isPresent()) {
-        say("No primary had run before the restore, so none may run now; see matriarchctl check.");
-      } else {
-        awaitPrimary(cluster);
-      }
+      abort(cluster, backups);
     } else if (finish) {
       confirm("The former data are given up. Finish the restore?");
       Outcome finished = backups.finishRestore();
@@ -183,6 +168,31 @@ final class RestoreCommand extends BackupWork {
       say(finished.message());
     } else {
       tell(last);
+    }
+  }
+
+  private void abort(Cluster cluster, Backups backups)
+      throws ClusterException, InterruptedException {
+    Optional<UpgradeRun> run = cluster.client().read().view().flatMap(UpgradeRun::of);
+    Optional<NodeName> emptied =
+        run.filter(it -> it.phase().isBeforeCommit() && it.phase() != UpgradeRun.Phase.STOPPING)
+            .flatMap(UpgradeRun::restore)
+            .filter(it -> it.wayBack() == Restore.WayBack.NONE)
+            .map(Restore::leader);
+    confirm(
+        emptied.isPresent()
+            ? emptied.get() + " has given its former data up, and is left without any. Abort?"
+            : run.filter(it -> it.phase().isBeforeCommit()).isPresent()
+                ? "Return to the former data?"
+                : "Any write since the promotion is lost. Return to the former data?");
+    Outcomes.require(backups.abortRestore());
+    tell(follow(backups, Backups.State.FAILED));
+    if (emptied.isPresent()) {
+      say(emptied.get() + " has no data now. Unless another member leads, begin again with --to.");
+    } else if (run.filter(it -> it.isAlone() && !it.hasCleanEnd()).isPresent()) {
+      say("No primary had run before the restore, so none may run now; see matriarchctl check.");
+    } else {
+      awaitPrimary(cluster);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.matriarch.core.backup;
 
+import io.matriarch.core.model.Position;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
 import java.util.List;
@@ -28,9 +29,10 @@ public interface BackupTool {
    *
    * @param repositories the marks of the repositories that hold the cluster's backups
    * @param lastDrill counts even before the repository has it
+   * @param takenBack where the timelines of aborted restores begin
    */
-  record Known(Set<String> repositories, Optional<DrillResult> lastDrill) {
-    public static final Known NOTHING = new Known(Set.of(), Optional.empty());
+  record Known(Set<String> repositories, Optional<DrillResult> lastDrill, Set<Position> takenBack) {
+    public static final Known NOTHING = new Known(Set.of(), Optional.empty(), Set.of());
   }
 
   /**

@@ -13,6 +13,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -145,9 +147,12 @@ public record UpgradeRun(
     return (isNewInForce() ? own : Stream.concat(earlier.stream(), own)).toList();
   }
 
-  /** A restore has begun this timeline, and was taken back. */
-  public boolean hasTakenBack(Position branch) {
-    return branches().contains(new Restore.Branch(branch, false));
+  /** Where the timelines of the restores begin that were taken back. */
+  public Set<Position> takenBack() {
+    return branches().stream()
+        .filter(branch -> !branch.inForce())
+        .map(Restore.Branch::start)
+        .collect(Collectors.toSet());
   }
 
   /** The copy is known to be on the wrong side of a restore, so it must not lead. */

@@ -333,7 +333,8 @@ class BackupPlannerTest {
                   Set.of(),
                   drills.stream()
                       .flatMap(job -> job.result().stream())
-                      .reduce((older, newer) -> newer)));
+                      .reduce((older, newer) -> newer),
+                  Set.of()));
       BackupPlanner.Turn turn =
           BackupPlanner.next(
               memory,

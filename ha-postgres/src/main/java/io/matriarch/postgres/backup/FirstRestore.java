@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -37,9 +38,9 @@ import java.util.stream.Stream;
  * interruption, {@link #fetch} keeps the files that are right.
  */
 public final class FirstRestore {
-  /** The parameters by which a server reaches its archive. */
-  public static final String ARCHIVING =
-      "archive_(mode|command|library|cleanup_command)|restore_command|recovery_end_command";
+  /** The parameters by which a server reaches its archive, and the publishers of subscriptions. */
+  public static final String NOT_IN_A_COPY =
+      "archive_(mode|command|library|cleanup_command)|restore_command|recovery_end_command|max_logical_replication_workers";
 
   private static final String AUTO_CONF = "postgresql.auto.conf";
   private static final List<String> MAIN_CONF =
@@ -118,7 +119,7 @@ public final class FirstRestore {
   public Catalog catalog(long timeline)
       throws IOException, ResourceException, InterruptedException {
     return Stanza.read(Repository.tool(instance), BackupTool.Known.NOTHING)
-        .catalog(timeline, 0, Optional.empty());
+        .catalog(timeline, 0, Set.of(), Optional.empty());
   }
 
   /** Tablespaces return to their former locations, which may be on other volumes. */
@@ -136,11 +137,17 @@ public final class FirstRestore {
     copy.end();
     Files.deleteIfExists(copy.note());
     PgBackRest tool = Repository.tool(instance);
+    List<String> tablespaces = tool.tablespaces(point.backup());
+    if (!Repository.tablespaces(copy.data()).keySet().containsAll(tablespaces)) {
+      // Only in an empty directory does pgBackRest refuse to overwrite another server's tablespace.
+      Directories.delete(copy.data());
+      instance.data().create();
+    }
     tool.restore(
         point.backup(),
         copy.data(),
         true,
-        copy.links(tool.tablespaces(point.backup())),
+        copy.links(tablespaces),
         new Workers(folder, instance.ticker()),
         () -> {},
         progress);
@@ -220,7 +227,7 @@ public final class FirstRestore {
       signs.addAll(data.lines(SourceArchive.PARAMETER));
       data.writeSynced(data.path().resolve(SourceArchive.PARAMETER), String.join(" ", signs));
     }
-    String gone = OF_THE_MEMBER + (replaces ? "" : "|" + ARCHIVING);
+    String gone = OF_THE_MEMBER + (replaces ? "" : "|" + NOT_IN_A_COPY);
     remove(AUTO_CONF, gone + "|" + dropped);
     for (String file : MAIN_CONF) {
       remove(file, gone);
@@ -255,6 +262,7 @@ public final class FirstRestore {
     DataPlace place = place(dataDir);
     place.recover();
     if (Files.exists(folder.resolve("data"))) {
+      DataPlace.removeFolder(folder.resolve("data"));
       place.takeFrom(folder.resolve("data"));
     }
     Directories.delete(folder);

@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -35,6 +36,11 @@ final class Inventory {
       return Segments.timeline(lastSegment);
     }
 
+    boolean isOn(Lineage lineage) {
+      return timeline() == lineage.timeline()
+          || lineage.continues(new Position(timeline(), backup.stopLsn()));
+    }
+
     /** The size that gives its last segment that name; PostgreSQL's default if several do. */
     long segmentBytes() {
       return LongStream.concat(LongStream.of(24), LongStream.rangeClosed(20, 30))
@@ -52,6 +58,10 @@ final class Inventory {
   interface Times {
     Optional<Instant> archivedAt(String file)
         throws IOException, ResourceException, InterruptedException;
+  }
+
+  interface Lineages {
+    Lineage of(long timeline) throws IOException, ResourceException, InterruptedException;
   }
 
   private final Segments segments;
@@ -85,6 +95,57 @@ final class Inventory {
     return text.toString();
   }
 
+  /**
+   * The cluster's lineage, where no primary tells it. The highest number may be that of a stray
+   * promotion, or of a restore that was taken back. The newest backup counts more than the times of
+   * files, which are new in a copy of the repository.
+   *
+   * @param lastSegments of each timeline, the highest first
+   * @param entries the oldest first; not empty
+   */
+  static Lineage lastArchived(
+      List<String> lastSegments,
+      List<Entry> entries,
+      Set<Position> takenBack,
+      Lineages lineages,
+      Times times)
+      throws IOException, ResourceException, InterruptedException {
+    List<Entry> backups = new ArrayList<>(entries);
+    Optional<Lineage> found = Optional.empty();
+    Instant latest = Instant.MIN;
+    for (String name : lastSegments) {
+      long timeline = Segments.timeline(name);
+      Optional<Entry> newest = backups.stream().reduce((older, newer) -> newer);
+      if (newest.filter(it -> it.timeline() > timeline).isPresent()) {
+        break;
+      }
+      Lineage lineage = lineages.of(timeline);
+      if (lineage.spans().stream()
+          .anyMatch(it -> takenBack.contains(new Position(it.timeline(), it.begin().bytes())))) {
+        backups.removeIf(it -> it.timeline() == timeline);
+        continue;
+      }
+      Instant at = times.archivedAt(name).orElse(Instant.MIN);
+      boolean left =
+          newest.filter(it -> !it.isOn(lineage) && at.isBefore(it.backup().start())).isPresent();
+      // A former primary may archive its last segments after its successor has begun.
+      if (!left && at.isAfter(latest) && found.filter(it -> succeeds(it, timeline)).isEmpty()) {
+        latest = at;
+        found = Optional.of(lineage);
+      }
+    }
+    return found.isPresent()
+        ? found.get()
+        : lineages.of(entries.get(entries.size() - 1).timeline());
+  }
+
+  /** Whether the lineage has grown from this timeline by failovers and switchovers alone. */
+  private static boolean succeeds(Lineage later, long timeline) {
+    return later.history().endOf(timeline).isPresent()
+        && later.history().branches().stream()
+            .noneMatch(it -> it.timeline() >= timeline && ROLLBACK.matcher(it.reason()).matches());
+  }
+
   void add(String segment) {
     long start = segments.start(segment);
     if (Segments.timeline(segment) == timelineOf(start)) {
@@ -106,10 +167,6 @@ final class Inventory {
     return segments.name(timelineOf(segment), segment);
   }
 
-  static boolean isRollback(TimelineHistory.Branch branch) {
-    return ROLLBACK.matcher(branch.reason()).matches();
-  }
-
   private int index(long lsn) {
     return Math.toIntExact(lsn / segments.bytes());
   }
@@ -123,7 +180,7 @@ final class Inventory {
       throws IOException, ResourceException, InterruptedException {
     List<Entry> whole =
         entries.stream()
-            .filter(entry -> isOnLineage(entry) && end(entry) >= entry.backup().stopLsn())
+            .filter(entry -> entry.isOn(lineage) && end(entry) >= entry.backup().stopLsn())
             .toList();
     int length = present.length();
     whole.forEach(
@@ -173,11 +230,6 @@ final class Inventory {
   /** Where the WAL ends that follows the backup's start without a gap. */
   private long end(Entry entry) {
     return present.nextClearBit(index(entry.start())) * segments.bytes();
-  }
-
-  private boolean isOnLineage(Entry entry) {
-    return entry.timeline() == lineage.timeline()
-        || lineage.continues(new Position(entry.timeline(), entry.backup().stopLsn()));
   }
 
   /** A history file may have been archived long after its timeline began, and before any backup. */

@@ -271,7 +271,7 @@ public final class Repository implements BackupTool {
           if (own.isPresent()) {
             stanza.requireOf(own.get().systemId());
           }
-          return stanza.catalog(timeline, archived, own.map(Segments::bytes));
+          return stanza.catalog(timeline, archived, known.takenBack(), own.map(Segments::bytes));
         });
   }
 

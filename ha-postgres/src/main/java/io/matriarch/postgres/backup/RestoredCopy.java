@@ -146,21 +146,32 @@ public final class RestoredCopy {
     if (!isPromotedAt(point)) {
       restore(point, working, progress);
       replay(point, false, working, progress);
-      if (point.isTime() && !isPromotedAt(point) && !closedDatabases(true).isEmpty()) {
+      if (point.isTime() && !isPromotedAt(point) && closed(refusals(true)).isPresent()) {
         stopAtLastCommit(point, working, progress);
       }
-      // A DROP that is left out keeps its lock on the very table that is wanted, until recovery
-      // ends.
-      List<String> closed = closedDatabases(false);
-      if (closed.isEmpty() && mayHoldLocks()) {
-        promoteAt(point, working, progress);
-      }
-      if (!closed.isEmpty()) {
-        throw new ResourceException(
-            "the database %s cannot be opened at that point, as in the middle of DROP DATABASE; choose an earlier one"
-                .formatted(closed.get(0)));
-      }
     }
+    Map<String, SQLException> refusals = refusals(false);
+    // A DROP that is left out keeps its lock on the very table that is wanted, until recovery ends.
+    if (closed(refusals).isEmpty() && mayHoldLocks()) {
+      promoteAt(point, working, progress);
+      refusals = refusals.isEmpty() ? refusals : refusals(false);
+    }
+    Optional<String> closed = closed(refusals);
+    if (closed.isPresent()) {
+      throw new ResourceException(
+          "the database %s cannot be opened at that point, as in the middle of DROP DATABASE; choose an earlier one"
+              .formatted(closed.get()));
+    }
+    StringBuilder text = new StringBuilder(where(point));
+    refusals.forEach(
+        (name, why) ->
+            text.append(
+                "\n%sthe database %s cannot be opened on this machine: %s"
+                    .formatted(Job.WARNING, name, Disk.reason(why).replaceAll("\\s+", " "))));
+    return text.toString().strip();
+  }
+
+  private String where(RestorePoint point) {
     String log = tail();
     if (point.isTime() && !log.contains("recovery stopping")) {
       return Job.WARNING
@@ -194,7 +205,7 @@ public final class RestoredCopy {
    *
    * @param all also those that an interrupted DROP had left invalid before the last commit
    */
-  private List<String> closedDatabases(boolean all) throws ResourceException {
+  private Map<String, SQLException> refusals(boolean all) throws ResourceException {
     List<String> names = new ArrayList<>();
     try (Connection session = connect();
         Statement statement = session.createStatement();
@@ -204,21 +215,32 @@ public final class RestoredCopy {
           names.add(rows.getString(1));
         }
       }
-    } catch (SQLException catalogLocked) {
-      return List.of();
+    } catch (SQLException e) {
+      return Map.of(instance.config().database(), e);
     }
     Path socket = server().flatMap(PostmasterFile::socket).orElseThrow(this::ended);
-    return names.stream().filter(name -> !opens(socket, name)).toList();
+    Map<String, SQLException> refusals = new TreeMap<>();
+    for (String name : names) {
+      try {
+        instance.connections().privately(socket, name, ASKING).close();
+      } catch (SQLException e) {
+        refusals.put(name, e);
+      }
+    }
+    return refusals;
   }
 
-  private boolean opens(Path socket, String database) {
-    try {
-      instance.connections().privately(socket, database, ASKING).close();
-      return true;
-    } catch (SQLException e) {
-      // Only the server's own refusal counts: a lock on a catalog ends with the promotion.
-      return !String.valueOf(e.getSQLState()).matches("55000|3D000|58...|XX...");
-    }
+  /**
+   * A database whose data are to blame. A lock on a catalog ends with the promotion, and a locale
+   * can be installed.
+   */
+  private static Optional<String> closed(Map<String, SQLException> refusals) {
+    return refusals.entrySet().stream()
+        .filter(
+            it -> String.valueOf(it.getValue().getSQLState()).matches("55000|3D000|58...|XX..."))
+        .filter(it -> !Disk.reason(it.getValue()).contains("locale is incompatible"))
+        .map(Map.Entry::getKey)
+        .findFirst();
   }
 
   /**

@@ -4,6 +4,7 @@ import io.matriarch.core.backup.BackupTool;
 import io.matriarch.core.backup.Catalog;
 import io.matriarch.core.backup.DrillResult;
 import io.matriarch.core.backup.RestorePoint;
+import io.matriarch.core.model.Position;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.postgres.backup.PgBackRest.Info;
 import io.matriarch.postgres.wal.Lineage;
@@ -12,7 +13,6 @@ import io.matriarch.postgres.wal.TimelineHistory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -172,7 +172,8 @@ record Stanza(PgBackRest tool, List<Info> all) {
   }
 
   /** As {@link BackupTool#catalog}. PostgreSQL gets a segment from whichever repository has it. */
-  Catalog catalog(long timeline, long archived, Optional<Long> segmentBytes)
+  Catalog catalog(
+      long timeline, long archived, Set<Position> takenBack, Optional<Long> segmentBytes)
       throws IOException, ResourceException, InterruptedException {
     List<Inventory.Entry> entries =
         present().stream()
@@ -185,44 +186,27 @@ record Stanza(PgBackRest tool, List<Info> all) {
     Inventory inventory =
         new Inventory(
             new Segments("", segmentBytes.orElse(entries.get(entries.size() - 1).segmentBytes())),
-            lineage(timeline > 0 ? timeline : lastArchived()));
+            timeline > 0 ? lineage(timeline) : lastArchived(entries, takenBack));
     for (Info info : present()) {
       tool.segments(info, inventory::add);
     }
     return inventory.catalog(entries, present().size(), archived, this::archivedAt);
   }
 
-  /** The highest number need not be the cluster's timeline: a restore can be taken back. */
-  private long lastArchived() throws IOException, ResourceException, InterruptedException {
+  private Lineage lastArchived(List<Inventory.Entry> entries, Set<Position> takenBack)
+      throws IOException, ResourceException, InterruptedException {
     NavigableMap<Long, String> last = new TreeMap<>();
     for (Info info : present()) {
       tool.segments(
           info,
           name -> last.merge(Segments.timeline(name), name, (a, b) -> a.compareTo(b) > 0 ? a : b));
     }
-    long found = 1;
-    Instant latest = Instant.MIN;
-    for (String name : last.descendingMap().values().stream().limit(RECENT_TIMELINES).toList()) {
-      Instant at = archivedAt(name).orElse(Instant.MIN);
-      // A former primary may archive its last segments after its successor has begun.
-      if (at.isAfter(latest) && !continues(found, name, last)) {
-        latest = at;
-        found = Segments.timeline(name);
-      }
-    }
-    return found;
-  }
-
-  /** Whether a later timeline has grown from this segment's by a failover or a switchover. */
-  private boolean continues(long later, String segment, Map<Long, String> withWal)
-      throws IOException, ResourceException, InterruptedException {
-    List<TimelineHistory.Branch> branches =
-        new ArrayList<>(
-            withWal.containsKey(later) ? lineage(later).history().branches() : List.of());
-    branches.removeIf(branch -> branch.timeline() < Segments.timeline(segment));
-    return !branches.isEmpty()
-        && branches.get(0).timeline() == Segments.timeline(segment)
-        && branches.stream().noneMatch(Inventory::isRollback);
+    return Inventory.lastArchived(
+        last.descendingMap().values().stream().limit(RECENT_TIMELINES).toList(),
+        entries,
+        takenBack,
+        this::lineage,
+        this::archivedAt);
   }
 
   /**

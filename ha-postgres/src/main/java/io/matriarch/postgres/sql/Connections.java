@@ -80,6 +80,8 @@ public final class Connections {
   public Connection privately(Path socket, String database, Duration within) throws SQLException {
     Properties properties = properties(local.get().superuser(), "matriarch", within);
     properties.setProperty(DATABASE, database);
+    // Such a server has empty caches, and its machine is busy.
+    properties.setProperty("loginTimeout", Double.toString(within.toMillis() / 1000.0));
     through(socket, properties);
     Connection connection = connect("localhost", local.get().port(), properties);
     connection.setNetworkTimeout(Runnable::run, (int) within.toMillis());

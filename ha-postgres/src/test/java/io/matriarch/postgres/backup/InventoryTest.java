@@ -8,6 +8,7 @@ import io.matriarch.core.backup.Catalog.Drill;
 import io.matriarch.core.backup.DrillResult;
 import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.backup.RestoreTarget;
+import io.matriarch.core.model.Position;
 import io.matriarch.postgres.wal.Lineage;
 import io.matriarch.postgres.wal.Segments;
 import io.matriarch.postgres.wal.TimelineHistory;
@@ -15,7 +16,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A segment has 1 MB here, and the one with the number n is archived in the minute n + 1. */
 class InventoryTest {
@@ -245,6 +250,37 @@ class InventoryTest {
             RestoredCopy.NEW_TABLESPACE)) {
       assertThat(Repository.blame(point, own, Optional.empty())).isEmpty();
     }
+  }
+
+  /** Timeline 2 forks in segment 3. Backups and last segments are TIMELINE:MINUTE. */
+  @ParameterizedTest
+  @CsvSource({
+    "a failover,                      false, false, 1:1,     2:5 1:4, 2",
+    "its former primary archives late, false, false, 1:1,     2:5 1:9, 2",
+    "a stray promotion,               false, false, 1:1 1:7, 2:5 1:9, 1",
+    "a restore,                       true,  false, 1:1 1:4, 2:6 1:5, 2",
+    "a copy of its repository,        true,  false, 1:1 2:6, 2:8 1:9, 2",
+    "an abort without a primary,      true,  true,  1:1 2:6, 2:7 1:5, 1",
+    "an abort that nobody remembers,  true,  false, 1:1,     2:6 1:8, 1"
+  })
+  void withoutAPrimaryTheClustersOwnTimelineIsFound(
+      String event, boolean restored, boolean aborted, String backups, String last, long wanted)
+      throws Exception {
+    String history =
+        "1\t0/300100\t" + (restored ? "restored to " + minute(3) + " from timeline 1" : "x");
+    Lineage found =
+        Inventory.lastArchived(
+            Stream.of(last.split(" ", -1))
+                .map(it -> SEGMENTS.name(it.charAt(0) - '0', (it.charAt(2) - '0') * MB))
+                .toList(),
+            Stream.of(backups.split(" ", -1))
+                .map(it -> backup(it.charAt(0) - '0', it.charAt(2) - '0'))
+                .toList(),
+            // An aborted timeline that was never archived leaves its number to the next.
+            Set.of(new Position(2, aborted ? 0x300100 : 0x200100)),
+            number -> new Lineage(number, TimelineHistory.parse(number == 2 ? history : "")),
+            name -> Optional.of(minute(SEGMENTS.start(name) / MB)));
+    assertThat(found.timeline()).as(event).isEqualTo(wanted);
   }
 
   private static Catalog catalog(

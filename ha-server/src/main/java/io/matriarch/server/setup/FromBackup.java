@@ -69,7 +69,7 @@ final class FromBackup {
   @Option(
       names = "--stanza",
       paramLabel = "NAME",
-      description = "the original's stanza, if the repository has several")
+      description = "the original's stanza, if there are several or it has its own settings")
   Optional<String> stanza = Optional.empty();
 
   @Option(names = "--backup", paramLabel = "LABEL", description = "the backup to begin with")
@@ -143,7 +143,7 @@ final class FromBackup {
   /** Reads the repository, chooses the point, and asks the operator. Changes nothing. */
   Run plan(NewNode node, Path data, Optional<String> cluster)
       throws IOException, InterruptedException {
-    Map<String, Integer> versions = stanzas(node.pgPort);
+    Map<String, Integer> versions = stanzas(node.pgPort, stanza);
     String name =
         stanza
             .or(() -> versions.keySet().stream().filter(any -> versions.size() == 1).findFirst())
@@ -173,20 +173,29 @@ final class FromBackup {
     }
   }
 
-  /** The stanzas, with the major version of each. */
-  private static Map<String, Integer> stanzas(int port) throws IOException, InterruptedException {
+  /**
+   * The stanzas, with the major version of each.
+   *
+   * @param named its own section of pgBackRest's file may have the repository or its passphrase
+   */
+  private static Map<String, Integer> stanzas(int port, Optional<String> named)
+      throws IOException, InterruptedException {
+    Stream<String> command =
+        Stream.of(
+            "env",
+            "pgbackrest",
+            "info",
+            "--output=json",
+            "--log-level-console=off",
+            "--log-level-stderr=error");
     String text;
     try {
       text =
           Programs.asOwner(
               port,
               "",
-              "env",
-              "pgbackrest",
-              "info",
-              "--output=json",
-              "--log-level-console=off",
-              "--log-level-stderr=error");
+              Stream.concat(command, named.map("--stanza="::concat).stream())
+                  .toArray(String[]::new));
     } catch (Refusal e) {
       throw new Refusal(
           "--from-backup: install pgBackRest, and name the repository in /etc/pgbackrest.conf ("
@@ -211,9 +220,12 @@ final class FromBackup {
     }
     // A stanza's name becomes part of commands and paths.
     versions.keySet().removeIf(name -> !name.matches("\\w[\\w.-]*"));
+    if (versions.isEmpty() && named.isPresent()) {
+      return stanzas(port, Optional.empty());
+    }
     if (versions.isEmpty()) {
       throw new Refusal(
-          "--from-backup: pgBackRest finds no stanza%s; mount the repository, or correct /etc/pgbackrest.conf"
+          "--from-backup: pgBackRest finds no stanza%s; mount the repository, correct /etc/pgbackrest.conf, or give --stanza if that file has a section for it"
               .formatted(problem));
     }
     return versions;
@@ -252,7 +264,9 @@ final class FromBackup {
         .removeIf(key -> key.matches("callbacks|pre_promote|before_stop|create_replica_methods?"));
     for (String key : List.copyOf(server.keySet())) {
       if (key.matches("parameters.*|recovery_conf")) {
-        below(server, key).keySet().removeIf(name -> name.matches("(?i)" + FirstRestore.ARCHIVING));
+        below(server, key)
+            .keySet()
+            .removeIf(name -> name.matches("(?i)" + FirstRestore.NOT_IN_A_COPY));
       }
     }
     // A subscription would take the original's changes from its publisher.

@@ -19,7 +19,7 @@ class FromBackupTest {
            "postgresql": {"callbacks": {"on_role_change": "move-address"},
              "create_replica_methods": ["pgbackrest"], "recovery_conf": {"restore_command": "get"},
              "parameters": {"work_mem": "7MB", "archive_command": "put", "archive_mode": "on"},
-             "parameters_primary": {"Archive_Library": "put"}}}
+             "parameters_primary": {"Archive_Library": "put", "max_logical_replication_workers": 6}}}
           """);
 
   private static Map<String, Object> json(String text) {

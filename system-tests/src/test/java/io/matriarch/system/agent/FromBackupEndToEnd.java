@@ -106,6 +106,7 @@ class FromBackupEndToEnd {
     first.await("SELECT pg_is_in_recovery()", "f");
     first.awaitBackups(1);
     first.sql("ALTER SYSTEM SET lock_timeout = '77s'");
+    first.sql("ALTER SYSTEM SET max_logical_replication_workers = 6");
     first.ctl("edit-config", "--force", "-p", "work_mem=7MB");
     first.await(SETTINGS, "77000 150 7168");
     first.sql("CREATE TABLE orders AS SELECT 1 AS id");
@@ -117,6 +118,8 @@ class FromBackupEndToEnd {
 
     copyBesideTheOriginal(between);
 
+    first.sql("CREATE DATABASE abroad");
+    first.sql("UPDATE pg_database SET datcollate = 'xx_XX.UTF-8' WHERE datname = 'abroad'");
     first.sql("INSERT INTO orders VALUES (3)");
     String segment = first.sql("SELECT pg_walfile_name(pg_switch_wal())");
     first.await("SELECT last_archived_wal >= '" + segment + "' FROM pg_stat_archiver", "t");
@@ -125,6 +128,7 @@ class FromBackupEndToEnd {
 
     Node heir = new Node("heir");
     String said = heir.setUp("init", "--from-backup", "--as=replacement");
+    assertThat(said).contains("abroad cannot be opened", "install the missing locale");
     heir.start();
     heir.await(ORDERS, "1,2,3");
     assertThat(heir.sql(SETTINGS)).isEqualTo("77000 150 7168");
@@ -143,6 +147,22 @@ class FromBackupEndToEnd {
     second.await(ORDERS, "1,2,3,4");
     assertThat(heir.ordersAt("latest")).isEqualTo("1,2,3,4");
     assertThat(heir.ordersAt(between)).isEqualTo("1");
+
+    second.kill();
+    aSecondAttemptLeavesTheTablespaceOf(heir);
+  }
+
+  private void aSecondAttemptLeavesTheTablespaceOf(Node original) throws Exception {
+    Node copy = new Node("late");
+    Files.writeString(copy.settings, Files.readString(copy.settings).replace("[global]", "[demo]"));
+    DataOwner.ofThisProcess().create(root.resolve("far"));
+    original.sql("CREATE TABLESPACE far LOCATION '" + root.resolve("far") + "'");
+    copy.refuses("has tablespaces", "--as=copy", "--stanza=demo");
+    original.ctl("backup");
+    original.sql("CREATE TABLE newer TABLESPACE far AS SELECT 1");
+    Path file = Path.of(original.sql("SELECT pg_relation_filepath('newer')"));
+    copy.refuses("contains files", "--as=copy", "--stanza=demo");
+    assertThat(original.home.resolve("data").resolve(file)).exists();
   }
 
   /** The copy has the original's name, and so its stanza as soon as it gets a schedule. */
@@ -158,6 +178,7 @@ class FromBackupEndToEnd {
     copy.start();
     copy.await(ORDERS, "1");
     assertThat(copy.sql(SETTINGS)).isEqualTo("77000 150 7168");
+    assertThat(copy.sql("SHOW max_logical_replication_workers")).isEqualTo("0");
     Wait.until(
         "the schedule",
         SOON,

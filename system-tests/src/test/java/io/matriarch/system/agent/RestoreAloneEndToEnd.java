@@ -56,6 +56,9 @@ class RestoreAloneEndToEnd {
     ctl("restore --to latest", "restore --abort");
     Wait.until("the former data", SOON, () -> Files.exists(data.resolve("base/evidence")));
     ctl("restore --to latest", "restore --promote");
+    herd.sql("INSERT INTO t VALUES (-2)");
+    archive();
+    ctl("restore --abort", "restore --to latest", "restore --promote");
     herd.sql("INSERT INTO t VALUES (4)");
     assertThat(herd.sql(ROWS)).isEqualTo("1,2,3,4");
     assertThat(evidence(node)).isNotEmpty();
@@ -68,6 +71,8 @@ class RestoreAloneEndToEnd {
     herd.run("rm -r " + data + " far*/*");
     herd.start(node);
     awaitSaid("backups", "Restorable: 2");
+    ctl("restore --to latest --no-way-back");
+    assertThat(herd.run("matriarchctl restore --abort")).contains("has no data now");
     ctl("restore --to latest --no-way-back", "restore --promote");
     assertThat(herd.refused("matriarchctl restore --abort --force")).contains("given up");
     ctl("restore --finish");

@@ -365,7 +365,8 @@ public final class UpgradeTasks {
             .flatMap(
                 branch ->
                     stored.filter(
-                        run -> !UpgradeStanding.isMarked(s, run) && run.hasTakenBack(branch)))
+                        run ->
+                            !UpgradeStanding.isMarked(s, run) && run.takenBack().contains(branch)))
             .isPresent();
     return stuck
         ? release()
