@@ -33,6 +33,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
@@ -110,6 +111,11 @@ public final class RestoredCopy {
 
   public Path data() {
     return folder.resolve("data");
+  }
+
+  /** The backup's {@code postgresql.auto.conf}, which the private server does not read. */
+  public Path altered() {
+    return folder.resolve("altered");
   }
 
   /** Names the point that the files have not been replayed beyond. */
@@ -404,7 +410,11 @@ public final class RestoredCopy {
           workers,
           working,
           progress);
-      instance.data().write(data().resolve("postgresql.auto.conf"), "");
+      Path auto = data().resolve("postgresql.auto.conf");
+      if (Files.exists(auto)) {
+        Files.move(auto, altered(), StandardCopyOption.REPLACE_EXISTING);
+      }
+      instance.data().write(auto, "");
       Files.deleteIfExists(data().resolve("standby.signal"));
     }
     instance.data().write(note(), point.encode());

@@ -78,6 +78,7 @@ class RestoreAloneEndToEnd {
     ctl("restore --finish");
     herd.sql("INSERT INTO t VALUES (5)");
     assertThat(herd.sql(ROWS)).isEqualTo("1,2,3,4,5");
+    assertThat(herd.sql("SHOW deadlock_timeout")).isEqualTo("77s");
     ctl("backup");
   }
 
@@ -129,6 +130,7 @@ class RestoreAloneEndToEnd {
     herd.begin("backup: {full: weekly}", true);
     herd.awaitBackup();
     herd.sql("CREATE TABLE t TABLESPACE far AS SELECT 1 AS i");
+    herd.sql("ALTER SYSTEM SET deadlock_timeout = '77s'");
     ctl("backup");
     String time = "'" + herd.awaitBackup() + "'";
     herd.sql("INSERT INTO t VALUES (2)");

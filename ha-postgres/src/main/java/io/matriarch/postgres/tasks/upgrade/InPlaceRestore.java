@@ -49,6 +49,8 @@ final class InPlaceRestore {
   private static final List<String> CONFIGURATION =
       List.of("postgresql.conf", "postgresql.base.conf", "pg_hba.conf", "pg_ident.conf");
 
+  private static final String AUTO_CONF = "postgresql.auto.conf";
+
   private final Instance instance;
   private final MarkFile marks;
   private final StopTask stop;
@@ -149,6 +151,9 @@ final class InPlaceRestore {
       if (!exists(data.resolve(name)) && exists(copy().data().resolve(name))) {
         Disk.move(copy().data().resolve(name), data.resolve(name));
       }
+    }
+    if (!exists(data.resolve(AUTO_CONF)) && exists(copy().altered())) {
+      Disk.move(copy().altered(), data.resolve(AUTO_CONF));
     }
     giveData();
     for (String name : Trees.names(data)) {
