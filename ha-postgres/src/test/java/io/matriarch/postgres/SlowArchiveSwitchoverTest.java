@@ -56,7 +56,8 @@ class SlowArchiveSwitchoverTest {
           .as("what the successor's agent has asked")
           .filteredOn(call -> call.startsWith(standby) && call.contains("matriarch"))
           .contains(standby + " before pg_wal/pgsql_tmp.matriarch.timelines")
-          .noneMatch(call -> call.contains(" during "));
+          .as("a promotion waits for the calls that write these files")
+          .noneMatch(call -> call.matches(".*matriarch\\.(history|segment)"));
     }
   }
 

@@ -156,7 +156,7 @@ public record Catalog(
   }
 
   private static String text(Rollback back) {
-    return "a restore has undone the time between %s and %s, which needs --timeline %s"
+    return "a restore has undone the time between %s and %s, which needs --timeline %s if it was archived"
         .formatted(RestorePoint.text(back.from()), RestorePoint.text(back.to()), back.timeline());
   }
 
