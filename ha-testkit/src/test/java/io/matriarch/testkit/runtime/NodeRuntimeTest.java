@@ -202,7 +202,9 @@ class NodeRuntimeTest {
 
     node.submit(new Command.Reload(new Tags(Map.of("stale", true, "zone", "north"))));
 
-    await().atMost(SOON).until(() -> node.status().tags().values().containsKey("zone"));
-    assertThat(node.status().tags().values()).containsOnlyKeys("zone");
+    // Until the new cluster's identifier is stored, the node also tells a failover obstacle.
+    await()
+        .atMost(SOON)
+        .untilAsserted(() -> assertThat(node.status().tags().values()).containsOnlyKeys("zone"));
   }
 }
