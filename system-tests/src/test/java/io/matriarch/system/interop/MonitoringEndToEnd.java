@@ -124,7 +124,11 @@ class MonitoringEndToEnd {
     List<DemoNode> nodes = new ArrayList<>(cluster.nodes());
     nodes.set(nodes.indexOf(primary), new DemoNode(spec, Neighbours.ours()));
     try (Haproxy haproxy = Haproxy.before(nodes, Neighbours.haproxy(), mixed.directory())) {
-      Wait.until("a connection", SOON, () -> !reached(haproxy.primaryPort(), 1).isEmpty());
+      // HAProxy begins with all servers up.
+      Wait.until(
+          "connections end only at the primary",
+          SOON,
+          () -> reached(haproxy.primaryPort(), 6).equals(Set.of(spec.sqlPort())));
       try (Connection proxied = connect(haproxy.primaryPort())) {
         status.set(503);
         Wait.until("a refused connection", SOON, () -> isRefused(haproxy.primaryPort()));
