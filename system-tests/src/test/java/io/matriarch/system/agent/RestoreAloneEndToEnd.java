@@ -133,6 +133,9 @@ class RestoreAloneEndToEnd {
     herd.sql("ALTER SYSTEM SET deadlock_timeout = '77s'");
     ctl("backup");
     String time = "'" + herd.awaitBackup() + "'";
+    // Without a primary, the archive's end is known only to the second.
+    String later = "SELECT now() - interval '1 s' > " + time;
+    Wait.until("the next second", SOON, () -> herd.sql(later).equals("t"));
     herd.sql("INSERT INTO t VALUES (2)");
     return time;
   }
