@@ -10,6 +10,7 @@ import io.matriarch.core.resource.StartRequest;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.TaskStage;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -62,6 +63,31 @@ class StuckWalSendersTest {
         // Until here the clients were open, so none of them ended its walsender.
         assertThat(consumer.isClosed() || longGone.isClosed() || justGone.isClosed()).isFalse();
       }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {FILLS_SOCKETS, "CREATE TABLE big AS SELECT generate_series(1, 2000)"})
+  void aShutdownWhoseSwitchoverIsCalledOffEndsCleanlyWithoutItsSuccessor(String load)
+      throws Exception {
+    TestNode a = harness.node("a").primary();
+    try (Connection successor = stream(a, "b", "true", fromNow(a))) {
+      a.sql(load);
+      TestTask task = plannedStop(SOON, "b");
+      Path pidFile = a.dataDir.resolve("postmaster.pid");
+      new Thread(
+              () -> {
+                await().atMost(SOON).until(() -> Files.readString(pidFile).contains("stopping"));
+                task.cancel();
+              })
+          .start();
+
+      a.resource.stop(StopMode.GRACEFUL, task);
+
+      assertThat(a.look().cleanShutdown()).isTrue();
+      a.startAsPrimary();
+      assertThat(a.ask("SELECT count(*) >= 2000 FROM big")).isEqualTo("t");
+      assertThat(successor.isClosed()).isFalse();
     }
   }
 

@@ -1,6 +1,7 @@
 package io.matriarch.postgres;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -8,6 +9,7 @@ import io.matriarch.core.api.SystemTicker;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Permit;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Tags;
@@ -159,6 +161,26 @@ class SuspensionTest {
 
     inBackground(() -> b.sql("SELECT pg_promote(false)"));
     awaitSuspended(b);
+  }
+
+  /** Otherwise it would race the last steps of the promotion. */
+  @Test
+  void suspendsAReplicaFromThePointOfNoReturnOfItsPromotion() throws Exception {
+    TestNode b = harness.node("b").cloneFrom(a);
+    leash = new Leash(program, b.dataDir, socket, clock);
+    leash.suspendAt(MonoTime.MIN, WITHIN);
+    TestTask task =
+        new TestTask() {
+          @Override
+          public void passPointOfNoReturn(Permit permit) {
+            awaitSuspended(b);
+            assertThatCode(() -> leash.suspendAt(MonoTime.MAX, WITHIN)).doesNotThrowAnyException();
+          }
+        };
+
+    b.resource.promote(TestNode.permit(), task);
+
+    assertThat(b.ask("SELECT pg_is_in_recovery()")).isEqualTo("f");
   }
 
   @Test

@@ -206,6 +206,11 @@ public final class WalSenders {
     }
   }
 
+  /** For a switchover that is called off; to be repeated until they have ended. */
+  public void endThoseOfSuccessors() {
+    left.stream().filter(sender -> isSuccessor(sender.client)).forEach(Sender::end);
+  }
+
   private boolean isOverdue(Sender sender) {
     Client client = sender.client;
     if (client.logical()) {

@@ -312,12 +312,18 @@ static int is_replica(void) {
          strstr(head_of(AT_FDCWD, of_server("postmaster.pid")), "\nready") == NULL;
 }
 
+/* The agent names the postmaster before it asks for the promotion, which shows only at its end. */
+static int is_promoting(void) {
+  return postmaster_pid &&
+         atoi(head_of(AT_FDCWD, of_server("pgsql_tmp.matriarch.promoting"))) == postmaster_pid;
+}
+
 /* Stops a primary. Returns the milliseconds until the next look, which is soon
  * while the postmaster may be in the middle of a fork. */
 static int suspend(void) {
   static int orphans = 1; /* none can appear without a postmaster */
   if (postmaster_pid) orphans = 1;
-  if (is_replica()) return SUSPENDED_MS;
+  if (is_replica() && !is_promoting()) return SUSPENDED_MS;
   int settled = 1;
   if (postmaster_pid) {
     settled = is_stopped(postmaster_pid);

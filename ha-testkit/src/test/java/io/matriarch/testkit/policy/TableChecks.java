@@ -61,6 +61,7 @@ final class TableChecks {
           Fact.SYNC_UNASKED,
           Fact.SYNC_PENDING,
           Fact.WATCHDOG_PENDING,
+          Fact.WRITES_SUSPENDED,
           Fact.HANG_FENCED,
           Fact.INITIALIZATION_IS_OURS);
 

@@ -112,7 +112,10 @@ final class Commands {
     return stage.store.shown(DocumentKind.valueOf(words.get(1).toUpperCase(Locale.ROOT)));
   }
 
-  /** {@code peer-lease free|bound|suspended|forfeited}, and {@code spent TERM}. */
+  /**
+   * {@code peer-lease free|bound|suspended|forfeited}, {@code spent TERM} and {@code
+   * successors-gone}.
+   */
   private static SuspensionEvent suspension(Words words) {
     boolean forfeited = words.has("forfeited");
     return new SuspensionEvent(
@@ -120,7 +123,8 @@ final class Commands {
             !words.has("free"),
             forfeited || words.has("suspended"),
             forfeited,
-            words.after("spent").map(term -> new Term(Long.parseLong(term)))));
+            words.after("spent").map(term -> new Term(Long.parseLong(term))),
+            words.has("successors-gone")));
   }
 
   private static LeaderBeacon status(Words words) {

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** What fast failover gains, and that it is no new way to lose a healthy primary. */
@@ -67,6 +68,62 @@ class FastFailoverSimTest {
     RunResult run = run(1, Calm.fast(3, Replication.QUORUM, false, 0, faults));
 
     assertThat(time(run, "FIRST COMMIT") - time(run, "FAULT") - 21).isBetween(1.5, 6.0);
+  }
+
+  /**
+   * The candidate dies just after each step of a switchover. The model's servers take seconds to
+   * stop and start, so the time is judged until the primary is kept or a member begins to be one.
+   */
+  @ParameterizedTest
+  @EnumSource(names = {"ASYNC", "SYNC", "QUORUM"})
+  void aCandidateThatDiesCostsAboutAsMuchAsADeadPrimary(Replication mode) {
+    PlannedFault switchover = Calm.of(NEXT, Fault.SWITCHOVER, 0, 10);
+    RunResult calm = run(1, Calm.fast(3, mode, false, 0, List.of(switchover)));
+    int candidate = sinceTheFaults(calm).findFirst().orElseThrow().column();
+    for (String step :
+        List.of("stop graceful", "CHECKPOINT_WRITTEN", "LEADER nobody", "700.40", "PROMOTED")) {
+      // The winner's peer lease follows its claim by one write.
+      double at =
+          first(calm, step, 0) - time(calm, "FAULT") + (step.equals("700.40") ? 0.02 : 0.001);
+      PlannedFault death = Calm.of(candidate, Fault.NODE_CRASH, at, 12);
+      RunResult run = run(1, Calm.fast(3, mode, false, 0, List.of(switchover, death)));
+
+      double died = time(run, "FAULT") + at;
+      double mended = Math.min(first(run, "200.03", died), first(run, "BECOMING", died + 0.001));
+      // Once the lock is free, a replica that was no standby leaves the first seconds to the
+      // others.
+      assertThat(mended - died).as(step).isLessThan(step.startsWith("LEADER") ? 6 : 2.5);
+    }
+  }
+
+  /** The voters may replace a winner that is cut off at any moment of its promotion. */
+  @ParameterizedTest
+  @EnumSource(names = {"CUT_OFF", "AGENT_PAUSE"})
+  void aCandidateThatWasReplacedTakesNoWrites(Fault beside) {
+    PlannedFault switchover = Calm.of(NEXT, Fault.SWITCHOVER, 0, 10);
+    RunResult calm = run(1, Calm.fast(3, Replication.ASYNC, false, 0, List.of(switchover)));
+    int candidate = sinceTheFaults(calm).findFirst().orElseThrow().column();
+    for (String step : List.of("700.40", "BECOMING")) {
+      double at = first(calm, step, 0) - time(calm, "FAULT") + 0.02;
+      List<PlannedFault> faults =
+          List.of(
+              switchover,
+              Calm.of(candidate, Fault.CUT_OFF, at, 12),
+              Calm.of(candidate, beside, at, 4));
+
+      RunResult run = run(1, Calm.fast(3, Replication.ASYNC, false, 0, faults));
+
+      assertThat(first(run, "TakeOver", 0) - time(run, "FAULT") - at).isLessThan(2.5);
+    }
+  }
+
+  private static double first(RunResult run, String part, double since) {
+    return sinceTheFaults(run)
+        .filter(line -> line.text().contains(part))
+        .mapToDouble(line -> line.worldNanos() / 1e9)
+        .filter(at -> at >= since)
+        .findFirst()
+        .orElse(Double.POSITIVE_INFINITY);
   }
 
   private static double outage(RunResult run) {

@@ -4,6 +4,7 @@ import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.Returning;
 import io.matriarch.core.internal.state.TaskSlot;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
@@ -88,6 +89,20 @@ public final class OtherCandidates {
         .map(MemberRecord::name)
         .filter(name -> !name.equals(s.self()) && !SyncMembers.passedOver(s, name))
         .toList();
+  }
+
+  /** The members of which one is to take over, while this leader stops or waits for that. */
+  public static List<NodeName> awaited(Situation s) {
+    boolean handsOver =
+        s.state()
+                .tasks()
+                .running()
+                .filter(task -> task.spec() instanceof TaskSpec.Stop stop && stop.handingOver())
+                .isPresent()
+            || s.state().switchover().returning().filter(Returning::handingOver).isPresent();
+    return handsOver && s.lease().isPresent()
+        ? s.move().flatMap(FailoverRequest::candidate).map(List::of).orElseGet(() -> successors(s))
+        : List.of();
   }
 
   /** It is not too far behind what was last published to lead. */

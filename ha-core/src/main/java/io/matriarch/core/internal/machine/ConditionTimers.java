@@ -139,6 +139,10 @@ final class ConditionTimers {
     if (ResourceFacts.stalled(situation)) {
       forgetOldVerdict(draft);
     }
+    if (draft.suspension.successorsGone() && FailoverRequests.due(situation)) {
+      draft.switchover =
+          draft.switchover.withAnsweredRequest(situation.view().flatMap(ClusterView::failover));
+    }
     draft.switchover.returning().ifPresent(returning -> mayEnd(draft, returning));
   }
 
@@ -254,7 +258,8 @@ final class ConditionTimers {
     boolean inVain =
         returning.handingOver()
             && s.lease().isPresent()
-            && draft.reached(returning.since().plus(CANDIDATE_TIMEOUT));
+            && (draft.suspension.successorsGone()
+                || draft.reached(returning.since().plus(CANDIDATE_TIMEOUT)));
     if (back || primary) {
       draft.switchover = draft.switchover.withReturning(Optional.empty());
     } else if (inVain) {

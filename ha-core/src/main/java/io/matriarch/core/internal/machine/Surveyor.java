@@ -80,7 +80,9 @@ final class Surveyor {
                   || draft.situation().awaitsVotesOfSwitchover()
                   || delaysHandOver(draft, member.name())
               ? FORMER_LEADER_TIMEOUT
-              : afterTakeOver(draft.situation(), member).orElse(usual);
+              : afterTakeOver(draft.situation(), member)
+                  .or(() -> forAbsentCandidate(draft.situation(), member.name()))
+                  .orElse(usual);
       questions.add(new PeerEffect.Question(member, timeout));
       asked.add(member.name());
       deadline = MonoTime.later(deadline, draft.now.plus(timeout).plus(GRACE));
@@ -289,6 +291,32 @@ final class Surveyor {
     }
     boolean votesDecide = SyncMembers.inForce(s) && !SyncMembers.heedsEverybody(s);
     return Optional.of(votesDecide || member.site().isEmpty() ? FORMER_LEADER_TIMEOUT : SOON);
+  }
+
+  /**
+   * With fast failover, the shorter wait for a switchover's candidate that has not claimed the free
+   * lock. Where votes protect the commits, it is shorter still once the candidate has been silent.
+   */
+  private static Optional<Duration> forAbsentCandidate(Situation s, NodeName member) {
+    boolean named =
+        s.leader().isEmpty()
+            && s.move()
+                .filter(move -> move.leader().isPresent())
+                .flatMap(FailoverRequest::candidate)
+                .equals(Optional.of(member));
+    boolean silent =
+        s.survey().asked().contains(member)
+            && !s.survey()
+                .answers()
+                .getOrDefault(member, PeerStatus.unreachable(member))
+                .reachable();
+    boolean votesDecide = SyncMembers.inForce(s) && !SyncMembers.heedsEverybody(s);
+    return s.state()
+        .config()
+        .failover()
+        .peerLease()
+        .filter(any -> named)
+        .map(length -> silent && votesDecide ? FORMER_LEADER_TIMEOUT : length);
   }
 
   private static Optional<PeerLeaseCodec.PeerLease> lastPeerLease(Situation s) {

@@ -267,6 +267,13 @@ final class SwitchoverCommandHandler {
     if (s.lease().isEmpty()) {
       return Optional.empty();
     }
+    if (draft.suspension.successorsGone()) {
+      return Optional.of(
+          moving.move().candidate().map(NodeName::value).orElse("every candidate")
+              + " is gone; "
+              + s.self()
+              + " stays the leader");
+    }
     if (draft.switchover.returning().filter(Returning::handingOver).isPresent()) {
       return Optional.of(
           moving

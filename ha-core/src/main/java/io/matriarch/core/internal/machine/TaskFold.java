@@ -177,7 +177,9 @@ final class TaskFold {
         && done) {
       draft.switchover =
           draft.switchover.withReturning(
-              Optional.of(new Returning(draft.now, task.finalPosition(), stop.handingOver())));
+              Optional.of(
+                  new Returning(
+                      draft.now, task.finalPosition(), stop.handingOver() && !task.cancelled())));
     } else if (task.spec() instanceof TaskSpec.Reinitialize rebuild && rebuild.ordered() && done) {
       ReinitializeCommandHandler.done(draft);
       draft.switchover =

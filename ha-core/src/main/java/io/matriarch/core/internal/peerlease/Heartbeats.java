@@ -5,11 +5,14 @@ import io.matriarch.core.internal.peerlease.PeerMessage.Kind;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.wire.PeerLeaseCodec.PeerLease;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -20,6 +23,12 @@ final class Heartbeats {
   private final SortedMap<NodeName, Peer> peers = new TreeMap<>();
   private long number;
   private MonoTime sendAt = MonoTime.MIN;
+
+  /** The members of the last leader's peer lease that have not answered this leader yet. */
+  private final Set<String> proven = new HashSet<>();
+
+  private String lastLeader = "";
+  private MonoTime ledSince = MonoTime.MIN;
 
   private static final class Peer {
     MemberRecord member;
@@ -69,6 +78,23 @@ final class Heartbeats {
 
   void forget() {
     peers.clear();
+  }
+
+  /** The members of the last leader's peer lease have answered in time, so they skip probation. */
+  void succeed(PeerLease last, Situation s, PeerLeaseTimes times) {
+    proven.clear();
+    last.voters().forEach(voter -> proven.add(voter.value()));
+    proven.add(last.leader());
+    proven.remove(s.self().value());
+    steady(s.now(), times).forEach(member -> proven.remove(member.value()));
+    lastLeader = last.leader();
+    ledSince = s.now();
+    hurry();
+  }
+
+  /** Whether this leader has {@linkplain #succeed succeeded} another within a probation. */
+  boolean isSuccessor(MonoTime now, PeerLeaseTimes times) {
+    return now.isBefore(ledSince.plus(times.probation()));
   }
 
   /** The next message need not wait for its turn. */
@@ -140,11 +166,18 @@ final class Heartbeats {
       return;
     }
     peer.objection = Optional.empty();
+    PeerLeaseTimes times = new PeerLeaseTimes(question.length());
+    String name = send.member().name().value();
     peer.unfit = answer.get().unfit().matches("[\\w ]{0,40}") ? answer.get().unfit() : "is unfit";
+    if (isSuccessor(now, times) && name.equals(lastLeader)) {
+      // The former primary is about to start as a replica.
+      peer.unfit = "";
+    }
     peer.barred = answer.get().barred();
     peer.unreached = answer.get().unreached();
-    if (!now.isBefore(peer.answeredAt.plus(new PeerLeaseTimes(question.length()).margin()))) {
-      peer.steadySince = now;
+    boolean known = proven.remove(name) && isSuccessor(now, times);
+    if (known || !now.isBefore(peer.answeredAt.plus(times.margin()))) {
+      peer.steadySince = known ? now.minus(times.probation()) : now;
       hurry();
     }
     peer.answeredAt = now;
@@ -192,6 +225,9 @@ final class Heartbeats {
 
   /** Whether another member is about to be steady, as after a start of all. */
   boolean awaitsAnother(MonoTime now, PeerLeaseTimes times) {
+    if (!proven.isEmpty() && now.isBefore(ledSince.plus(times.probe()))) {
+      return true;
+    }
     return peers.values().stream()
         .anyMatch(
             peer ->
@@ -206,6 +242,14 @@ final class Heartbeats {
     return voters.stream()
         .filter(name -> now.hasReached(peers.get(name).answeredAt.plus(times.grant())))
         .findFirst();
+  }
+
+  /** Whether a member is unfit, or so silent that a probe would end a length after its answer. */
+  boolean misses(NodeName name, Situation s, PeerLeaseTimes times) {
+    Peer peer = peers.get(name);
+    return peer != null
+        && (!peer.unfit.isEmpty()
+            || s.reached(peer.answeredAt.plus(times.length()).minus(times.probe())));
   }
 
   /** Says which of these members has told that it would be of no use, and why. */

@@ -1,8 +1,10 @@
 package io.matriarch.core.internal.peerlease;
 
+import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.peerlease.PeerMessage.Kind;
 import io.matriarch.core.internal.policy.ResourceFacts;
+import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.Suspension;
 import io.matriarch.core.model.Call;
@@ -11,6 +13,7 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Term;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.Suspender;
 import io.matriarch.core.store.Expected;
 import io.matriarch.core.wire.PeerLeaseCodec;
 import io.matriarch.core.wire.PeerLeaseCodec.PeerLease;
@@ -41,6 +44,7 @@ final class Holder {
 
   private final List<PeerLeaseEffect> effects;
   private final Heartbeats heartbeats;
+  private final SuccessorWatch successors;
   private final Optional<String> incapable;
   private PeerLeaseTimes times = USUAL;
   private Phase phase = Phase.FREE;
@@ -49,6 +53,16 @@ final class Holder {
   /** The term that the document was written under; empty if an earlier process wrote it. */
   private Optional<Term> term = Optional.empty();
 
+  /** The term of the lease at the last step. */
+  private Optional<Term> held = Optional.empty();
+
+  /** The first peer lease after the last leader's is taken at once, before the promotion. */
+  private boolean succeeding;
+
+  /** A named candidate collects grants while it claims the lock. */
+  private boolean claiming;
+
+  private boolean successorsGone;
   private Optional<Term> spentTerm = Optional.empty();
   private String reason = "";
   private MonoTime notBefore = MonoTime.MIN;
@@ -95,6 +109,7 @@ final class Holder {
     this.effects = effects;
     this.incapable = incapable;
     this.heartbeats = new Heartbeats(firstNumber, effects);
+    this.successors = new SuccessorWatch(heartbeats, effects);
   }
 
   void inherit(MonoTime suspendAt) {
@@ -112,10 +127,26 @@ final class Holder {
         phase != Phase.FREE || !confirmed.equals(MonoTime.MAX),
         suspended,
         phase == Phase.FORFEITED,
-        spentTerm);
+        spentTerm,
+        successorsGone);
+  }
+
+  /** The instant of the suspender's order. */
+  MonoTime confirmed() {
+    return confirmed;
+  }
+
+  /** The voters, while heartbeats only move that instant. */
+  List<NodeName> steadyVoters() {
+    return phase == Phase.BOUND && !suspended && failedOrders == 0 ? voters : List.of();
+  }
+
+  void probed(PeerLeaseEffect.Probe probe, Suspender.Probe found) {
+    successors.probed(probe, found);
   }
 
   void step(Situation s) {
+    noteTerm(s);
     if (phase == Phase.FREE) {
       prepare(s);
     }
@@ -128,6 +159,7 @@ final class Holder {
     }
     order(s);
     write(s);
+    successorsGone = successors.step(s, times);
     boolean before = suspended;
     suspended = s.reached(confirmed);
     if (suspended && !before && !voters.isEmpty()) {
@@ -138,6 +170,24 @@ final class Holder {
     } else if (before && !suspended && ResourceFacts.mayBeWritable(s.state())) {
       effects.add(new PeerLeaseEffect.Note("fast failover: writes are resumed"));
     }
+  }
+
+  private void noteTerm(Situation s) {
+    Optional<Term> now = s.lease().map(lease -> lease.token().term());
+    boolean claims =
+        s.state().lease() instanceof LeaseState.Claiming && FailoverRequests.namesMe(s);
+    if (now.equals(held) && claims == claiming) {
+      return;
+    }
+    held = now;
+    claiming = claims;
+    Optional<PeerLease> last =
+        PeerLeases.document(s)
+            .filter(it -> !it.voters().isEmpty() && !it.writtenBy(s.self()))
+            .filter(any -> (now.isPresent() || claims) && phase == Phase.FREE)
+            .filter(any -> !ResourceFacts.mayBeWritable(s.state()));
+    succeeding = last.isPresent();
+    last.ifPresent(lease -> heartbeats.succeed(lease, s, times));
   }
 
   private void troubled(Situation s) {
@@ -172,13 +222,14 @@ final class Holder {
             .or(() -> suspenderProblem)
             .or(() -> heartbeats.unfit(any -> true))
             .orElse("waiting for a replica that answers in time");
-    // Only over an own document can a later process tell that nobody has taken over.
+    succeeding &= heartbeats.isSuccessor(s.now(), times);
+    // Only over an own document can a later process tell that nobody has taken over. Otherwise it
+    // fences, which costs little just after an election.
     if (objection.isEmpty()
         && !steady.isEmpty()
         && !heartbeats.awaitsAnother(s.now(), times)
-        && isSettled(s)
+        && (succeeding || isSettled(s) && ownsDocument(s))
         && mayWrite(s)
-        && ownsDocument(s)
         // The confirmation of an earlier peer lease must not be taken for this one's.
         && confirmed.equals(MonoTime.MAX)
         && !ordering
@@ -186,7 +237,7 @@ final class Holder {
         && s.now().isBefore(heartbeats.grantedUntil(steady).minus(times.margin()))) {
       phase = Phase.ARMING;
       voters = steady;
-      term = s.lease().map(held -> held.token().term());
+      term = held;
     }
   }
 
@@ -205,7 +256,7 @@ final class Holder {
     NodeState state = s.state();
     if (state.config().failover().peerLease().isEmpty()) {
       return Optional.of("fast_failover is off");
-    } else if (s.lease().isEmpty()) {
+    } else if (s.lease().isEmpty() && !(claiming && succeeding)) {
       return Optional.of("the leader has lost its lease");
     } else if (state.config().paused()) {
       return Optional.of("the cluster is paused");
@@ -280,7 +331,7 @@ final class Holder {
     boolean lost =
         s.lease().isEmpty()
             ? term.isPresent() || !keyStands
-            : !hasSameTerm(s) && s.view().isPresent() && !ownsDocument(s);
+            : !hasSameTerm() && s.view().isPresent() && !ownsDocument(s);
     if (lapsed && lost) {
       return Optional.of("the leader key was lost while writes were suspended");
     }
@@ -295,7 +346,7 @@ final class Holder {
       return Optional.of("the voters did not answer in time");
     }
     boolean changed =
-        !hasSameTerm(s)
+        !hasSameTerm()
             || heartbeats.anyRefused()
             || !s.state().config().failover().peerLease().equals(Optional.of(times.length()))
             || heartbeats.silent(voters, s.now(), times).isPresent()
@@ -381,14 +432,15 @@ final class Holder {
     Optional<Versioned> present = s.view().orElseThrow().peerLease();
     PeerLease wanted = new PeerLease(s.self().value(), "", List.of(), reason, "");
     if (phase == Phase.ARMING) {
-      if (!confirmed.isFinite() || !ownsDocument(s)) {
+      if (!confirmed.isFinite() || !succeeding && !ownsDocument(s)) {
         return;
       }
+      succeeding = false;
       phase = Phase.BOUND;
       wanted = new PeerLease(s.self().value(), heartbeats.id(), voters, "", "");
       effects.add(new PeerLeaseEffect.Note("fast failover: the voters are " + voters));
     } else if (phase == Phase.GIVING_UP
-        ? !hasSameTerm(s) && !ownsDocument(s)
+        ? !hasSameTerm() && !ownsDocument(s)
         : !isOutdated(s, wanted)) {
       return;
     }
@@ -452,8 +504,8 @@ final class Holder {
     return PeerLeases.document(s).filter(document -> !document.voters().isEmpty()).isPresent();
   }
 
-  private boolean hasSameTerm(Situation s) {
-    return term.isPresent() && s.lease().map(held -> held.token().term()).equals(term);
+  private boolean hasSameTerm() {
+    return term.isPresent() && held.equals(term);
   }
 
   private static boolean ownsDocument(Situation s) {

@@ -25,8 +25,8 @@ public sealed interface PeerLeaseEffect {
   /** Gives the suspender an order. */
   record SuspendAt(MonoTime instant, Call call) implements PeerLeaseEffect {}
 
-  /** Looks at the leader's resource. */
-  record Probe(MemberRecord leader, MonoTime sentAt, Call call) implements PeerLeaseEffect {}
+  /** Looks at the resource of a silent member. */
+  record Probe(MemberRecord member, MonoTime sentAt, Call call) implements PeerLeaseEffect {}
 
   /** Has the node read the store, and look at its resource if so wanted. No result. */
   record Refresh(boolean resourceToo) implements PeerLeaseEffect {}

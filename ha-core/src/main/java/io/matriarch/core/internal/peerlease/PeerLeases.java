@@ -6,6 +6,7 @@ import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.Suspension;
 import io.matriarch.core.internal.state.WakeTime;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.resource.Suspender;
 import io.matriarch.core.wire.PeerLeaseCodec.PeerLease;
 import java.util.ArrayList;
@@ -86,6 +87,20 @@ public final class PeerLeases {
     return step;
   }
 
+  /** No promotion may pass its point of no return from this instant on; as of the last step. */
+  public MonoTime writesUntil() {
+    return holder.confirmed();
+  }
+
+  /**
+   * The voters of this leader, while each round of heartbeats only moves the suspender's instant;
+   * else none. Of the results that repeat the last ones, only the answer that completes the
+   * {@linkplain #grantsNeeded grants} then needs a step at once. The others may wait for the next.
+   */
+  public List<NodeName> steadyVoters() {
+    return holder.steadyVoters();
+  }
+
   /** Whether this voter's leader has just fallen silent, so that a take-over may follow. */
   public boolean missesLeader(MonoTime now) {
     return voter
@@ -137,6 +152,7 @@ public final class PeerLeases {
   }
 
   public void probed(PeerLeaseEffect.Probe probe, Suspender.Probe found, MonoTime now) {
+    holder.probed(probe, found);
     attempt.ifPresent(it -> it.probed(probe, found, now));
   }
 

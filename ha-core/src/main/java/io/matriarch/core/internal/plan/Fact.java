@@ -296,6 +296,10 @@ public enum Fact {
   // Fast failover.
   /** The suspender has an order that is still to be withdrawn. */
   PEER_LEASE_BINDS,
+  /** The instant of that order has passed. */
+  WRITES_SUSPENDED,
+  /** Every member that this leader's switchover waits for has died. */
+  SUCCESSORS_GONE,
   /** Replicas have taken over, or may do so while nothing suspends this node's writes. */
   PEER_LEASE_FORFEITED,
   /** This replica has a vote after a take-over, and could still confirm to the former primary. */

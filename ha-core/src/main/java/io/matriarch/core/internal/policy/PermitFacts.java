@@ -38,6 +38,8 @@ public final class PermitFacts implements FactFinder {
                 && (!s.reached(none.noClaimBefore()) || roleInDoubt(s)))
         .with(Fact.CLAIM_OPEN, claimOpen(lease))
         .with(Fact.PEER_LEASE_BINDS, s.state().suspension().bound())
+        .with(Fact.WRITES_SUSPENDED, s.state().suspension().suspended())
+        .with(Fact.SUCCESSORS_GONE, s.state().suspension().successorsGone())
         .with(Fact.PEER_LEASE_FORFEITED, forfeited(s))
         .with(Fact.RELEASE_OPEN, lease instanceof LeaseState.Releasing)
         .toSet();

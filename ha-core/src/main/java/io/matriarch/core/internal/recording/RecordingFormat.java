@@ -39,7 +39,7 @@ import java.util.stream.Stream;
  */
 public final class RecordingFormat {
   public static final String NAME = "matriarch-recording";
-  public static final int VERSION = 17;
+  public static final int VERSION = 18;
 
   private static final String KIND = "is";
 

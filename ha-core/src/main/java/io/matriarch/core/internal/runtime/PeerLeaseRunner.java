@@ -8,6 +8,7 @@ import io.matriarch.core.internal.peerlease.PeerMessage;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.peer.PeerLeaseGateway;
 import io.matriarch.core.resource.ResourceException;
@@ -15,12 +16,16 @@ import io.matriarch.core.resource.Suspender;
 import io.matriarch.core.store.PeerLeaseStore;
 import io.matriarch.core.store.WriteResult;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,12 +38,14 @@ final class PeerLeaseRunner implements AutoCloseable {
   private final Plugins plugins;
   private final Ticker ticker;
   private final EventQueue queue;
+  private final PermitBoard permits;
   private final Runnable wake;
   private final PeerLeases leases;
   private final Queue<Runnable> inbox = new LinkedBlockingQueue<>();
   private final PendingReplies<String> replies;
   private final Lane<Runnable> storeLane;
   private final Lane<Runnable> suspenderLane;
+  private final Map<NodeName, String> lastAnswers = new ConcurrentHashMap<>();
   private MonoTime wakeAt = MonoTime.MAX;
 
   /** As of this turn; questions are answered only within one. */
@@ -56,10 +63,16 @@ final class PeerLeaseRunner implements AutoCloseable {
   private boolean ordered;
 
   PeerLeaseRunner(
-      Plugins plugins, EventQueue queue, Runnable wake, NodeThreads threads, Counters counters) {
+      Plugins plugins,
+      EventQueue queue,
+      PermitBoard permits,
+      Runnable wake,
+      NodeThreads threads,
+      Counters counters) {
     this.plugins = plugins;
     this.ticker = plugins.ticker();
     this.queue = queue;
+    this.permits = permits;
     this.wake = wake;
     this.leases =
         new PeerLeases(
@@ -128,7 +141,11 @@ final class PeerLeaseRunner implements AutoCloseable {
       result.run();
     }
     PeerLeases.Step step = leases.step(state, ticker.now());
-    step.effects().forEach(this::perform);
+    permits.writesUntil = leases.writesUntil();
+    if (!step.effects().isEmpty()) {
+      Round round = new Round(leases.steadyVoters(), new AtomicInteger(), step.wakeAt());
+      step.effects().forEach(effect -> perform(effect, round));
+    }
     if (!ordered && ticker.now().hasReached(askAt)) {
       askAgain(state.config().timing().ttl());
     }
@@ -169,21 +186,47 @@ final class PeerLeaseRunner implements AutoCloseable {
 
   private void post(Runnable result) {
     inbox.add(result);
-    wake.run();
+    if (!(result instanceof Unhurried)) {
+      wake.run();
+    }
   }
 
-  private void perform(PeerLeaseEffect effect) {
+  /** A result that can wait for the next turn. */
+  private interface Unhurried extends Runnable {}
+
+  /**
+   * The calls of one step. Waking the loop costs more than its work, so most of their results wait
+   * for its next turn, as {@link PeerLeases#steadyVoters} allows.
+   */
+  private record Round(List<NodeName> voters, AtomicInteger answers, MonoTime nextTurn) {
+    boolean mayWait(MonoTime now) {
+      return !voters.isEmpty() && now.isBefore(nextTurn);
+    }
+
+    boolean isCompletedBy(NodeName member) {
+      return voters.contains(member)
+          && answers.incrementAndGet() == PeerLeases.grantsNeeded(voters.size());
+    }
+  }
+
+  private void answered(PeerLeaseEffect.Send send, Optional<String> text, Round round) {
+    MonoTime now = ticker.now();
+    NodeName member = send.member().name();
+    inbox.add(() -> leases.answered(send, text, now));
+    boolean repeated = text.filter(it -> it.equals(lastAnswers.put(member, it))).isPresent();
+    if (text.isPresent() && round.isCompletedBy(member) || !repeated || !round.mayWait(now)) {
+      wake.run();
+    }
+  }
+
+  private void perform(PeerLeaseEffect effect, Round round) {
     if (effect instanceof PeerLeaseEffect.Send send) {
       Dispatcher.asked(
               () ->
                   ((PeerLeaseGateway) plugins.peers())
                       .exchange(send.member(), send.message().text(), send.timeout()))
           .whenComplete(
-              (text, failure) ->
-                  post(
-                      () ->
-                          leases.answered(
-                              send, failure == null ? text : Optional.empty(), ticker.now())));
+              (text, failure) -> answered(send, failure == null ? text : Optional.empty(), round));
     } else if (effect instanceof PeerLeaseEffect.Put put) {
       call(
           storeLane,
@@ -203,18 +246,18 @@ final class PeerLeaseRunner implements AutoCloseable {
           leases::tookOver);
     } else if (effect instanceof PeerLeaseEffect.SuspendAt order) {
       ordered = true;
-      call(
-          suspenderLane,
+      suspenderLane.submit(
           order.call(),
-          () -> give(order),
-          Optional.of("the order to suspend was not confirmed in time"),
-          problem -> leases.ordered(order, problem, ticker.now()));
+          () -> confirmation(order, give(order), round),
+          failure ->
+              confirmation(
+                  order, Optional.of("the order to suspend was not confirmed in time"), round));
     } else if (effect instanceof PeerLeaseEffect.Probe probe) {
       // A probe that could not be made is no reason for a failover.
       call(
           suspenderLane,
           probe.call(),
-          () -> suspender().probe(probe.leader(), probe.call().deadline().since(probe.sentAt())),
+          () -> suspender().probe(probe.member(), probe.call().deadline().since(probe.sentAt())),
           Suspender.Probe.ANSWERS,
           found -> leases.probed(probe, found, ticker.now()));
     } else if (effect instanceof PeerLeaseEffect.Refresh refresh) {
@@ -236,6 +279,12 @@ final class PeerLeaseRunner implements AutoCloseable {
           return () -> then.accept(result);
         },
         failure -> () -> then.accept(failed));
+  }
+
+  private Runnable confirmation(
+      PeerLeaseEffect.SuspendAt order, Optional<String> problem, Round round) {
+    Runnable result = () -> leases.ordered(order, problem, ticker.now());
+    return problem.isEmpty() && round.mayWait(ticker.now()) ? (Unhurried) result::run : result;
   }
 
   private Optional<String> give(PeerLeaseEffect.SuspendAt order) {

@@ -25,6 +25,9 @@ public final class PermitBoard {
   /** End of the right to create the cluster; null: nothing was ever published. */
   private volatile MonoTime creating;
 
+  /** End of the peer lease; {@link MonoTime#MAX} without one. */
+  volatile MonoTime writesUntil = MonoTime.MAX;
+
   void publish(LeaseState lease, Optional<Creation> creation) {
     creating = creation.map(Creation::validUntil).orElse(MonoTime.MIN);
     publish(

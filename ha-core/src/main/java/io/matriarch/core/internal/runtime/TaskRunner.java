@@ -72,6 +72,7 @@ final class TaskRunner implements AutoCloseable {
     } else if (effect.spec() instanceof TaskSpec.Reinitialize rebuild) {
       running.mayDeleteFirst = rebuild.mayDeleteFirst();
     }
+    running.promotes = effect.spec() instanceof TaskSpec.Promote;
     current = running;
     threads.starting(() -> begin(effect, running));
   }
@@ -255,6 +256,7 @@ final class TaskRunner implements AutoCloseable {
     private volatile Optional<NodeName> candidate = Optional.empty();
     private volatile List<NodeName> successors = List.of();
     private volatile boolean handedOver;
+    private volatile boolean promotes;
     private volatile boolean mayDeleteFirst;
 
     private Running(long id, MonoTime deadline) {
@@ -325,6 +327,10 @@ final class TaskRunner implements AutoCloseable {
               .orElseThrow(() -> new TaskCancelled("the lease behind the permit is lost"));
       if (!now.validAt(ticker.now())) {
         throw new TaskCancelled("the permit has expired");
+      }
+      // A suspender lets a replica run, and may be too late for one that is promoted only now.
+      if (promotes && ticker.now().hasReached(permits.writesUntil)) {
+        throw new TaskCancelled("the peer lease has ended");
       }
       stage(
           new TaskStage(TaskStage.Kind.POINT_OF_NO_RETURN, "point of no return", Optional.empty()));

@@ -10,8 +10,14 @@ import java.util.Optional;
  * @param suspended the instant of that order has passed
  * @param forfeited replicas have taken over, or may have: the resource must never resume
  * @param spentTerm replicas may still take this term over, and no suspender covers it any more
+ * @param successorsGone every member that this leader's switchover waits for has died
  */
 public record Suspension(
-    boolean bound, boolean suspended, boolean forfeited, Optional<Term> spentTerm) {
-  public static final Suspension NONE = new Suspension(false, false, false, Optional.empty());
+    boolean bound,
+    boolean suspended,
+    boolean forfeited,
+    Optional<Term> spentTerm,
+    boolean successorsGone) {
+  public static final Suspension NONE =
+      new Suspension(false, false, false, Optional.empty(), false);
 }

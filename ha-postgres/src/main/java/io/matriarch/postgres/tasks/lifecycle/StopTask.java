@@ -101,7 +101,14 @@ public final class StopTask {
           senders.askWhoStreams(instance.admin());
         }
         instance.postmaster().beginFastShutdown();
-        awaitShutdown(new ShutdownWatch(instance, task, senders, restarting), quitAt, task);
+        ShutdownWatch watch = new ShutdownWatch(instance, task, senders, restarting);
+        try {
+          awaitShutdown(watch, quitAt, task);
+        } catch (TaskCancelled | InterruptedException cancelled) {
+          if (task.successors().isEmpty() || !endsWithoutSuccessor(watch, senders)) {
+            throw cancelled;
+          }
+        }
       }
     }
     instance.admin().close();
@@ -150,6 +157,30 @@ public final class StopTask {
     }
     instance.postmaster().signal(Signal.QUIT);
     awaitEndAfterQuit();
+  }
+
+  /**
+   * A shutdown cannot be taken back. When its switchover is called off, it waits neither for the
+   * successors nor for the archive, so that the server can start again.
+   *
+   * @return false if the server still has work to save
+   */
+  private boolean endsWithoutSuccessor(ShutdownWatch watch, WalSenders senders)
+      throws ResourceException, TaskCancelled, InterruptedException {
+    Thread.interrupted();
+    Poll.until(
+        () -> {
+          senders.endThoseOfSuccessors();
+          boolean gone = !instance.postmaster().alive();
+          watch.look(gone);
+          return gone || watch.isFinal();
+        },
+        instance.in(AFTER_QUIT),
+        instance.ticker());
+    if (watch.isFinal() && instance.postmaster().signal(Signal.QUIT)) {
+      awaitEndAfterQuit();
+    }
+    return !instance.postmaster().alive();
   }
 
   /** PostgreSQL takes the death of one session for a crash, so the whole server has to end. */

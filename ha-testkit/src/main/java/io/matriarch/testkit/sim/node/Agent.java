@@ -18,6 +18,7 @@ import io.matriarch.core.internal.event.ResourceEvent;
 import io.matriarch.core.internal.event.TimerEvent;
 import io.matriarch.core.internal.machine.HaMachine;
 import io.matriarch.core.internal.machine.Step;
+import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.model.MonoTime;
@@ -94,7 +95,11 @@ public final class Agent {
     if (!(given instanceof LeasePermit old)) {
       return given;
     }
-    return state.lease() instanceof LeaseState.Held held && held.token().term().equals(old.term())
+    boolean promotes =
+        state.tasks().running().filter(task -> task.spec() instanceof TaskSpec.Promote).isPresent();
+    return state.lease() instanceof LeaseState.Held held
+            && held.token().term().equals(old.term())
+            && !(promotes && lanes.peerLeases().filter(PeerLeaseLane::hasEnded).isPresent())
         ? new LeasePermit(old.term(), MonoTime.later(old.validUntil(), held.times().validUntil()))
         : new LeasePermit(old.term(), MonoTime.MIN);
   }

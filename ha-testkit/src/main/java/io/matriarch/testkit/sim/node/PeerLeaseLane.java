@@ -64,6 +64,10 @@ final class PeerLeaseLane {
     node.suspender().map(SimSuspender::order).ifPresent(leases::inherit);
   }
 
+  boolean hasEnded() {
+    return node.clock().now().hasReached(leases.writesUntil());
+  }
+
   /** Before a step of the machine: a process that has slept learns first that it is suspended. */
   void catchUp() {
     if (node.clock().now().hasReached(wakeAt)) {
@@ -233,7 +237,7 @@ final class PeerLeaseLane {
   }
 
   private void probe(PeerLeaseEffect.Probe probe) {
-    SimNode leader = around.others().apply(probe.leader().name()).orElseThrow();
+    SimNode leader = around.others().apply(probe.member().name()).orElseThrow();
     Consumer<Suspender.Probe> result =
         once(found -> leases.probed(probe, found, node.clock().now()));
     boolean reached =

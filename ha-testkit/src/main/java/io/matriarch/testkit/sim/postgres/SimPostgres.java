@@ -43,6 +43,7 @@ public final class SimPostgres {
   private ServerPhase phase = ServerPhase.STOPPED;
   private boolean writable;
   private boolean promoting;
+  private long markedInstance = -1;
   private boolean recovers;
   private boolean checkpointPending;
   private long instance;
@@ -165,12 +166,24 @@ public final class SimPostgres {
     return suspended || (standsStill && alive());
   }
 
-  /** The leash suspends a primary, or resumes it. A process that starts later is not suspended. */
+  /**
+   * The leash suspends a primary or a promotion, or resumes it. A process that starts later is not
+   * suspended.
+   */
   public void suspend(boolean begin) {
-    boolean wanted = begin && alive() && phase != ServerPhase.DYING && !data.standby();
+    boolean wanted =
+        begin
+            && alive()
+            && phase != ServerPhase.DYING
+            && (markedInstance == instance() || !data.standby());
     if (wanted != suspended) {
       suspending(() -> suspended = wanted);
     }
+  }
+
+  /** Tells the leash that this process is about to be promoted. */
+  public void markPromotion() {
+    markedInstance = instance();
   }
 
   /** Its machine is paused, or goes on. */

@@ -23,6 +23,7 @@ final class PromoteTask extends SimTask {
     } else if (!promotable() || pace.taskFails()) {
       failed("cannot be promoted");
     } else if (passPointOfNoReturn(spec.permit())) {
+      server.markPromotion();
       later(pace.instant(), this::promote);
     }
   }

@@ -33,7 +33,7 @@ public abstract class SimTask {
     if (spec instanceof TaskSpec.Start start) {
       return new StartTask(id, environment, start.request());
     } else if (spec instanceof TaskSpec.Stop stop) {
-      return new StopTask(id, environment, stop.mode());
+      return new StopTask(id, environment, stop.mode(), !stop.successors().isEmpty());
     } else if (spec instanceof TaskSpec.Restart restart) {
       return new RestartTask(id, environment, restart.request());
     } else if (spec instanceof TaskSpec.Promote promote) {

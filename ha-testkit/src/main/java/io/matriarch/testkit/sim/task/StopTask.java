@@ -12,8 +12,11 @@ final class StopTask extends SimTask {
 
   private final StopMode mode;
 
-  StopTask(long id, TaskEnvironment environment, StopMode mode) {
+  private final boolean planned;
+
+  StopTask(long id, TaskEnvironment environment, StopMode mode, boolean planned) {
     super(id, environment);
+    this.planned = planned;
     this.mode = mode;
   }
 
@@ -28,6 +31,16 @@ final class StopTask extends SimTask {
       }
       case FAST -> soon(() -> stopFast(this::done));
       case IMMEDIATE -> soon(this::kill);
+    }
+  }
+
+  /** A planned shutdown that has begun gets some seconds for its end. */
+  @Override
+  protected void interrupted() {
+    if (planned && server.ending()) {
+      later(Duration.ofSeconds(5), this::endCancelled);
+    } else {
+      endCancelled();
     }
   }
 

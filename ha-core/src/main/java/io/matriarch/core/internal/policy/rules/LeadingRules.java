@@ -166,6 +166,7 @@ final class LeadingRules {
               .then(s -> Plan.hold(KEEP, settling(s))),
           row("700.40", "Promote")
               .when(Fact.LEASE_HELD, Fact.PERMIT_VALID, Fact.RUNNING)
+              .unless(Fact.WRITES_SUSPENDED)
               .then(
                   s ->
                       Plan.of(

@@ -28,9 +28,18 @@ final class TaskRules {
                   Fact.LEASE_HELD,
                   Fact.SUCCESSOR_HAS_ALL)
               .then(s -> Plan.hold(RELEASE, "switchover: leadership handed over")),
+          row("200.03", "Nobody is left to take over: the primary goes on, or starts again")
+              .when(Fact.STOP_TO_HAND_OVER, Fact.LEASE_HELD, Fact.SUCCESSORS_GONE)
+              .unless(Fact.TASK_CANCELLED)
+              .then(
+                  s ->
+                      Plan.of(
+                          KEEP,
+                          new Intent.Cancel("the candidate is gone"),
+                          "switchover: the candidate is gone, so I stay the leader")),
           row("200.04", "Does a replica have everything?")
               .when(Fact.STOP_TO_HAND_OVER, Fact.HANDOVER_READY, Fact.LEASE_HELD)
-              .unless(Fact.SURVEY_RUNNING)
+              .unless(Fact.SURVEY_RUNNING, Fact.TASK_CANCELLED)
               .then(s -> Plan.of(KEEP, Intent.SURVEY, "switchover: looking for the candidate")),
           row("200.07", "The stop does not end: the lease lapses")
               .when(Fact.STATELESS, Fact.TASK_IS_STOP, Fact.TASK_OVERDUE)
