@@ -1,8 +1,11 @@
 package io.matriarch.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
-import io.grpc.netty.NettyChannelBuilder;
+import io.etcd.jetcd.Client;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadInfo;
 import java.lang.ref.Reference;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -10,6 +13,7 @@ import java.net.Socket;
 import java.net.http.HttpClient;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -17,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 class NetworkThreadsTest {
   /** In a process of its own, since other tests need gRPC's threads. */
   @Test
-  void thoseOfGrpcAndOfTheHttpClientEnd() throws Exception {
+  void noThreadOfJetcdOrOfTheHttpClientStaysInASystemCall() throws Exception {
     Process process =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -30,23 +34,35 @@ class NetworkThreadsTest {
             .start();
 
     assertThat(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
-        .contains("ended: grpc-", "ended: HttpClient-");
+        .contains("the exit is not delayed");
   }
 
   public static void main(String[] arguments) throws Exception {
+    Thread.currentThread()
+        .setUncaughtExceptionHandler(
+            (thread, failure) -> {
+              System.out.println(failure);
+              System.exit(1);
+            });
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       server.setSoTimeout(60_000);
       HttpClient http = HttpClient.newHttpClient();
-      NettyChannelBuilder.forAddress(server.getLocalSocketAddress())
-          .usePlaintext()
-          .build()
-          .getState(true);
+      Client etcd = Client.builder().endpoints("http://127.0.0.1:" + server.getLocalPort()).build();
+      var unused = etcd.getClusterClient().listMember();
       try (Socket connected = server.accept()) {
         connected.setSoTimeout(60_000);
         for (Thread thread : NetworkThreads.end()) {
           thread.join(60_000);
-          System.out.println((thread.isAlive() ? "runs: " : "ended: ") + thread.getName());
+          assertThat(thread.isAlive()).as("%s runs", thread.getName()).isFalse();
         }
+        await()
+            .atMost(Duration.ofSeconds(60))
+            .untilAsserted(
+                () ->
+                    assertThat(ManagementFactory.getThreadMXBean().dumpAllThreads(false, false))
+                        .noneMatch(ThreadInfo::isInNative));
+        System.out.println("the exit is not delayed");
+        System.exit(0);
       } finally {
         Reference.reachabilityFence(http);
       }
