@@ -37,6 +37,10 @@ import javax.security.auth.x500.X500Principal;
 /**
  * Writes X.509 certificates of two fixed shapes, by RFC 5280. Java makes the keys and signatures,
  * and parses each result, but has no public way to encode one.
+ *
+ * <p>Bouncy Castle has one, but Java loads its provider from the class path even if nobody
+ * registers it: with version 1.87 the agent grew by 11 MiB and the store's server by 17. In a class
+ * loader of its own it still added 14 MiB to the store's server, which renews the certificates.
  */
 final class Certificates {
   private static final int SEQUENCE = 0x30;
