@@ -3,7 +3,8 @@
 figures_folder=target/verify/figures
 figure_seconds=900
 
-# figures [PATTERN]: writes target/verify/figures.md; with a pattern, only from the parts whose names match it.
+# figures [PATTERN [OPTION...]]: writes target/verify/figures.md; with a pattern, only from the parts whose names match it.
+# The options are for the two parts under load.
 # It needs a built tree, etcd, Patroni, PgBouncer, HAProxy, pgBackRest, the fault tools, and two versions of PostgreSQL.
 figures() {
   local wanted=${1:-.} started=$SECONDS load
@@ -12,7 +13,7 @@ figures() {
   read -r load _ </proc/loadavg
   # A part ends with the shell that started it.
   trap 'kill $(jobs -p) 2>/dev/null || true; exit 130' INT TERM
-  short_figures &
+  short_figures "${@:2}" &
   wait
   # Patroni waits for a lease in each of these faults, so two of its clusters can share the machine.
   silent_figures patroni --patroni &
@@ -24,10 +25,11 @@ figures() {
   [ ! -s "$figures_folder/failed" ]
 }
 
-# One cluster at a time: a second one would prolong these times.
+# short_figures OPTION...: one cluster at a time, because a second one would prolong these times.
 short_figures() {
   local pages
-  figure matriarch-headline headline matriarch
+  figure_seconds=1800 figure matriarch-load under_load "$figures_folder/matriarch-load" "$@"
+  figure_seconds=1800 figure patroni-load under_load "$figures_folder/patroni-load" --patroni "$@"
   figure matriarch-clients clients "$figures_folder/clients.md"
   for pages in 25 250; do
     figure "matriarch-upgrade-$pages" bench_program UpgradeMain \
@@ -38,8 +40,6 @@ short_figures() {
   figure matriarch-fast timed_faults --fast-failover --only primary-vanishes --repeat 5
   store_figures matriarch --fast-failover --repeat 3
   silent_figures matriarch
-  figure matriarch-built-in built_in_store
-  figure patroni-headline headline patroni
 }
 
 # silent_figures AGENT [OPTION]
@@ -47,9 +47,6 @@ silent_figures() { figure "$1-silent" timed_faults "${@:2}" --only primary-vanis
 
 # store_figures AGENT OPTIONS...
 store_figures() { figure "$1-etcd-nodes" timed_faults "${@:2}" --only store-leader-vanishes-too; }
-
-# The package on the machines of docs/install.md.
-built_in_store() { system-tests/install/own-store install failovers failovers failovers; }
 
 # clients REPORT
 clients() { system-tests/install/applications switchovers crash silence && cp target/verify/applications.md "$1"; }
@@ -66,7 +63,6 @@ bench_program() {
     -cp "system-tests/target/classes:system-tests/target/lib/*" "io.matriarch.system.bench.$1" "${@:2}"
 }
 
-headline() { bench_program BenchMain --short --dcs etcd --headline "$1" --report "$figures_folder/$1.md"; }
 timed_faults() { faults --dcs etcd --ttl 30 --replication on "$@"; }
 site_lost() { timed_faults --only primary-site-lost --sites "$1" --replication "${@:2}"; }
 
@@ -92,8 +88,7 @@ figure() {
 silence() {
   local log=$figures_folder/$1.log over=
   ! grep -q "^failed: $2, .*writes did not go on" "$log" || over='over '
-  sed -n "s/^  $2, seed [0-9]*: no write for \([0-9.]*\) s.*/\1/p
-    s/.*: $2: 0 of .* longest wait \([0-9.]*\) s/\1/p" "$log" | sort -n | LC_ALL=C awk -v over="$over" '
+  sed -n "s/^  $2, seed [0-9]*: no write for \([0-9.]*\) s.*/\1/p" "$log" | sort -n | LC_ALL=C awk -v over="$over" '
     { time[NR] = $1 }
     END {
       worst = over ? "over 60 s" : sprintf("%.1f s", time[NR])
@@ -108,18 +103,36 @@ harm() {
     awk -v agent="$1" '{ two += $1 > 0; lost += $2 } END { printf "| %s | %d | %d | %d |\n", agent, NR, lost, two }'
 }
 
-# Puts the two agents' reports side by side.
-headline_rows() {
-  awk -F ' *[|] *' '
-    sub(/^floor of /, "", $2) { floor[$2] = $4; next }
-    $3 ~ /^[0-9]+$/ && $2 !~ /^load/ {
-      if (!($2 in times)) order[++rows] = $2
-      times[$2] = $3
-      cell[$2, FILENAME ~ /patroni.md$/] = $4
-    }
-    function of(what, agent) { return (what, agent) in cell ? cell[what, agent] : "not measured" }
-    END { for (i = 1; i <= rows; i++) printf "| %s | %s | %s | %s | %s |\n", order[i], times[order[i]], of(order[i], 0), of(order[i], 1), floor[order[i]] }
-  ' "$figures_folder"/{matriarch,patroni}.md
+# loaded AGENT NAME FORMAT: a figure under load. In the format, MEDIAN, WORST, SUM and COUNT stand for those of its values.
+loaded() {
+  sed -n "s/^figure $2 //p" "$figures_folder/$1-load.log" | LC_ALL=C sort -n | LC_ALL=C awk -v text="$3" '
+    { value[NR] = $1; sum += $1 }
+    function shown(number) { return sprintf(number >= 100 ? "%.0f" : number >= 10 ? "%.1f" : "%.2f", number) }
+    END {
+      sub(/MEDIAN/, shown((value[int((NR + 1) / 2)] + value[int(NR / 2) + 1]) / 2), text)
+      sub(/WORST/, shown(value[NR]), text); sub(/SUM/, sum + 0, text); sub(/COUNT/, NR, text)
+      print NR ? text : "not measured"
+    }'
+}
+
+# size NAME: an option of the runs under load.
+size() { logged "^figure $1 [0-9]*" | sed 's/.* //'; }
+
+# outage NAME: the cells of a fault under load.
+outage() {
+  local agent
+  for agent in matriarch patroni; do
+    printf '%s | %s | ' "$(loaded $agent "$1" 'MEDIAN s (worst of COUNT: WORST s)')" "$(loaded $agent "$1-further" 'MEDIAN s (WORST s)')"
+  done
+  printf '%s / %s' "$(loaded matriarch "$1-lost" SUM)" "$(loaded patroni "$1-lost" SUM)"
+}
+
+# idle NAME: the cells of a process.
+idle() {
+  local agent
+  for agent in matriarch patroni; do
+    printf ' %s | %s |' "$(loaded $agent "$1-memory" 'MEDIAN MiB')" "$(loaded $agent "$1-core" 'MEDIAN %')"
+  done
 }
 
 # logged PATTERN: the first text that matches it in any log.
@@ -129,22 +142,39 @@ logged() { cat "$figures_folder"/*.log | { grep -o "$1" || say unknown; } | sed 
 both() { say "$(silence "matriarch-$1" "$2") | $(silence "patroni-$1" "$2")"; }
 
 figures_page() {
-  touch "$figures_folder"/{matriarch,patroni,clients}.md
+  touch "$figures_folder/clients.md"
   cat <<TEXT
 \`./verify --figures\` made these tables on $(date -u +%F) at commit $(git describe --always --dirty --exclude '*' 2>/dev/null || say unknown), in $(minutes_seconds $((SECONDS - started))) minutes.
 The machine: $(logged '^[0-9]* cores, .*PostgreSQL [0-9.]*'). Its load average was $load at the start.
-Matriarch and $(logged 'Patroni [0-9][0-9.]*') ran on $(logged 'etcd [0-9][0-9.]*'), with the default \`ttl\` of 30.
+The runs used $(logged 'Patroni [0-9][0-9.]*'), $(logged 'etcd [0-9][0-9.]*') and the default \`ttl\` of 30.
 Each cluster had the machine to itself, except that Patroni's silent faults and lost sites ran two at a time.
 A cell with several trials gives their median, and the worst in parentheses. "Over 60 s" means that writes went on only when the fault was ended.
 
 ## Beside Patroni
 
-Three nodes and one server of etcd. The synchronous rows have \`synchronous_mode: on\` and, for Matriarch, fast failover, as
-[the guide with etcd](install-etcd.md) has. The first three rows are asynchronous. The agent is that of the build, which is larger than the packaged one.
+Matriarch runs as \`init\` and \`join\` set it up, with the built-in store, TLS, synchronous replication and fast failover.
+Patroni has a server of etcd on each node, synchronous and failsafe mode, and TLS for PostgreSQL.
+Both have $(size data-mb) MB of tables on a disk, pgbench at 50 transactions a second, $(size connections) idle connections, and pgBackRest, whose calls each take 300 ms longer.
+Each fault comes $(size wal-mb) MB of WAL after a checkpoint, unless its row names another amount. The nodes share a page cache, so a crash recovery reads nothing from the disk.
+A client tries each node every 20 ms. The cells give its longest time without writes, and the sum of its further gaps over 0.25 s.
 
-| What | Samples | Matriarch | Patroni | PostgreSQL by a script |
+| Fault | Matriarch | Further gaps | Patroni | Further gaps | Commits lost |
+| --- | --- | --- | --- | --- | --- |
+| Switchover | $(outage switchover) |
+| The postmaster is killed | $(outage crash) |
+| The same with $(size large-wal-mb) MB of WAL | $(outage large-crash) |
+| The primary's machine falls silent | $(outage machine) |
+| The same while it leads the store, just after a switchover | $(outage store-leader) |
+
+Trials of the fourth row in which the silent machine led the store: Matriarch $(loaded matriarch machine-led 'SUM of COUNT'), Patroni $(loaded patroni machine-led 'SUM of COUNT').
+
+The same clusters were idle for $(size idle-seconds) s before the load began. The agent is that of the build, which is larger than the packaged one.
+
+| Idle process | Matriarch: resident memory | Share of a core | Patroni: resident memory | Share of a core |
 | --- | --- | --- | --- | --- |
-$(headline_rows)
+| The leader's agent |$(idle leader)
+| A replica's agent |$(idle replica)
+| A server of the store |$(idle store)
 
 ## Silent faults
 
@@ -160,14 +190,11 @@ a renewal of the lease, which is the worst moment. Cells are the time without wr
 ## Fast failover
 
 The same cluster with \`fast_failover\`, which Patroni lacks. The primary's machine vanishes, and cells are the time without writes.
-The built-in store runs as [the install guide](install.md) sets it up, from the package and with TLS.
 
-| The store on the nodes | Lost with the primary | Matriarch | Patroni |
-| --- | --- | --- | --- |
-| built-in | a follower of the store | $(silence matriarch-built-in "the primary vanishes, with the store's follower") | |
-| | the store's leader | $(silence matriarch-built-in "the primary vanishes, with the store's leader") | |
-| etcd | a follower of the store | $(silence matriarch-fast primary-vanishes) | $(silence patroni-silent primary-vanishes) |
-| | the store's leader | $(both etcd-nodes store-leader-vanishes-too) |
+| Lost with the primary | Matriarch | Patroni |
+| --- | --- | --- |
+| a follower of etcd | $(silence matriarch-fast primary-vanishes) | $(silence patroni-silent primary-vanishes) |
+| etcd's leader | $(both etcd-nodes store-leader-vanishes-too) |
 
 ## Sites
 

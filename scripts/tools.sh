@@ -113,14 +113,27 @@ ready_for_timings() {
   need patroni-4.1 etcd-3.5 consul kubernetes
 }
 
+ready_for_load() {
+  need pgbackrest
+  MATRIARCH_PGBACKREST=$(program_in pgbackrest/bin pgbackrest)
+  if [ "$(postgres_major "$MATRIARCH_POSTGRES_BIN")" -ge 18 ]; then
+    need pgbackrest-newest
+    MATRIARCH_PGBACKREST=$cache/pgbackrest-newest/bin/pgbackrest
+  fi
+  export MATRIARCH_PGBACKREST
+  type -P openssl >/dev/null || quietly "$logs/openssl.log" "Installing openssl" apt_install openssl || die "install openssl"
+}
+
+# only_figures [PATTERN [OPTION...]]
 only_figures() {
+  [[ ${1:-} != -* ]] || bad_option "--figures takes a pattern before '$1', such as load"
   ready_for_timings
-  need etcdctl pgbackrest postgresql-newest postgresql-upgraded
+  ready_for_load
+  need etcdctl postgresql-newest postgresql-upgraded
   work_in_memory
   train_class_archives
-  [[ ! matriarch-built-in =~ ${1:-} || -n $(why_no_machines) ]] || ready_for_machines
   [[ ! matriarch-clients =~ ${1:-} || -n $(why_no_machines) ]] || ready_for_applications
-  figures "${1:-}"
+  figures "$@"
 }
 
 bench() {
@@ -128,6 +141,12 @@ bench() {
   case ${1:-} in
     --silent)
       silent_bench "${@:2}"
+      return
+      ;;
+    --endurance)
+      ready_for_load
+      train_class_archives
+      under_load "$logs/endurance" --data-mb 100 "$@" | tee "$logs/endurance.log"
       return
       ;;
     --packaged)

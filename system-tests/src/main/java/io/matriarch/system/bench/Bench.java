@@ -1,22 +1,18 @@
 package io.matriarch.system.bench;
 
 import io.matriarch.system.cluster.AgentProgram;
-import io.matriarch.system.cluster.DataOwner;
 import io.matriarch.system.cluster.DemoCluster;
 import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.LogLine;
-import io.matriarch.system.cluster.NodeFile;
 import io.matriarch.system.cluster.ServerPrograms;
 import io.matriarch.system.cluster.StoreKind;
 import io.matriarch.system.cluster.Timing;
 import io.matriarch.system.cluster.TrialException;
 import io.matriarch.system.cluster.Wait;
-import io.matriarch.system.load.Losses;
 import io.matriarch.system.load.Writer;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,7 +20,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -41,7 +36,6 @@ final class Bench {
   private static final Duration LOAD = Duration.ofSeconds(5);
   private static final int CONNECTIONS = 8;
   private static final int TRIALS = 5;
-  private static final int POOLED = 300;
   private static final double MEBIBYTE = 1 << 20;
 
   private final DemoCluster cluster;
@@ -68,24 +62,11 @@ final class Bench {
       program.ifPresent(other -> cluster.nodes().forEach(node -> node.use(other)));
       Bench bench = new Bench(cluster, subject.patroni().isEmpty(), options.brief());
       for (DemoNode node : cluster.nodes()) {
-        NodeFile.write(
-            node.spec().configuration(),
-            cluster
-                .file()
-                .text(node.spec())
-                .replace(
-                    "use_pg_rewind: true",
-                    "use_pg_rewind: true\n      parameters: {max_connections: 350}"));
-        DataOwner.ofThisProcess().give(node.spec().configuration());
         node.start();
       }
       cluster.awaitHealthy(LONGEST);
       if (options.release().isPresent()) {
         bench.footprint(program.orElseThrow());
-      } else if (options.headline().isPresent()) {
-        bench.headline(programs);
-      } else if (options.endurance()) {
-        bench.endurance();
       } else {
         bench.measure();
       }
@@ -157,109 +138,11 @@ final class Bench {
     }
   }
 
-  /** The first rows of the manual's table. */
-  private void headline(ServerPrograms programs)
-      throws InterruptedException, IOException, SQLException {
-    stopAutovacuum();
-    Wait.pause(IDLE);
-    List<ProcessUse> before = use();
-    countRequests("idle: requests a second to the store, without autovacuum", IDLE);
-    noteUse(before, IDLE);
-    installGuideMode(true);
-    Wait.pause(ours ? IDLE.multipliedBy(2) : LOOP);
-    long leader = cluster.awaitPrimary(LONGEST).agentPid();
-    Duration spent = ProcessUse.of(leader).cpu();
-    Wait.pause(IDLE);
-    note(
-        Series.of("idle synchronous leader: share of a core", "%"),
-        100.0 * ProcessUse.of(leader).cpu().minus(spent).toMillis() / IDLE.toMillis());
-    try (Writer writer = Writer.start(cluster.database())) {
-      Recoveries recoveries = new Recoveries(cluster, writer);
-      note(seconds("synchronous switchover: the agents' first"), recoveries.switchedOver("/sync"));
-      switchoversAndCrashes(recoveries, "synchronous ", "/sync");
-      for (int i = 0; i < TRIALS; i++) {
-        note(
-            seconds("synchronous switchover with " + POOLED + " idle connections"),
-            besidePool(recoveries));
-      }
-      installGuideMode(false);
-      switchoversAndCrashes(recoveries, "asynchronous ", "/replica");
-      if (ours) {
-        Floor floor = new Floor(cluster, programs, recoveries);
-        for (String mode : List.of("synchronous", "asynchronous")) {
-          for (int i = 0; i < TRIALS; i++) {
-            note(
-                seconds("floor of " + mode + " switchover: time without a write"),
-                floor.switchedOver(mode.equals("synchronous")));
-          }
-        }
-      }
-      writer.finish();
-    }
-  }
-
-  private void installGuideMode(boolean on) throws InterruptedException {
-    cluster
-        .awaitPrimary(LONGEST)
-        .rest()
-        .send(
-            "PATCH",
-            "/config",
-            "{\"synchronous_mode\": %s, \"fast_failover\": %s}".formatted(on, on && ours));
-    Wait.pause(ours ? Duration.ZERO : LOOP);
-  }
-
-  private double besidePool(Recoveries recoveries) throws InterruptedException, SQLException {
-    DemoNode primary = cluster.awaitPrimary(LONGEST);
-    List<Connection> pool = new ArrayList<>();
-    try {
-      while (pool.size() < POOLED) {
-        pool.add(cluster.database().node(primary.spec(), "pool"));
-      }
-      return recoveries.switchedOver("/sync");
-    } finally {
-      for (Connection connection : pool) {
-        connection.close();
-      }
-    }
-  }
-
-  /** A hundred switchovers and twenty fast failovers. Fails if they lose a commit. */
-  private void endurance() throws InterruptedException, SQLException {
-    installGuideMode(true);
-    try (Writer writer = Writer.start(cluster.database());
-        Writer second = writer.another()) {
-      Recoveries recoveries = new Recoveries(cluster, writer);
-      for (int round = 0; round < 20; round++) {
-        repeat(
-            3,
-            seconds("switchover to the synchronous standby"),
-            () -> recoveries.switchedOver("/sync"));
-        repeat(
-            2, seconds("switchover to the other replica"), () -> recoveries.switchedOver("/async"));
-        note(seconds("fast failover"), recoveries.failedOverFast());
-      }
-      writer.finish();
-      second.finish();
-      Set<Long> stored = Losses.stored(cluster.database(), cluster.awaitPrimary(LONGEST).spec());
-      for (Writer each : List.of(writer, second)) {
-        int lost = Losses.of(each.ledger().writes(), stored, Optional.empty()).lost().size();
-        if (lost > 0) {
-          throw new TrialException(lost + " acknowledged commits are lost");
-        }
-      }
-      note(
-          Series.of("acknowledged commits, all of them kept", ""),
-          writer.ledger().size() + second.ledger().size());
-    }
-  }
-
-  private void switchoversAndCrashes(Recoveries recoveries, String mode, String route)
-      throws InterruptedException {
+  private void recoveries(Recoveries recoveries) throws InterruptedException {
     repeat(
         brief ? 5 : 9,
-        seconds(mode + "switchover: time without a write"),
-        () -> recoveries.switchedOver(route));
+        seconds("switchover: time without a write"),
+        () -> recoveries.switchedOver("/replica"));
 
     for (int i = 0; i < TRIALS; i++) {
       if (!ours) {
@@ -267,13 +150,9 @@ final class Bench {
         Wait.pause(LOOP.multipliedBy(i).dividedBy(TRIALS));
       }
       note(
-          seconds("`kill -9` of the " + mode + "postmaster: time to the next write"),
+          seconds("`kill -9` of the postmaster: time to the next write"),
           recoveries.postmasterKilled());
     }
-  }
-
-  private void recoveries(Recoveries recoveries) throws InterruptedException {
-    switchoversAndCrashes(recoveries, "", "/replica");
     if (!brief) {
       repeat(
           5, seconds("SIGTERM to the leader: time to the next write"), recoveries::agentTerminated);

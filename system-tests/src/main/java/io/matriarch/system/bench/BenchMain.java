@@ -74,10 +74,7 @@ public final class BenchMain {
           new ArrayList<>(
               new BenchReport(options, Machine.describe(programs))
                   .lines(LocalDate.now(ZoneId.systemDefault()), results));
-      if (!options.brief()
-          && !options.endurance()
-          && options.release().isEmpty()
-          && options.headline().isEmpty()) {
+      if (!options.brief() && options.release().isEmpty()) {
         lines.addAll(FleetMain.measure(work.path(), options.stores()));
       }
       lines.forEach(System.out::println);
@@ -92,7 +89,7 @@ public final class BenchMain {
     List<Subject> subjects = new ArrayList<>();
     for (StoreKind store : options.stores()) {
       subjects.add(Subject.ours(store));
-      if (store == StoreKind.ETCD && !options.endurance()) {
+      if (store == StoreKind.ETCD) {
         Subject.findPatroni()
             .ifPresentOrElse(
                 subjects::add,
@@ -100,14 +97,6 @@ public final class BenchMain {
                     System.err.println(
                         "bench: no Patroni 4.1 to compare with; ./verify fetches it"));
       }
-    }
-    options
-        .headline()
-        .ifPresent(
-            agent ->
-                subjects.removeIf(one -> one.patroni().isPresent() != agent.equals("patroni")));
-    if (subjects.isEmpty()) {
-      throw new TrialException("Patroni is measured on etcd, once ./verify has fetched it");
     }
     return subjects;
   }

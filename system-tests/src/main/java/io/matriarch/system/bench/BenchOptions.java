@@ -15,17 +15,8 @@ import java.util.stream.Collectors;
  * @param report where the tables are written
  * @param brief fewer rows and repetitions, and no fleets of elections
  * @param release an unpacked release; of its programs only start times and memory are measured
- * @param headline "matriarch" or "patroni": only its idle cost, switchovers and crashes are
- *     measured
- * @param endurance many switchovers and failovers instead, which must lose nothing
  */
-record BenchOptions(
-    List<StoreKind> stores,
-    Path report,
-    boolean brief,
-    Optional<Path> release,
-    Optional<String> headline,
-    boolean endurance) {
+record BenchOptions(List<StoreKind> stores, Path report, boolean brief, Optional<Path> release) {
   private static final List<StoreKind> ALL = List.of(StoreKind.values());
 
   /**
@@ -37,41 +28,27 @@ record BenchOptions(
     List<StoreKind> stores = ALL;
     Path report = Path.of("target", "verify", "bench.md");
     boolean brief = false;
-    boolean endurance = false;
     Optional<Path> release = Optional.empty();
-    Optional<String> headline = Optional.empty();
     Iterator<String> words = arguments.iterator();
     while (words.hasNext()) {
       String word = words.next();
       switch (word) {
         case "--dcs" -> stores = stores(value(word, words));
         case "--report" -> report = Path.of(value(word, words));
-        case "--headline" -> headline = Optional.of(agent(value(word, words)));
-        case "--endurance" -> endurance = true;
         case "--short" -> brief = true;
         case "--release" -> release = Optional.of(Path.of(value(word, words)));
         default -> throw new TrialException("unknown option '" + word + "'");
       }
     }
-    return new BenchOptions(stores, report, brief, release, headline, endurance);
+    return new BenchOptions(stores, report, brief, release);
   }
 
   /** The command that measures the same. */
   String command() {
     return "./verify --bench"
         + (release.isPresent() ? " --packaged" : "")
-        + headline.map(agent -> " --headline " + agent).orElse("")
-        + (endurance ? " --endurance" : "")
         + (brief ? " --short" : "")
         + (stores.equals(ALL) ? "" : " --dcs " + stores.get(0).option());
-  }
-
-  private static String agent(String word) {
-    if (!List.of("matriarch", "patroni").contains(word)) {
-      throw new TrialException(
-          "--headline '" + word + "' is not known: write matriarch or patroni");
-    }
-    return word;
   }
 
   private static List<StoreKind> stores(String word) {

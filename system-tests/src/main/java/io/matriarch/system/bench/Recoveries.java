@@ -5,7 +5,6 @@ import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.LeaderEvents;
 import io.matriarch.system.cluster.LogLine;
 import io.matriarch.system.cluster.NodeRest;
-import io.matriarch.system.cluster.PeerLeaseStatus;
 import io.matriarch.system.cluster.TrialException;
 import io.matriarch.system.cluster.Wait;
 import io.matriarch.system.load.Ledger;
@@ -115,25 +114,8 @@ final class Recoveries {
     if (answer.code() != OK) {
       throw new TrialException("the switchover failed: " + answer.body());
     }
-    return longestGapSince(asked);
-  }
-
-  /** In seconds, once the writer is steady again. */
-  double longestGapSince(long nanoTime) throws InterruptedException {
     awaitWrites(STEADY);
-    return ledger.longestGapSince(nanoTime).length().toNanos() / 1e9;
-  }
-
-  /** SIGKILL to the whole node under fast failover: seconds to the first write. It starts again. */
-  double failedOverFast() throws InterruptedException {
-    DemoNode primary = steadyPrimary();
-    Wait.until(
-        "a peer lease",
-        LONGEST.multipliedBy(3),
-        () -> PeerLeaseStatus.of(primary).voters() == cluster.nodes().size() - 1);
-    double waited = waited(primary.kill());
-    primary.start();
-    return waited;
+    return ledger.longestGapSince(asked).length().toNanos() / 1e9;
   }
 
   private DemoNode steadyPrimary() throws InterruptedException {

@@ -6,9 +6,11 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
@@ -29,14 +31,22 @@ public final class NodeRest {
   private final String base;
   private final Duration timeout;
   private final HttpClient client;
+  private final String login;
 
   public NodeRest(String host) {
     this.base = "http://" + host;
     this.client = CLIENT;
+    this.login = "";
     this.timeout = TIMEOUT;
   }
 
   NodeRest(String host, SSLContext tls) {
+    this(host, tls, "");
+  }
+
+  /** With TLS, and with {@code user:password} for what it sends. */
+  public NodeRest(String host, SSLContext tls, String login) {
+    this.login = Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8));
     this.base = "https://" + host;
     // A first handshake is slow, and one that is given up must be made again.
     this.timeout = TIMEOUT.multipliedBy(10);
@@ -81,8 +91,12 @@ public final class NodeRest {
 
   /** Sends something that changes the cluster; blocks until it is done, a minute at most. */
   public Answer send(String method, String path, String body) throws InterruptedException {
+    HttpRequest.Builder builder = HttpRequest.newBuilder(uri(path));
+    if (!login.isEmpty()) {
+      builder.header("Authorization", "Basic " + login);
+    }
     HttpRequest request =
-        HttpRequest.newBuilder(uri(path))
+        builder
             .timeout(PATIENCE_WITH_WORK)
             .method(method, HttpRequest.BodyPublishers.ofString(body))
             .build();

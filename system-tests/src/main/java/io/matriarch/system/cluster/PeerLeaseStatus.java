@@ -12,9 +12,14 @@ import java.util.Map;
 public record PeerLeaseStatus(int voters, String reason) {
   /** Asks the node; blocks for a second at most. */
   public static PeerLeaseStatus of(DemoNode node) throws InterruptedException {
-    Object said = node.rest().document("/patroni").orElse(Map.of()).get("fast_failover");
+    return of(node.name(), node.rest());
+  }
+
+  /** The same for the node of this name and interface. */
+  public static PeerLeaseStatus of(String name, NodeRest rest) throws InterruptedException {
+    Object said = rest.document("/patroni").orElse(Map.of()).get("fast_failover");
     if (!(said instanceof Map<?, ?> fields)) {
-      return new PeerLeaseStatus(0, node.name() + " says nothing of it");
+      return new PeerLeaseStatus(0, name + " says nothing of it");
     }
     return fields.get("voters") instanceof List<?> voters
         ? new PeerLeaseStatus(voters.size(), "only " + voters + " vote")

@@ -49,6 +49,7 @@ final class NodeWriter implements AutoCloseable {
 
   private final Database database;
   private final NodeSpec node;
+  private final Duration pace;
   private final List<Session> sessions = new ArrayList<>();
   private final List<Commit> commits = Collections.synchronizedList(new ArrayList<>());
   private final Thread thread;
@@ -57,7 +58,8 @@ final class NodeWriter implements AutoCloseable {
   private volatile int replicasInStep;
   private long nextId;
 
-  private NodeWriter(Database database, NodeSpec node, int index) {
+  private NodeWriter(Database database, NodeSpec node, int index, Duration pace) {
+    this.pace = pace;
     this.database = database;
     this.node = node;
     this.nextId = index;
@@ -71,7 +73,12 @@ final class NodeWriter implements AutoCloseable {
    * @param index another one for each writer on the table, below ten
    */
   static NodeWriter start(Database database, NodeSpec node, int index) {
-    NodeWriter writer = new NodeWriter(database, node, index);
+    return start(database, node, index, Duration.ZERO);
+  }
+
+  /** The same with at least this pause after each attempt, which leaves more of the machine. */
+  static NodeWriter start(Database database, NodeSpec node, int index, Duration pace) {
+    NodeWriter writer = new NodeWriter(database, node, index, pace);
     writer.thread.start();
     return writer;
   }
@@ -153,7 +160,8 @@ final class NodeWriter implements AutoCloseable {
     try (PreparedStatement insert = made.prepareStatement(INSERT);
         PreparedStatement positions = made.prepareStatement(POSITIONS)) {
       while (open) {
-        Wait.pause(insert(session, insert, positions) ? PAUSE : REFUSED);
+        Duration pause = insert(session, insert, positions) ? PAUSE : REFUSED;
+        Wait.pause(Collections.max(List.of(pause, pace)));
       }
     }
   }

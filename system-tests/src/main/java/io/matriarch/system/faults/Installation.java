@@ -1,0 +1,464 @@
+package io.matriarch.system.faults;
+
+import io.matriarch.core.tls.ClientCertificates;
+import io.matriarch.system.cluster.DataOwner;
+import io.matriarch.system.cluster.Database;
+import io.matriarch.system.cluster.EtcdMetrics;
+import io.matriarch.system.cluster.EtcdProgram;
+import io.matriarch.system.cluster.Launcher;
+import io.matriarch.system.cluster.NodeFile;
+import io.matriarch.system.cluster.NodeRest;
+import io.matriarch.system.cluster.NodeSpec;
+import io.matriarch.system.cluster.Passwords;
+import io.matriarch.system.cluster.PatroniProgram;
+import io.matriarch.system.cluster.PeerLeaseStatus;
+import io.matriarch.system.cluster.ServerPrograms;
+import io.matriarch.system.cluster.TrialException;
+import io.matriarch.system.cluster.Wait;
+import io.matriarch.system.load.Writer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Three machines with pgBackRest, and with the cluster of {@code init} and {@code join} or with
+ * Patroni and etcd. Its processes end with the namespaces of this one. For one thread.
+ */
+final class Installation {
+  static final Duration LONGEST = Duration.ofMinutes(3);
+
+  private static final String ARCHIVE =
+      """
+      mkdir bin repo
+      cat >pgbackrest.conf <<END
+      [global]
+      repo1-path=$PWD/repo
+      repo1-retention-full=9
+      compress-type=lz4
+      log-level-file=off
+      start-fast=y
+      END
+      cat >bin/pgbackrest <<END
+      #!/bin/sh
+      export PGBACKREST_CONFIG=$PWD/pgbackrest.conf PGBACKREST_LOCK_PATH=$PWD/\\$NODE/locks
+      case " \\$* " in
+        *" help "*) ;;
+        *" archive-get "* | *" archive-push "*) [ ! -e $PWD/slow ] || sleep 0.3 ;;
+      esac
+      exec '$MATRIARCH_PGBACKREST' "\\$@"
+      END
+      chmod +x bin/pgbackrest
+      """;
+
+  private static final String PARAMETERS =
+      "{shared_buffers: 1GB, max_wal_size: 4GB, max_connections: %d}";
+
+  private static final String PATRONI =
+      """
+      cat >$NODE/patroni.yml <<END
+      scope: demo
+      name: $NODE
+      etcd3: {hosts: '%s'}
+      restapi: {listen: '$ADDRESS:8008', connect_address: '$ADDRESS:8008'}
+      watchdog: {mode: 'off'}
+      bootstrap:
+        initdb: [encoding: UTF8, data-checksums]
+        dcs:
+          synchronous_mode: true
+          failsafe_mode: true
+          postgresql: {use_pg_rewind: true, parameters: %s}
+      postgresql:
+        listen: $ADDRESS:5432
+        connect_address: $ADDRESS:5432
+        data_dir: $PWD/$NODE/data
+        basebackup: {checkpoint: fast}
+        authentication:
+          superuser: {username: postgres, password: '$PGPASSWORD'}
+          replication: {username: replicator, password: '$PGPASSWORD'}
+        pg_hba:
+        - local all all peer
+        - hostssl all,replication all all scram-sha-256
+        recovery_conf:
+          restore_command: pgbackrest --stanza=demo --pg1-path=$PWD/$NODE/data archive-get %%f %%p
+        parameters:
+          archive_command: pgbackrest --stanza=demo --pg1-path=$PWD/$NODE/data archive-push %%p
+          archive_mode: 'on'
+          archive_timeout: 60
+          ssl: 'on'
+          ssl_cert_file: $PWD/server.crt
+          ssl_key_file: $PWD/server.key
+          unix_socket_directories: $PWD/$NODE
+      END
+      """;
+
+  /** A server in single-user mode recovers, runs the statement and ends. */
+  private static final String RESTORE =
+      """
+      first=$(ls repo/backup/demo | grep 'F$' | head -n 1)
+      pgbackrest --stanza=demo --pg1-path=$PWD/restored --set=$first --archive-mode=off restore
+      : >restored/postgresql.conf
+      echo "COPY (SELECT id FROM %s) TO '$PWD/rows'" |
+        postgres --single -F -D restored -c hot_standby=off postgres
+      test -f rows
+      """;
+
+  private final Path work;
+  private final ServerPrograms programs;
+  private final boolean ours;
+  private final Namespaces network;
+  private final List<NodeSpec> nodes = new ArrayList<>();
+  private final Map<NodeSpec, Place> places = new HashMap<>();
+  private final Map<NodeSpec, NodeRest> rests = new HashMap<>();
+  private final Map<NodeSpec, Process> agents = new HashMap<>();
+  private final Map<NodeSpec, Process> stores = new HashMap<>();
+  private final List<Process> started = new ArrayList<>();
+  private final Place clients = new Place("clients", "", Optional.empty());
+  private Passwords passwords = Passwords.random();
+
+  /** Makes the machines, whose files lie in this empty directory. */
+  Installation(Path work, ServerPrograms programs, boolean ours)
+      throws IOException, InterruptedException {
+    this.work = work;
+    this.programs = programs;
+    this.ours = ours;
+    network = Namespaces.open(0);
+    DataOwner.ofThisProcess().create(work);
+    for (String name : List.of("node1", "node2", "node3")) {
+      Place place = network.add(name);
+      NodeSpec node = new NodeSpec(name, place.address(), 5432, 8008, work.resolve(name));
+      DataOwner.ofThisProcess().create(node.home());
+      nodes.add(node);
+      places.put(node, place);
+    }
+  }
+
+  /** Sets the cluster up with pgbench's tables of this scale. Blocks for a minute or more. */
+  void install(int scale, int connections) throws IOException, InterruptedException, SQLException {
+    NodeSpec first = nodes.get(0);
+    String parameters = PARAMETERS.formatted(connections);
+    run(clients, ARCHIVE);
+    if (ours) {
+      setUp(
+          first,
+          "init --cluster demo -s 'backup={full: weekly}' -s 'postgresql.parameters=%s' >invitation"
+              .formatted(parameters));
+    } else {
+      run(
+          clients,
+          "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=demo"
+              + " -keyout server.key -out server.crt");
+      for (NodeSpec node : nodes) {
+        run(places.get(node), PATRONI.formatted(addresses(":2379"), parameters));
+        rests.put(node, new NodeRest(node.rest()));
+        startStore(node);
+      }
+    }
+    start(first);
+    Wait.until("a primary", LONGEST, () -> rests.get(first).isOk("/primary"));
+    if (!ours) {
+      run(
+          places.get(first),
+          "pgbackrest --stanza=demo --pg1-path=$PWD/node1/data --pg1-socket-path=$PWD/node1"
+              + " stanza-create");
+    }
+    run(clients, "pgbench -i -q -s " + scale);
+    sql(first, Writer.CREATE);
+    for (NodeSpec node : nodes.subList(1, nodes.size())) {
+      if (ours) {
+        setUp(node, "$(grep -o 'join .*' invitation)");
+      }
+      start(node);
+    }
+    awaitReady();
+    if (ours) {
+      Wait.until("the first backup and its drill", LONGEST, this::hasProvenBackup);
+    }
+  }
+
+  private void setUp(NodeSpec node, String command) throws IOException, InterruptedException {
+    run(
+        places.get(node),
+        "matriarch %s --no-start --dir $PWD/$NODE --name $NODE --address $ADDRESS --bin-dir '%s'"
+            .formatted(command, programs.directory()));
+    Path path = node.home().resolve("matriarch.yml");
+    String file = Files.readString(path);
+    Files.writeString(path, file + NodeFile.NO_WATCHDOG);
+    passwords = new Passwords(password(file, "postgres"), password(file, "replicator"));
+    String authority = node.home().resolve("keys/ca.crt").toString();
+    rests.put(
+        node,
+        new NodeRest(
+            node.rest(),
+            ClientCertificates.read("ctl", Map.of("cacert", authority)).verifying(),
+            "operator:" + password(file, "operator")));
+  }
+
+  private static String password(String file, String user) {
+    return file.replaceFirst("(?s).*username: " + user + "\\s.*?([0-9a-f]{32}).*", "$1");
+  }
+
+  private boolean hasProvenBackup() throws InterruptedException, SQLException {
+    Map<String, Object> backups = rests.get(primary()).document("/ha/backups").orElseThrow();
+    return ((Number) backups.get("last_backup")).longValue() > 0
+        && !backups.containsKey("unproven");
+  }
+
+  private void startStore(NodeSpec node) throws IOException {
+    List<String> members =
+        nodes.stream().map(n -> EtcdProgram.member(n.name(), n.address() + ":2380")).toList();
+    String command =
+        ours
+            ? "matriarch --supervise store run --dir $PWD/$NODE"
+            : String.join(
+                " ",
+                EtcdProgram.require()
+                    .command(
+                        node.name(),
+                        node.home().resolve("etcd"),
+                        "$ADDRESS:2379",
+                        "$ADDRESS:2380",
+                        members));
+    // The store's unit has this priority.
+    stores.put(node, spawn(places.get(node), -10, "store", "echo power on; exec " + command));
+  }
+
+  private void start(NodeSpec node) throws IOException {
+    if (!stores.containsKey(node)) {
+      startStore(node);
+    }
+    String command = "matriarch $PWD/$NODE/matriarch.yml";
+    if (!ours) {
+      List<String> patroni = PatroniProgram.require().agent().command();
+      command = patroni.get(patroni.size() - 1) + " $PWD/$NODE/patroni.yml";
+    }
+    agents.put(node, spawn(places.get(node), 0, "agent", "exec " + command));
+  }
+
+  /** No other machine hears from it again, not even that its connections have ended. */
+  void powerOff(NodeSpec node) throws InterruptedException {
+    network.isolate(places.get(node));
+    new Signals().kill(places.get(node)::processes);
+    agents.remove(node);
+    stores.remove(node);
+  }
+
+  /** Starts the machines that are off. */
+  void powerOn() throws IOException, InterruptedException {
+    network.heal();
+    for (NodeSpec node : nodes) {
+      if (!agents.containsKey(node)) {
+        start(node);
+      }
+    }
+  }
+
+  void killPostmaster(NodeSpec node) throws IOException {
+    String pid = Files.readAllLines(node.dataDirectory().resolve("postmaster.pid")).get(0);
+    ProcessHandle.of(Long.parseLong(pid))
+        .orElseThrow(() -> new TrialException(node.name() + " has no postmaster"))
+        .destroyForcibly();
+  }
+
+  void switchOver(NodeSpec from, NodeSpec to) throws InterruptedException {
+    String order = "{\"leader\": \"%s\", \"candidate\": \"%s\"}".formatted(from.name(), to.name());
+    NodeRest.Answer answer = rests.get(from).send("POST", "/switchover", order);
+    if (answer.code() != 200) {
+      throw new TrialException("the switchover to " + to.name() + " failed: " + answer.body());
+    }
+  }
+
+  /** While the archive is slow, each of its calls takes 300 ms longer. */
+  void slowArchive(boolean slow) throws IOException {
+    if (slow) {
+      Files.writeString(work.resolve("slow"), "");
+    } else {
+      Files.deleteIfExists(work.resolve("slow"));
+    }
+  }
+
+  /** Waits until the server has no segment left to archive. */
+  void awaitArchived(NodeSpec primary) throws InterruptedException {
+    await(primary, "count(*) = 0 FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready'");
+  }
+
+  /** The writers' rows in a restore of the first backup and of the whole archive. */
+  Set<Long> restore() throws IOException, InterruptedException, SQLException {
+    NodeSpec primary = primary();
+    sql(primary, "SELECT pg_switch_wal()");
+    awaitArchived(primary);
+    run(clients, RESTORE.formatted(Writer.TABLE));
+    return Files.readAllLines(work.resolve("rows")).stream()
+        .map(Long::valueOf)
+        .collect(Collectors.toSet());
+  }
+
+  /** Waits until both replicas stream and have caught up, and returns their primary. */
+  NodeSpec awaitStreaming() throws InterruptedException, SQLException {
+    String streaming =
+        "SELECT count(*) FROM pg_stat_replication WHERE application_name LIKE 'node_'"
+            + " AND state = 'streaming' AND pg_current_wal_lsn() - replay_lsn < 1e6";
+    Wait.until("two replicas that stream", LONGEST, () -> sql(primary(), streaming).contains("2"));
+    return primary();
+  }
+
+  /** The same, until there is a synchronous standby and fast failover is in force. */
+  NodeSpec awaitReady() throws InterruptedException, SQLException {
+    NodeSpec primary = awaitStreaming();
+    awaitReplica("/sync");
+    if (ours) {
+      Wait.until(
+          "fast failover on " + primary.name(),
+          LONGEST,
+          () -> PeerLeaseStatus.of(primary.name(), rests.get(primary)).voters() == 2);
+    }
+    return primary;
+  }
+
+  /** Waits for a replica that answers this health check with 200. */
+  NodeSpec awaitReplica(String path) throws InterruptedException {
+    List<NodeSpec> found = new ArrayList<>();
+    Wait.until(
+        "a replica for " + path,
+        LONGEST,
+        () -> {
+          for (NodeSpec node : nodes) {
+            if (rests.get(node).isOk(path)) {
+              return found.add(node);
+            }
+          }
+          return false;
+        });
+    return found.get(0);
+  }
+
+  /** Waits until this query, without its first word, is true on the node. */
+  void await(NodeSpec node, String query) throws InterruptedException {
+    Wait.until(
+        query + " on " + node.name(), LONGEST, () -> sql(node, "SELECT " + query).contains("t"));
+  }
+
+  NodeSpec primary() throws SQLException {
+    try (Connection connection = database().unhurried().primary("bench")) {
+      List<String> address = column(connection, "SELECT host(inet_server_addr())");
+      return nodes.stream().filter(n -> address.contains(n.address())).findFirst().orElseThrow();
+    }
+  }
+
+  /** The built-in store tells its role in its log, which also speaks for a dead machine. */
+  boolean leadsStore(NodeSpec node) throws IOException, InterruptedException {
+    if (!ours) {
+      return EtcdMetrics.of(node.address() + ":2379").leads();
+    }
+    String log = Files.readString(work.resolve(node.name() + "-store.log"));
+    return Stream.of(" follows; voters", " looks for a majority", "power on")
+        .allMatch(other -> log.lastIndexOf(other) < log.lastIndexOf(" leads; voters"));
+  }
+
+  /** The first column of the result, if there is one. */
+  List<String> sql(NodeSpec node, String sql) throws SQLException {
+    try (Connection connection = database().unhurried().node(node, "bench")) {
+      connection.setNetworkTimeout(Runnable::run, (int) LONGEST.toMillis());
+      return column(connection, sql);
+    }
+  }
+
+  private static List<String> column(Connection connection, String sql) throws SQLException {
+    List<String> values = new ArrayList<>();
+    try (Statement statement = connection.createStatement()) {
+      if (statement.execute(sql)) {
+        ResultSet rows = statement.getResultSet();
+        while (rows.next()) {
+          values.add(rows.getString(1));
+        }
+      }
+    }
+    return values;
+  }
+
+  Database database() {
+    return new Database(nodes, passwords);
+  }
+
+  List<NodeSpec> nodes() {
+    return nodes;
+  }
+
+  long agentPid(NodeSpec node) {
+    return agents.get(node).pid();
+  }
+
+  /** The built-in store's server is the child of the shell that supervises it. */
+  long storePid(NodeSpec node) {
+    Process store = stores.get(node);
+    return store.children().findFirst().orElse(store.toHandle()).pid();
+  }
+
+  /** Starts a script on the clients' machine, where libpq finds the primary. */
+  Process client(String script) throws IOException {
+    Process process = spawn(clients, 0, "load", script);
+    started.add(process);
+    return process;
+  }
+
+  void endClients() {
+    for (Process client : started) {
+      List<ProcessHandle> children = client.descendants().toList();
+      client.destroyForcibly();
+      children.forEach(ProcessHandle::destroyForcibly);
+    }
+  }
+
+  private void run(Place place, String script) throws IOException, InterruptedException {
+    Process process = spawn(place, 0, "commands", script);
+    if (!process.waitFor(LONGEST.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
+      process.destroyForcibly();
+      throw new TrialException(
+          "a command failed or did not end; see " + place.name() + "-commands.log");
+    }
+  }
+
+  /** Starts a script as the owner of the data, in the work directory. */
+  private Process spawn(Place place, int niceness, String log, String script) throws IOException {
+    List<String> words = new ArrayList<>(List.of("nice", "-n", Integer.toString(niceness)));
+    words.addAll(DataOwner.ofThisProcess().prefix());
+    words.addAll(List.of("sh", "-ec", script));
+    ProcessBuilder builder = new ProcessBuilder(place.here(words)).directory(work.toFile());
+    String path =
+        "%s/bin:%s:%s:%s"
+            .formatted(
+                work, Launcher.find().getParent(), programs.directory(), System.getenv("PATH"));
+    Map<String, String> environment = builder.environment();
+    environment.putAll(Map.of("PATH", path, "HOME", work.toString(), "NODE", place.name()));
+    environment.put("ADDRESS", place.address());
+    if (place.equals(clients)) {
+      environment.put("PGHOST", addresses(""));
+      environment.put("PGTARGETSESSIONATTRS", "read-write");
+    }
+    if (place.equals(clients) || (!ours && log.equals("commands"))) {
+      environment.put("PGPASSWORD", passwords.superuser());
+    }
+    Path file = work.resolve(place.name() + "-" + log + ".log");
+    return builder
+        .redirectErrorStream(true)
+        .redirectOutput(ProcessBuilder.Redirect.appendTo(file.toFile()))
+        .start();
+  }
+
+  private String addresses(String port) {
+    return nodes.stream().map(node -> node.address() + port).collect(Collectors.joining(","));
+  }
+}
