@@ -16,6 +16,7 @@ import io.matriarch.system.cluster.ServerPrograms;
 import io.matriarch.system.cluster.TrialException;
 import io.matriarch.system.cluster.Wait;
 import io.matriarch.system.load.Writer;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -109,8 +110,10 @@ final class Installation {
   private static final String RESTORE =
       """
       first=$(ls repo/backup/demo | grep 'F$' | head -n 1)
-      pgbackrest --stanza=demo --pg1-path=$PWD/restored --set=$first --archive-mode=off restore
-      : >restored/postgresql.conf
+      pgbackrest --stanza=demo --pg1-path=$PWD/restored --set=$first restore
+      : >restored/postgresql.auto.conf
+      echo "restore_command = 'pgbackrest --stanza=demo --pg1-path=$PWD/restored archive-get %%f %%p'" \\
+        >restored/postgresql.conf
       echo "COPY (SELECT id FROM %s) TO '$PWD/rows'" |
         postgres --single -F -D restored -c hot_standby=off postgres
       test -f rows
@@ -452,7 +455,9 @@ final class Installation {
       environment.put("PGPASSWORD", passwords.superuser());
     }
     Path file = work.resolve(place.name() + "-" + log + ".log");
+    // A backend that outlives its postmaster may read its input, and would wait on a pipe for good.
     return builder
+        .redirectInput(new File("/dev/null"))
         .redirectErrorStream(true)
         .redirectOutput(ProcessBuilder.Redirect.appendTo(file.toFile()))
         .start();
