@@ -5,7 +5,7 @@
 
   <groupId>io.matriarch</groupId>
   <artifactId>matriarch-parent</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>${revision}</version>
   <packaging>pom</packaging>
   <name>Matriarch</name>
   <description>High availability for PostgreSQL as an embeddable Java library.</description>
@@ -578,6 +578,59 @@
     </pluginManagement>
 
     <plugins>
+      <!-- What is installed or published has the version of .mvn/maven.config written out. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+        <version>1.7.3</version>
+        <executions>
+          <execution>
+            <!-- After "package", where shading replaces a POM. -->
+            <phase>verify</phase>
+            <goals>
+              <goal>flatten</goal>
+            </goals>
+            <configuration>
+              <flattenMode>resolveCiFriendliesOnly</flattenMode>
+              <updatePomFile>true</updatePomFile>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- Our jars of another version would be on the class path beside the new ones. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-clean-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>other-versions</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>clean</goal>
+            </goals>
+            <configuration>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>${project.build.directory}</directory>
+                  <includes>
+                    <include>${project.artifactId}-*.jar</include>
+                    <include>lib/ha-*.jar</include>
+                    <include>lib/dcs-*.jar</include>
+                    <include>matriarch/lib/ha-*.jar</include>
+                    <include>matriarch/lib/dcs-*.jar</include>
+                    <include>matriarch/lib/launcher-*.jar</include>
+                  </includes>
+                  <excludes>
+                    <exclude>**/*-${project.version}.jar</exclude>
+                  </excludes>
+                </fileset>
+              </filesets>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>

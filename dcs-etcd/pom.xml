@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.matriarch</groupId>
     <artifactId>matriarch-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
 
   <artifactId>dcs-etcd</artifactId>

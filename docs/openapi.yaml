@@ -1,7 +1,7 @@
 openapi: 3.0.3
 info:
   title: Matriarch REST API
-  version: 0.1.0
+  version: 0.2.0
   description: >
     REST API of one node. Routes outside of /ha are those of Patroni 4.1, with the same codes,
     texts and fields. Whatever follows the first segment of such a path is ignored. HEAD and OPTIONS
@@ -352,7 +352,7 @@ paths:
     get:
       tags: [explanation]
       summary: What this member tells another one for a check
-      responses: {"200": {description: "Its trials of what a take-over needs, leash, certificates' times, slots, archiving and some settings, up to 5 s old. The fields may change."}, "503": {description: "Too many requests wait."}}
+      responses: {"200": {description: "The agent's version and commit, under these names. Also its trials of what a take-over needs, leash, certificates' times, slots, archiving and some settings, up to 5 s old; those fields may change."}, "503": {description: "Too many requests wait."}}
   /ha/rules:
     get:
       tags: [explanation]

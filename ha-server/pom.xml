@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.matriarch</groupId>
     <artifactId>matriarch-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
 
   <!-- Coordinates are promised, so this is not the name of the folder. -->
@@ -130,6 +130,27 @@
                   </includes>
                 </resource>
               </resources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <version>3.1.0</version>
+        <executions>
+          <execution>
+            <id>distribution-commit</id>
+            <phase>package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <exec executable="sh" output="${distribution.directory}/lib/commit" failifexecutionfails="false">
+                  <arg file="${project.basedir}/../scripts/commit"/>
+                </exec>
+              </target>
             </configuration>
           </execution>
         </executions>

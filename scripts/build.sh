@@ -5,7 +5,7 @@ built=system-tests/target/built
 # Prints the first source that is newer than the last build.
 changed_source() {
   if [ -e "$built" ]; then
-    find pom.xml ./*/pom.xml ./*/src examples/*/pom.xml examples/*/src -newer "$built" -print -quit
+    find .mvn/maven.config pom.xml ./*/pom.xml ./*/src examples/*/pom.xml examples/*/src -newer "$built" -print -quit
   else
     say "everything"
   fi

@@ -34,10 +34,11 @@ clone_working_tree() {
     git clone -q "file://$origin" "$consumer/clone"
 }
 
-# Builds a clone. That installs the libraries into the local repository, and puts their packages into $published.
+# publish [COMMAND...]: builds a clone, after the command has run in it. That installs the libraries into the local
+# repository, and puts their packages into $published.
 publish() {
   rm -rf "$published" "$consumer"/{origin.git,clone,m2/io/matriarch}
-  mkdir -p "$consumer" && write_settings && clone_working_tree || return 1
+  mkdir -p "$consumer" && write_settings && clone_working_tree && (cd "$consumer/clone" && "$@") || return 1
   consumer_mvn -f "$consumer/clone/pom.xml" -Ppublish -Dmaven.test.skip=true -Dspotless.check.skip=true -Denforcer.skip \
     -DaltDeploymentRepository="here::file://$PWD/$published" -pl ".,$(published_modules | paste -s -d ,)" deploy
 }
@@ -60,6 +61,7 @@ complain() {
 # Every library comes with its licence, version, sources and documentation of what is not internal.
 check_publication() {
   local module jar unpacked=$consumer/unpacked
+  ! grep -rlF --include='*.pom' '${revision}' "$published" || complain "no version" "the POMs above" || return 1
   for module in $(published_libraries); do
     jar=$PWD/$(published_jars "$module" '')
     rm -rf "$unpacked" && mkdir "$unpacked" && (cd "$unpacked" && "${java%java}jar" xf "$jar" META-INF)

@@ -78,6 +78,15 @@ examine() {
   pass "Error Prone on $(wc -l <"$all") files, $(wc -l <"$all-new") of them new"
 }
 
+check_workflows() {
+  local program=$cache/actionlint/bin/actionlint
+  if [ -x "$program" ] || quietly "$logs/actionlint.log" "Fetching actionlint into $cache" from_conda_forge "$cache/actionlint" actionlint; then
+    step "the GitHub workflow passes actionlint" "$program" .github/workflows/*.yml || true
+  else
+    skip actionlint "install micromamba, with which it is fetched"
+  fi
+}
+
 # lints COMMAND...: of the files that it prints.
 lints() {
   local names

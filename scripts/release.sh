@@ -78,10 +78,24 @@ add_completion() {
   "${java[@]}" picocli.AutoComplete -o "$home/share/bash-completion/completions/matriarch" io.matriarch.server.cli.Arguments
 }
 
+# In the layout of the checkout, so that links work. One to a file that only the checkout has becomes plain text.
+add_manual() {
+  local page link
+  cp -r --parents README.md CHANGELOG.md VERSIONING.md SECURITY.md docs deploy/haproxy \
+    deploy/monitoring/{alerts.yml,dashboard.json,prometheus.yml} deploy/helm/{from-spilo.yaml,matriarch/values.yaml} "$home"
+  find "$home"/{*.md,docs} -name '*.md' | while read -r page; do
+    { grep -oP '\]\(\K[^):#]+(?=[)#])' "$page" || true; } | sort -u | while read -r link; do
+      [ -e "${page%/*}/$link" ] || sed -Ezi "s|\[([^][]*)\]\($link(#[^)]*)?\)|\1 (in the sources: \`${link##*../}\`)|g" "$page"
+    done
+  done
+}
+
 gather() {
   mkdir -p "$home/libexec"
   cp -r ha-server/target/matriarch/lib ha-server/src/main/dist/{bin,etc} LICENSE "$home"
   cp deploy/haproxy/haproxy.cfg "$home/etc"
+  scripts/commit >"$home/lib/commit"
+  add_manual
   link_runtime
   add_native_programs
   add_class_path
@@ -93,7 +107,7 @@ gather() {
 
 add_bill_of_materials() {
   local libraries=ha-server/target/libraries.json
-  if [ ! -e "$libraries" ] || [ -n "$(find pom.xml ./*/pom.xml -newer "$libraries")" ]; then
+  if [ ! -e "$libraries" ] || [ -n "$(find .mvn/maven.config pom.xml ./*/pom.xml -newer "$libraries")" ]; then
     mvn -B -Pbill-of-materials -pl ha-server -am -Denforcer.skip validate
   fi
   release_tool BillOfMaterials "$libraries" "$home"
@@ -226,11 +240,55 @@ make_rpm() {
   mv "$work"/rpm/RPMS/*/*.rpm "$1"
 }
 
-# make_maven_repository FOLDER: from a clone, with a local repository of its own.
+# require_publishable ADDRESS: what Maven Central asks of the owner. The maintainer is git's user, unless one is named.
+require_publishable() {
+  [[ $1 =~ ^https://[A-Za-z0-9.:-]+(/[A-Za-z0-9._~-]+)+$ ]] ||
+    die "'$1' is no address of a git repository: write it as https://HOST/OWNER/PROJECT"
+  [[ $(project_version) != *-SNAPSHOT ]] || die ".mvn/maven.config: $(project_version) cannot be published; set a release's version"
+  [[ -n $(scripts/commit) && -z $(git status --porcelain) ]] || die "what is published must be a commit: commit or remove what git status lists"
+  export DEBFULLNAME=${DEBFULLNAME:-$(git config user.name)} DEBEMAIL=${DEBEMAIL:-$(git config user.email)}
+  [[ -n $DEBFULLNAME && -n $DEBEMAIL ]] || die "the maintainer is unknown: set git's user.name and user.email, or DEBFULLNAME and DEBEMAIL"
+  sign <LICENSE >/dev/null || die "gpg cannot sign as $(signer): make a key with gpg --full-generate-key, or name one in git's user.signingkey"
+}
+
+signer() { git config user.signingkey || say "$DEBEMAIL"; }
+sign() { gpg --local-user "$(signer)" --armor --detach-sign; }
+xml_text() { sed 's/&/\&amp;/g; s/</\&lt;/g' <<<"$1"; }
+
+# describe_project ADDRESS COMMIT: in each POM that is published, since a module would add its folder to an inherited address.
+describe_project() {
+  local module pom git=${1%.git}.git
+  local about="<url>${1%.git}</url>
+  <scm><url>${1%.git}</url><connection>scm:git:$git</connection><developerConnection>scm:git:$git</developerConnection><tag>$2</tag></scm>"
+  local maintainer="<name>$(xml_text "$DEBFULLNAME")</name><email>$(xml_text "$DEBEMAIL")</email>"
+  for module in . $(published_modules); do
+    pom=$(<"$module/pom.xml")
+    pom=${pom/'</description>'/"</description>$about"}
+    say "${pom/'<name>The maintainers of Matriarch</name>'/"$maintainer"}" >"$module/pom.xml"
+  done
+}
+
+# make_maven_repository FOLDER [ADDRESS]: from a clone, with a local repository of its own.
 make_maven_repository() {
   consumer=target/release-maven published=$1/maven
-  publish
+  publish ${2:+describe_project "$2" "$(git rev-parse HEAD)"}
   java=$jdk/bin/java check_publication
+}
+
+# make_bundle FOLDER: its Maven repository as the Central Portal takes it, signed and without Maven's indexes.
+make_bundle() {
+  local file files
+  cp -r "$1/maven" "$work/bundle"
+  find "$work/bundle" -name 'maven-metadata*' -delete
+  mapfile -t files < <(find "$work/bundle" -name '*.jar' -o -name '*.pom')
+  for file in "${files[@]}"; do sign <"$file" >"$file.asc"; done
+  jdk_tool jar --create --no-manifest --file "$1/matriarch-$version-central.zip" -C "$work/bundle" io
+}
+
+# upload_bundle FILE PORTAL: it is only checked there, until the owner publishes it. The token stays off the command line.
+upload_bundle() {
+  curl --silent --show-error --fail-with-body --max-time 900 --header @- --form "bundle=@$1" \
+    "$2/api/v1/publisher/upload?publishingType=USER_MANAGED" <<<"Authorization: Bearer $CENTRAL_TOKEN"
 }
 
 make_checksums() (

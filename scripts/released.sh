@@ -30,7 +30,8 @@ build_released() {
   rm -rf "$new/source" "$new/source.tar" "$2" && mv "$new" "$2"
 }
 
-project_version() { sed -n 's|^  <version>\(.*\)</version>|\1|p' pom.xml; }
+# Of the project in this directory. The commits before 0.2.0 have it in their POM.
+project_version() { sed -n 's|^-Drevision=||p; s|^  <version>\([0-9].*\)</version>|\1|p' .mvn/maven.config pom.xml; }
 
 # ensure_released LOG: builds each once, and tells the tests the folders, with colons between them.
 ensure_released() {

@@ -6,13 +6,21 @@ NEWEST_POSTGRES=18
 # that cannot read: 15.20 marks columns with pg_attver, which 18.6 rejects.
 UPGRADED_POSTGRES=15.18
 
+# Without a Maven on the machine, the wrapper fetches one.
+if ! command -v mvn >/dev/null; then
+  export MATRIARCH_MVNW=$PWD/mvnw
+  mvn() { "$MATRIARCH_MVNW" "$@"; }
+  export -f mvn
+fi
+
 require_java_and_maven() {
   local java=java version
   [ -z "${JAVA_HOME:-}" ] || java=$JAVA_HOME/bin/java
   command -v "$java" >/dev/null 2>&1 || die "no Java found: install a JDK 17 or newer (Debian: apt-get install openjdk-17-jdk-headless)"
   version=$("$java" -version 2>&1 | sed -n 's/.* version "\([0-9]*\).*/\1/p')
   [ "${version:-0}" -ge 17 ] || die "$java is too old: install a JDK 17 or newer and set JAVA_HOME or PATH"
-  command -v mvn >/dev/null 2>&1 || die "no Maven found: install Maven 3.8.7 or newer (Debian: apt-get install maven)"
+  # Without unzip, the wrapper would take another file than the one of its checksum.
+  [ -n "$(type -P mvn unzip)" ] || die "no Maven found, and no unzip with which ./mvnw fetches one: install either (Debian: apt-get install maven)"
 }
 
 # postgres_major BIN_DIR: major version of the server there, empty if there is none.

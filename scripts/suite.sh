@@ -172,6 +172,7 @@ part_releases() {
   set_up
   lane "the published jars" with_the_rest consumer_outside_of_the_build
   lane "lints" with_the_rest lints all_sources
+  check_workflows
   ensure_released "$logs/released.log"
   compare_with_released
   listed_tests

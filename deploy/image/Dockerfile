@@ -1,12 +1,12 @@
 # PostgreSQL, pgBackRest, PgBouncer and the agent. In the project's directory:
-#   docker build -f deploy/image/Dockerfile --build-arg POSTGRES=18 -t matriarch:0.1.0 .
+#   docker build -f deploy/image/Dockerfile --build-arg POSTGRES=18 -t matriarch:0.2.0 .
 # POSTGRES is the major version, by default Debian's (bookworm: 15). DEBIAN decides how text is sorted. Keep both for existing data.
 # A major upgrade needs an image with two versions: POSTGRES="15 18".
 # system-tests/chart/chart-image.sh reads the lines ARG, ENV, USER and ENTRYPOINT to build the same without Docker.
 ARG DEBIAN=bookworm
 
 FROM debian:${DEBIAN} AS build
-RUN apt-get update && apt-get install -y --no-install-recommends default-jdk-headless maven gcc libc6-dev
+RUN apt-get update && apt-get install -y --no-install-recommends default-jdk-headless maven git gcc libc6-dev
 WORKDIR /source
 COPY . .
 RUN mvn -B -q -Dmaven.test.skip=true -pl ha-server -am package && deploy/image/collect /opt/matriarch

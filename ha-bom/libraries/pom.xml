@@ -9,7 +9,7 @@
 
   <groupId>io.matriarch</groupId>
   <artifactId>matriarch-libraries-bom</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>${revision}</version>
   <packaging>pom</packaging>
   <name>Matriarch :: bill of materials, without Netty</name>
   <description>The versions of Matriarch's libraries.</description>
@@ -139,6 +139,29 @@
         </plugin>
       </plugins>
     </pluginManagement>
+
+    <plugins>
+      <!-- What is installed or published has the version of .mvn/maven.config written out. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+        <version>1.7.3</version>
+        <executions>
+          <execution>
+            <!-- After "package", where shading replaces a POM. -->
+            <phase>verify</phase>
+            <goals>
+              <goal>flatten</goal>
+            </goals>
+            <configuration>
+              <flattenMode>resolveCiFriendliesOnly</flattenMode>
+              <updatePomFile>true</updatePomFile>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
   </build>
 
   <profiles>

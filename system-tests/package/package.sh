@@ -46,6 +46,7 @@ try_packages() {
   rm -rf "$trial" && mkdir -p "$trial/memory" &&
     cp -l "$1"/matriarch_*.deb "$1"/matriarch-*-linux-*.tar.gz "$trial" &&
     cp system-tests/package/trial system-tests/package/node.yml "$(etcd_program)" "$trial" &&
+    say "$(project_version)$(scripts/commit | sed 's/^/+/')" >"$trial/version" &&
     in_debian "$bare_debian" bash /trial/trial
 }
 

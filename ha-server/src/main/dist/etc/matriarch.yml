@@ -1,4 +1,4 @@
-# One Matriarch node, as docs/install-etcd.md sets it up. That guide makes the certificates, replaces the three
+# One Matriarch node, as /opt/matriarch/docs/install-etcd.md sets it up. That guide makes the certificates, replaces the three
 # passwords and prepares pgBackRest. The files of a cluster's nodes differ in name, addresses and data_dir.
 # Variables such as PATRONI_NAME or PATRONI_SUPERUSER_PASSWORD override the file.
 #
@@ -40,7 +40,7 @@ ctl:
   #  password: secret
   #insecure: false          # true: matriarchctl does not verify the members
 
-# The store. Instead of etcd3, the section may be zookeeper, consul or kubernetes: see docs/stores.md.
+# The store. Instead of etcd3, the section may be zookeeper, consul or kubernetes: see /opt/matriarch/docs/stores.md.
 etcd3:
   hosts: ['10.0.0.1:2379', '10.0.0.2:2379', '10.0.0.3:2379']
   protocol: https
@@ -64,7 +64,7 @@ bootstrap:
         archive_timeout: 60
       recovery_conf:
         restore_command: pgbackrest --stanza=demo archive-get %f "%p"
-  # A restored cluster does not archive into the stanza that it came from; see archive_owner in docs/archive.md.
+  # A restored cluster does not archive into the stanza that it came from; see archive_owner in /opt/matriarch/docs/archive.md.
   #method: restore          # by default initdb
   #restore:
   #  command: /usr/bin/pgbackrest --stanza=demo restore

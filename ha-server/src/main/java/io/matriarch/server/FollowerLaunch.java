@@ -2,9 +2,9 @@ package io.matriarch.server;
 
 import io.matriarch.agent.config.ConfigException;
 import io.matriarch.agent.config.ConfigSource;
+import io.matriarch.agent.config.ProgramVersion;
 import io.matriarch.core.api.Stores;
 import io.matriarch.core.api.SystemTicker;
-import io.matriarch.core.wire.Versions;
 import io.matriarch.server.config.FollowerConfig;
 import io.matriarch.server.log.LogSetup;
 import java.io.IOException;
@@ -30,7 +30,10 @@ final class FollowerLaunch {
           return 0;
         }
         take(source, config, part);
-        LOG.info("matriarch {} follows cluster {} for PgBouncer", Versions.OURS, config.cluster());
+        LOG.info(
+            "matriarch {} follows cluster {} for PgBouncer",
+            ProgramVersion.text(),
+            config.cluster());
         Systemd.ready();
         while (true) {
           hangups.acquire();

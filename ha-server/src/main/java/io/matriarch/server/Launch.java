@@ -2,6 +2,7 @@ package io.matriarch.server;
 
 import io.matriarch.agent.config.ConfigException;
 import io.matriarch.agent.config.ConfigSource;
+import io.matriarch.agent.config.ProgramVersion;
 import io.matriarch.agent.rest.HttpPeerGateway;
 import io.matriarch.agent.rest.PeerAccess;
 import io.matriarch.agent.rest.RestServer;
@@ -18,7 +19,6 @@ import io.matriarch.core.model.Ticker;
 import io.matriarch.core.store.ClusterStore;
 import io.matriarch.core.store.ClusterStoreProvider;
 import io.matriarch.core.store.StoreSettings;
-import io.matriarch.core.wire.Versions;
 import io.matriarch.postgres.PostgresNode;
 import io.matriarch.postgres.StartRefusedException;
 import io.matriarch.server.config.ServerConfig;
@@ -72,7 +72,7 @@ final class Launch {
           PgBouncerPart pgbouncer = new PgBouncerPart(config.agent().cluster(), ticker)) {
         LOG.info(
             "matriarch {} starts, cluster {}, node {}",
-            Versions.OURS,
+            ProgramVersion.text(),
             config.agent().cluster(),
             config.agent().name());
         reloader.handTo(fresh -> proxy.reconfigure(fresh.agent()));

@@ -26,7 +26,7 @@ final class DifferenceRisks extends Risks {
     differ(
         "versions-differ",
         "PostgreSQL",
-        m -> m.setting(SERVER_VERSION),
+        ifItMayLead(m -> m.setting(SERVER_VERSION)),
         "Install one version everywhere, and run matriarchctl restart "
             + seen.cluster()
             + " --rolling --pending.");
@@ -39,15 +39,19 @@ final class DifferenceRisks extends Risks {
                 differ(
                     "settings-differ",
                     name,
-                    m -> m.setting(name),
+                    ifItMayLead(m -> m.setting(name)),
                     "Set it with edit-config alone, not in a member's file or by ALTER SYSTEM, and restart members that wait for it."));
   }
 
   /** Members that never lead may differ: no failover brings their values into force. */
+  private Function<MemberFacts, Optional<String>> ifItMayLead(
+      Function<MemberFacts, Optional<String>> value) {
+    return m -> value.apply(m).filter(any -> m.mayLead() || seen.leads(m));
+  }
+
   private void differ(
       String id, String subject, Function<MemberFacts, Optional<String>> value, String remedy) {
-    Map<String, List<MemberFacts>> byValue =
-        grouped(m -> value.apply(m).filter(any -> m.mayLead() || seen.leads(m)).stream());
+    Map<String, List<MemberFacts>> byValue = grouped(m -> value.apply(m).stream());
     if (byValue.size() > 1) {
       String values =
           byValue.entrySet().stream()

@@ -7,6 +7,7 @@ import io.matriarch.agent.check.Report;
 import io.matriarch.agent.check.StoreNodes;
 import io.matriarch.agent.client.Assessment;
 import io.matriarch.agent.client.Assessment.Finding;
+import io.matriarch.agent.config.ProgramVersion;
 import io.matriarch.agent.config.RestSection;
 import io.matriarch.agent.config.TlsSection;
 import io.matriarch.agent.peers.Peers;
@@ -188,6 +189,7 @@ final class CheckRoutes implements AutoCloseable {
     NodeStatus status = node.status();
     Map<String, Object> json = StatusJson.nodeDocument(status);
     json.put("version", Versions.OURS);
+    json.put("commit", ProgramVersion.commit());
     json.put("reads_store", status.view().isPresent());
     json.put("api_open", apiOpen);
     json.putAll(inspected);

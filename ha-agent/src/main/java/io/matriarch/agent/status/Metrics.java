@@ -163,6 +163,11 @@ public final class Metrics {
   }
 
   private void node() {
+    text.flags(
+        "agent_version",
+        "1, with Matriarch's version as the label version.",
+        "version",
+        List.of(Versions.OURS));
     text.flag(
         "pending_restart",
         "1 if a changed setting waits for a restart.",

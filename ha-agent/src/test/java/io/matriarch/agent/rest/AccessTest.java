@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.matriarch.agent.config.BasicCredentials;
 import io.matriarch.agent.config.ServerTokens;
 import io.matriarch.core.api.FailsafeAnswer;
+import io.matriarch.core.wire.Versions;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -186,7 +187,11 @@ class AccessTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"ORIGINAL, Matriarch/0.1.0", "PRODUCTONLY, Patroni", "MINIMAL, Patroni/4.1.4"})
+  @CsvSource({
+    "ORIGINAL, Matriarch/" + Versions.OURS,
+    "PRODUCTONLY, Patroni",
+    "MINIMAL, Patroni/4.1.4"
+  })
   void theServerTellsOfItselfWhatItMay(ServerTokens tokens, String header) throws Exception {
     serve(s -> s.serverTokens = tokens);
 

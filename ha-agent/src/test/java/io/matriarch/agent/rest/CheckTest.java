@@ -207,6 +207,12 @@ class CheckTest {
             "UNKNOWN certificate-unreadable [b]",
             c -> c.b.facts.put("certificates", Map.of("ssl_cert_file", Map.of()))),
         row("WARNING versions-differ [a, b, c]", c -> c.b.facts.put("version", "0.2.0")),
+        row(
+            "WARNING versions-differ [a, b, c]",
+            c -> {
+              c.b.facts.put("version", "0.2.0");
+              c.b.tags.put("nofailover", true);
+            }),
         row("WARNING versions-differ [a, b, c]", c -> c.b.settings.put("server_version", "18.0")),
         row(
             "WARNING settings-differ [a, b, c]",

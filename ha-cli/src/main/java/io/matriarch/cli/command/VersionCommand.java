@@ -2,10 +2,15 @@ package io.matriarch.cli.command;
 
 import io.matriarch.agent.client.ClusterException;
 import io.matriarch.agent.client.Member;
+import io.matriarch.agent.config.ProgramVersion;
 import io.matriarch.cli.cluster.Cluster;
+import io.matriarch.core.config.Json;
 import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.wire.Versions;
+import java.net.HttpURLConnection;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -14,6 +19,7 @@ import picocli.CommandLine.Parameters;
 @Command(name = "version", description = "Shows versions of this command and of members.")
 final class VersionCommand implements Runnable {
   private static final int POSTGRES_10 = 100_000;
+  private static final Duration FACTS = Duration.ofSeconds(10);
 
   private final Session session;
 
@@ -36,7 +42,7 @@ final class VersionCommand implements Runnable {
         .terminal()
         .line(
             "matriarchctl version %s (as patronictl %s)"
-                .formatted(Versions.OURS, Versions.PROTOCOL));
+                .formatted(ProgramVersion.text(), Versions.PROTOCOL));
     if (scope.isEmpty()) {
       return;
     }
@@ -53,7 +59,7 @@ final class VersionCommand implements Runnable {
       MemberStatus status = cluster.client().status(member);
       String own =
           Cluster.published(member).native_()
-              ? "Matriarch " + Versions.OURS
+              ? "Matriarch " + agent(cluster, member)
               : "Patroni " + (status.version().isEmpty() ? "unknown" : status.version());
       return own
           + (status.serverVersion().isPresent()
@@ -61,6 +67,19 @@ final class VersionCommand implements Runnable {
               : "");
     } catch (ClusterException silent) {
       return "failed to get version: " + silent.getMessage();
+    }
+  }
+
+  /** Only agents of the first version may lack the route. */
+  private static String agent(Cluster cluster, Member member) {
+    try {
+      Map<String, Object> facts =
+          Json.object(cluster.client().get(member, "/ha/facts", FACTS)).orElse(Map.of());
+      return ProgramVersion.text(
+          String.valueOf(facts.getOrDefault("version", "unknown")),
+          String.valueOf(facts.getOrDefault("commit", "")));
+    } catch (ClusterException e) {
+      return e.httpStatus().orElse(0) == HttpURLConnection.HTTP_NOT_FOUND ? "0.1.0" : "unknown";
     }
   }
 

@@ -3,12 +3,15 @@ package io.matriarch.cli.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.cli.Recording;
+import io.matriarch.core.wire.Versions;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class VersionCommandTest {
   private static final String STATUS =
@@ -37,8 +40,9 @@ class VersionCommandTest {
   }
 
   @Test
-  void ours_have_our_version_and_silent_ones_none() {
+  void ours_without_facts_are_of_the_first_version_and_silent_ones_none() {
     batman.member("pg1", batman.replica(1, RecordedMembers.POSITION, ",\"matriarch\":\"0.1.0\""));
+    batman.allAnswer("GET /ha/facts", 404, "");
     batman.api(2).close();
 
     batman.run(terminal, "version", "batman", "pg1", "pg2");
@@ -48,11 +52,32 @@ class VersionCommandTest {
         .doesNotContain("pg0");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      200 | {"version": "0.1.0"}                  | 0.1.0
+      200 | {"version": "7.0.0", "commit": ""}    | 7.0.0
+      200 | {"version": "7.0.0", "commit": "abc"} | 7.0.0+abc
+      503 | too many requests wait                | unknown
+      """)
+  void each_member_tells_its_own_version(int status, String facts, String shown) {
+    batman.member("pg1", batman.replica(1, RecordedMembers.POSITION, ",\"matriarch\":\"any\""));
+    batman.allAnswer("GET /ha/facts", status, facts);
+
+    batman.run(terminal, "version", "batman");
+
+    assertThat(terminal.printed())
+        .contains("\npg0: Patroni 4.1.4 ", "\npg1: Matriarch " + shown + " PostgreSQL");
+  }
+
   @Test
   void the_command_alone_asks_nobody() {
     batman.run(terminal, "version");
 
-    assertThat(terminal.printed()).isEqualTo("matriarchctl version 0.1.0 (as patronictl 4.1.4)\n");
+    assertThat(terminal.printed())
+        .isEqualTo("matriarchctl version %s (as patronictl 4.1.4)\n", Versions.OURS);
   }
 
   private static String afterFirstLine(String text) {

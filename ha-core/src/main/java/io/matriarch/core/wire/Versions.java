@@ -7,7 +7,7 @@ public final class Versions {
   public static final String PROTOCOL = "4.1.4";
 
   /** Our own version; its presence tells members of this library from others. */
-  public static final String OURS = "0.1.0";
+  public static final String OURS = Built.VERSION;
 
   private Versions() {}
 }

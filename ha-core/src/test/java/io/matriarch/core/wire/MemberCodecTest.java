@@ -76,7 +76,8 @@ class MemberCodecTest {
 
     assertThat(ours.native_()).isTrue();
     assertThat(MemberCodec.encode(ours))
-        .isEqualTo("{\"state\":\"running\",\"role\":\"primary\",\"matriarch\":\"0.1.0\"}");
+        .isEqualTo(
+            "{\"state\":\"running\",\"role\":\"primary\",\"matriarch\":\"%s\"}", Versions.OURS);
   }
 
   @Test

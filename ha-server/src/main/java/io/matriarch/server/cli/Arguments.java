@@ -1,8 +1,8 @@
 package io.matriarch.server.cli;
 
 import io.matriarch.agent.config.ConfigSource;
+import io.matriarch.agent.config.ProgramVersion;
 import io.matriarch.core.settings.ValueText;
-import io.matriarch.core.wire.Versions;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Map;
@@ -148,7 +148,7 @@ public final class Arguments {
       return OptionalInt.of(MISUSED);
     }
     if (mode.version) {
-      out.println("matriarch " + Versions.OURS);
+      out.println("matriarch " + ProgramVersion.text());
       return OptionalInt.of(0);
     }
     if (mode.validate) {

@@ -62,7 +62,8 @@ class FindingsPageTest {
     if (call.group(1).equals("differ")) {
       text =
           (status.startsWith("\"") ? "The version of " + words(status, source) : "A setting")
-              + " differs between members that may lead.";
+              + " differs between members"
+              + (arguments.get(1).startsWith("ifItMayLead") ? " that may lead." : ".");
       status = "WARNING";
     } else if (!status.matches("[A-Z]+")) {
       String effect = arguments.get(arguments.size() - 3);

@@ -19,6 +19,7 @@ import io.matriarch.core.resource.Follower;
 import io.matriarch.core.resource.Retention;
 import io.matriarch.core.wire.EpochsCodec;
 import io.matriarch.core.wire.MemberCodec;
+import io.matriarch.core.wire.Versions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -168,7 +169,8 @@ final class Narrator {
       return "remove " + remove.kind().name().toLowerCase(Locale.ROOT);
     }
     if (effect instanceof StoreEffect.Announce announce && topics.contains("announcements")) {
-      return "announce " + MemberCodec.encode(announce.self());
+      return "announce "
+          + MemberCodec.encode(announce.self()).replace('"' + Versions.OURS + '"', "\"VERSION\"");
     }
     return effect instanceof StoreEffect.Read && topics.contains("looks") ? "read" : "";
   }

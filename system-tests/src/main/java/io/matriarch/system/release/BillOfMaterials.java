@@ -70,6 +70,7 @@ public final class BillOfMaterials {
     try (Stream<Path> files = Files.list(home.resolve("lib"))) {
       files.forEach(file -> jars.add(file.getFileName().toString()));
     }
+    jars.remove("commit");
     Map<String, Object> launcher = object(object(listed.get("metadata")).get("component"));
     List<Map<String, Object>> components = new ArrayList<>(List.of(runtime()));
     for (Map<String, Object> library :
