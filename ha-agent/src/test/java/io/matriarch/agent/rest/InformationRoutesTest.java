@@ -10,6 +10,7 @@ import io.matriarch.core.model.Position;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
 import io.matriarch.core.wire.MemberStatusCodec;
+import io.matriarch.core.wire.Versions;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.util.List;
@@ -185,6 +186,16 @@ class InformationRoutesTest {
     node(s -> s.failover = "{\"leader\":\"a\"}");
 
     assertThat(http.get("/cluster").body()).doesNotContain("scheduled");
+  }
+
+  @Test
+  void ourVersionIsToldBesideTheOneThatPatronisClientsRead() throws Exception {
+    node(s -> {});
+
+    assertThat(http.get("/metrics").body())
+        .contains("patroni_agent_version{version=\"" + Versions.OURS + '"')
+        .containsPattern("patroni_version\\{.*} 040104\n");
+    assertThat(http.get("/ha/facts").body()).contains("\"version\": \"" + Versions.OURS + '"');
   }
 
   @Test
