@@ -134,9 +134,8 @@ final class SharedSession {
     int roundTrips = servers.dialer().credentials().tls().isPresent() ? 2 : 1;
     Duration timeout =
         session.hasBeenConnected() ? CONNECT_PATIENCE : FIRST_PATIENCE.multipliedBy(roundTrips);
-    MonoTime patienceEnds = ticker.now().plus(timeout);
     Optional<ZooKeeperSession> connected =
-        session.gate().await(MonoTime.earlier(call.deadline(), patienceEnds), ticker);
+        session.gate().await(session.current().patienceEnds(timeout, call), ticker);
     if (connected.isEmpty()) {
       session.replaceIfStuck();
       throw ZooKeeperFailures.notConnected(servers);

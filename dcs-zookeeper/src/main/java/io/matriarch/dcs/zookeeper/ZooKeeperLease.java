@@ -66,7 +66,7 @@ final class ZooKeeperLease {
       Holding mine = live.isPresent() ? live.get() : begin(call.ttl());
       boolean isNew = live.isEmpty() && !mine.session().hasBeenConnected();
       Optional<ZooKeeperSession> session =
-          mine.session().await(isNew ? call.deadline() : patienceEnds(call));
+          mine.session().await(isNew ? call.deadline() : patienceEnds(mine, call));
       if (session.isEmpty()) {
         if (live.isEmpty()) {
           mine.giveUp();
@@ -104,9 +104,9 @@ final class ZooKeeperLease {
   }
 
   private LeaseResult renew(Holding mine, LeaderBeacon beacon, Call call) throws StoreException {
-    Optional<ZooKeeperSession> session = mine.session().await(patienceEnds(call));
+    Optional<ZooKeeperSession> session = mine.session().await(patienceEnds(mine, call));
     if (session.isPresent()) {
-      return key.renew(mine, session.get(), beacon, call);
+      return session.get().repeated(call, () -> key.renew(mine, session.get(), beacon, call));
     }
     if (mine.isOver()) {
       return LeaderKey.EXPIRED;
@@ -124,7 +124,9 @@ final class ZooKeeperLease {
           new SessionChange(mine, sessions.enter(keys.leader(), call.ttl()), name, ticker);
       change = Optional.of(begun);
       MonoTime now = ticker.now();
-      begun.mark(MonoTime.earlier(patienceEnds(call), now.plus(call.remaining(now).dividedBy(2))));
+      begun.mark(
+          MonoTime.earlier(
+              patienceEnds(begun.to(), call), now.plus(call.remaining(now).dividedBy(2))));
     }
     change.ifPresent(it -> it.mark(ticker.now()));
   }
@@ -142,7 +144,7 @@ final class ZooKeeperLease {
     }
     ZooKeeperSession session =
         to.session()
-            .await(patienceEnds(call))
+            .await(patienceEnds(to, call))
             .orElseThrow(() -> ZooKeeperFailures.notConnected(servers));
     Optional<LeaseResult> moved = due.get().swap(session, call);
     if (moved.isEmpty()) {
@@ -171,7 +173,8 @@ final class ZooKeeperLease {
         return WriteResult.CONFLICT;
       }
       abandonChange();
-      Optional<ZooKeeperSession> session = mine.get().session().await(patienceEnds(call));
+      Optional<ZooKeeperSession> session =
+          mine.get().session().await(patienceEnds(mine.get(), call));
       if (session.isEmpty()) {
         throw ZooKeeperFailures.notConnected(servers);
       }
@@ -224,8 +227,8 @@ final class ZooKeeperLease {
                 mine.token().equals(Optional.of(token)) || formerToken.equals(Optional.of(token)));
   }
 
-  private MonoTime patienceEnds(Call call) {
-    return MonoTime.earlier(call.deadline(), ticker.now().plus(SharedSession.CONNECT_PATIENCE));
+  private static MonoTime patienceEnds(Holding holding, Call call) {
+    return holding.session().session().patienceEnds(SharedSession.CONNECT_PATIENCE, call);
   }
 
   private void takeTurn(Call call) throws StoreUnavailableException {

@@ -48,7 +48,9 @@ final class ZooKeeperReader {
 
   ClusterView read(Call call) throws StoreException {
     ZooKeeperSession session = shared.connected(call);
-    return hasPeerLease ? session.hurried(call, () -> read(session, call)) : read(session, call);
+    return hasPeerLease
+        ? session.hurried(call, () -> read(session, call))
+        : session.repeated(call, () -> read(session, call));
   }
 
   private ClusterView read(ZooKeeperSession session, Call call) throws StoreException {

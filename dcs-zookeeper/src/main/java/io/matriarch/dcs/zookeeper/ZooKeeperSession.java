@@ -58,6 +58,9 @@ final class ZooKeeperSession implements Watcher {
   /** The client pauses for up to a second before it connects again. */
   private static final Duration RECONNECTING = Duration.ofSeconds(2);
 
+  /** An election among the servers, and the client's pauses between three attempts. */
+  private static final Duration ELECTION = Duration.ofSeconds(4);
+
   /** Each takes 100 ms at least, so these outlast an election among the servers. */
   private static final int QUICK_ATTEMPTS = 15;
 
@@ -73,6 +76,7 @@ final class ZooKeeperSession implements Watcher {
   private volatile MonoTime knockedFor = MonoTime.MIN;
   private volatile MonoTime attemptBegunAt = MonoTime.MIN;
   private volatile MonoTime connectionBegunAt = MonoTime.MIN;
+  private volatile MonoTime expectedBy = MonoTime.MIN;
   private volatile MonoTime hurriedUntil = MonoTime.MIN;
   private volatile MonoTime patientUntil = MonoTime.MIN;
   private volatile CompletableFuture<Void> nextConnection = new CompletableFuture<>();
@@ -176,6 +180,8 @@ final class ZooKeeperSession implements Watcher {
       if (event.getState() == KeeperState.SyncConnected) {
         connection++;
         dialer.accepted();
+      } else if (event.getState() == KeeperState.Disconnected) {
+        expectedBy = afterAnElection();
       } else if (event.getState() == KeeperState.AuthFailed) {
         dialer.refused("the server does not accept this client; check auth_data");
       }
@@ -187,6 +193,16 @@ final class ZooKeeperSession implements Watcher {
       }
     }
     after.process(event);
+  }
+
+  /** Until when a call waits for a connection. One that was lost just now gets more time. */
+  MonoTime patienceEnds(Duration usual, Call call) {
+    return MonoTime.earlier(call.deadline(), MonoTime.later(ticker.now().plus(usual), expectedBy));
+  }
+
+  private MonoTime afterAnElection() {
+    MonoTime now = ticker.now();
+    return MonoTime.earlier(now.plus(ELECTION), now.plus(timeout().dividedBy(4)));
   }
 
   /** The server's name for the session; 0 before the first connection. */
@@ -344,6 +360,11 @@ final class ZooKeeperSession implements Watcher {
    */
   <T> T hurried(Call call, Backoff.Operation<T> requests) throws StoreException {
     hurriedUntil = MonoTime.later(hurriedUntil, call.deadline());
+    return repeated(call, requests);
+  }
+
+  /** Runs requests, and once more if their connection is lost and the next one comes soon. */
+  <T> T repeated(Call call, Backoff.Operation<T> requests) throws StoreException {
     CompletableFuture<Void> reconnected = nextConnection;
     try {
       return requests.run();
@@ -362,7 +383,9 @@ final class ZooKeeperSession implements Watcher {
 
   private boolean comes(CompletableFuture<Void> reconnected, Call call) {
     try {
-      pause(reconnected, MonoTime.earlier(call.deadline(), ticker.now().plus(RECONNECTING)));
+      pause(reconnected, patienceEnds(RECONNECTING, call));
+      // The news of the loss comes after the answers that have failed.
+      pause(reconnected, patienceEnds(Duration.ZERO, call));
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
     }

@@ -14,13 +14,17 @@ import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.store.LeaseResult;
+import io.matriarch.core.store.LeaseToken;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreUnavailableException;
 import io.matriarch.testkit.tck.Link;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -97,6 +101,28 @@ class OutageTest {
     }
     assertThat(server.stat("/service/batman/leader").getCzxid())
         .isEqualTo(held.token().term().value());
+  }
+
+  @Test
+  void calls_outlast_an_election_among_the_servers() throws Exception {
+    OneServer slow = new OneServer(Duration.ofSeconds(2));
+    Supplier<Call> patient = () -> call(Duration.ofSeconds(20), Duration.ofSeconds(20));
+    try (Link electing = new Link(slow.port());
+        ZooKeeperStore a =
+            Given.store("batman", "a", List.of(electing.address()), Duration.ofSeconds(2))) {
+      LeaseToken token = held(a.acquire(claim("a"), patient.get())).token();
+      a.read(patient.get());
+
+      for (Callable<?> request :
+          List.<Callable<?>>of(
+              () -> a.read(patient.get()), () -> held(a.renew(token, BEACON, patient.get())))) {
+        electing.cut();
+        CompletableFuture.delayedExecutor(1500, TimeUnit.MILLISECONDS).execute(electing::heal);
+        request.call();
+      }
+    } finally {
+      slow.stop();
+    }
   }
 
   @Test
