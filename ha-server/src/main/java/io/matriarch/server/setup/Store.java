@@ -34,6 +34,10 @@ final class Store implements Callable<Integer> {
   public Integer call() throws IOException {
     Survey survey = Survey.of(machine.node().store());
     Console.say(survey.table() + "\n" + survey.verdict());
+    if (survey.answers().values().stream().anyMatch(StoreStatus::besidePrimary)) {
+      Console.say(
+          "The store's leader is on the primary's machine, which slows a failover. It moves by itself once all nodes run and the cluster is calm.");
+    }
     return survey.isWhole() && !survey.replacesKeys() ? 0 : 1;
   }
 

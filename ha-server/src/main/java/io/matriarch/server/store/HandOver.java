@@ -29,12 +29,17 @@ final class HandOver {
 
   static boolean isUnderWay(
       StoreStatus status, UnaryOperator<String> store, KeyLayout keys, String self) {
+    return !isLed(store, keys)
+        && status.serves()
+        && status.agents().stream().anyMatch(name -> !name.equals(self));
+  }
+
+  /** The holder of the leader lock runs as the primary. */
+  static boolean isLed(UnaryOperator<String> store, KeyLayout keys) {
     String holder = store.apply(keys.leader());
     Section record =
         Section.ofJson(holder.isEmpty() ? "{}" : store.apply(keys.members() + "/" + holder));
-    boolean led =
-        record.text("role").orElse("").matches("primary|master|standby_leader")
-            && record.text("state").orElse("").equals("running");
-    return !led && status.serves() && status.agents().stream().anyMatch(name -> !name.equals(self));
+    return record.text("role").orElse("").matches("primary|master|standby_leader")
+        && record.text("state").orElse("").equals("running");
   }
 }

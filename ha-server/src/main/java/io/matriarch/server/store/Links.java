@@ -58,10 +58,36 @@ public record Links(Map<Membership.Node, List<Integer>> ports, Map<Long, StoreSt
     }
   }
 
-  /** Has each of the nodes try the store's ports of all. Blocks for six seconds at most. */
+  /**
+   * Has each of the nodes try the store's ports of all. Blocks for six seconds at most, unless it
+   * has to wait for the end of a {@link LeaderMove}.
+   */
   public static Links among(List<Membership.Node> nodes, Keys keys) {
     Map<Membership.Node, List<Integer>> ports = storePorts(nodes);
-    return new Links(ports, StoreStatus.ofAll(nodes, keys, addresses(ports)));
+    long begun = System.nanoTime();
+    while (true) {
+      Links links = new Links(ports, StoreStatus.ofAll(nodes, keys, addresses(ports)));
+      if (links.areInOrder()
+          || System.nanoTime() - begun > Peer.MOVE.toNanos()
+          || !links.leaderMoves(keys)) {
+        return links;
+      }
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(CONNECT_MILLIS / 3));
+    }
+  }
+
+  /** All that answer take part, and reach each other. */
+  boolean areInOrder() {
+    return answers.values().stream().allMatch(StoreStatus::serves)
+        && closed().isEmpty()
+        && untried().isEmpty();
+  }
+
+  /** Asks anew, since the leader may have answered just before it gave way. */
+  private boolean leaderMoves(Keys keys) {
+    List<Membership.Node> answering =
+        ports.keySet().stream().filter(node -> answers.containsKey(node.number())).toList();
+    return StoreStatus.ofAll(answering, keys).values().stream().anyMatch(StoreStatus::gaveWay);
   }
 
   /**

@@ -35,6 +35,7 @@ import org.apache.zookeeper.server.ZKDatabase;
 import org.apache.zookeeper.server.ZooKeeperServer;
 import org.apache.zookeeper.server.admin.AdminServer;
 import org.apache.zookeeper.server.auth.ProviderRegistry;
+import org.apache.zookeeper.server.quorum.Election;
 import org.apache.zookeeper.server.quorum.Follower;
 import org.apache.zookeeper.server.quorum.Leader;
 import org.apache.zookeeper.server.quorum.LearnerHandler;
@@ -51,11 +52,20 @@ final class Peer extends QuorumPeerMain {
   private static final Logger LOG = LoggerFactory.getLogger(Peer.class);
   private static final Duration REQUEST = Duration.ofSeconds(10);
 
+  /**
+   * The other voters agree within 0.3 s. If one of them fails just then, the store waits this long.
+   */
+  private static final Duration ABSTENTION = Duration.ofMillis(1500);
+
+  /** The time after giving way in which commands wait for a whole store. */
+  static final Duration MOVE = Duration.ofSeconds(10);
+
   private final Membership.Node self;
   private final CompletableFuture<ZKDatabase> database = new CompletableFuture<>();
   private final CompletableFuture<QuorumPeer> started = new CompletableFuture<>();
   private ServerSocketChannel leadersPort;
   private boolean follows;
+  private volatile long gaveWayAt = System.nanoTime() - MOVE.toNanos();
 
   Peer(Membership.Node self) {
     this.self = self;
@@ -111,6 +121,16 @@ final class Peer extends QuorumPeerMain {
           protected synchronized void setFollower(Follower next) {
             follows(next != null);
             super.setFollower(next);
+          }
+
+          @Override
+          protected Election makeLEStrategy() {
+            try {
+              TimeUnit.NANOSECONDS.sleep(ABSTENTION.minus(sinceGivingWay()).toNanos());
+            } catch (InterruptedException ended) {
+              Thread.currentThread().interrupt();
+            }
+            return super.makeLEStrategy();
           }
 
           @Override
@@ -212,6 +232,33 @@ final class Peer extends QuorumPeerMain {
     }
   }
 
+  /**
+   * Ends this server's lead, and keeps it out of the election that follows. For ZooKeeper that is a
+   * leader which has lost its followers and is slow to vote, so no committed write is at risk.
+   */
+  void giveWay() {
+    QuorumPeer peer = started.join();
+    Leader leader;
+    ZooKeeperServer server;
+    synchronized (peer) {
+      leader = peer.leader;
+      server = peer.getActiveServer();
+      if (leader == null) {
+        return;
+      }
+      gaveWayAt = System.nanoTime();
+      // Otherwise it would tell the first follower that asks to come back.
+      peer.setPeerState(QuorumPeer.ServerState.LOOKING);
+    }
+    leader.getLearners().forEach(LearnerHandler::shutdown);
+    server.shutdown();
+    peer.closeAllConnections();
+  }
+
+  private Duration sinceGivingWay() {
+    return Duration.ofNanos(System.nanoTime() - gaveWayAt);
+  }
+
   boolean isAlive() {
     return started.join().isAlive();
   }
@@ -228,14 +275,17 @@ final class Peer extends QuorumPeerMain {
     } catch (KeeperException.NoNodeException none) {
       agents = List.of();
     }
+    boolean leads = serves && peer.getPeerState() == QuorumPeer.ServerState.LEADING;
     return new StoreStatus(
         self.number(),
         serves,
-        serves && peer.getPeerState() == QuorumPeer.ServerState.LEADING,
+        leads,
         Membership.decode(text(Membership.PATH)),
         Set.copyOf(voters.getVotingMembers().keySet()),
         voters.getVersion(),
         agents,
+        leads && voters.getVotingMembers().size() >= 3 && text(keys.leader()).equals(self.name()),
+        sinceGivingWay().compareTo(MOVE) < 0,
         Map.of(),
         Optional.empty());
   }

@@ -39,6 +39,7 @@ public final class StoreServer {
   private String said = "";
   private String primary = "";
   private long primarySince;
+  private LeaderMove move = LeaderMove.FIRST;
 
   public StoreServer(LocalNode node) {
     this.node = node;
@@ -156,9 +157,32 @@ public final class StoreServer {
       if (status.leads()) {
         chooseVoters(peer, status, round - primarySince < ROUNDS_OF_A_NEW_PRIMARY ? "" : primary);
       }
+      move = move.next(status.besidePrimary(), mayMove(peer, status));
+      if (move.isDue()) {
+        move = move.attempted();
+        leavePrimary(peer, status);
+      }
       Thread.sleep(ROUND_MILLIS);
     }
     throw new IOException("the server has ended");
+  }
+
+  private boolean mayMove(Peer peer, StoreStatus status) {
+    return status.besidePrimary()
+        && LeaderMove.isHarmless(status, peer.connected(), peer::text, keys);
+  }
+
+  /** The others need connections for their election that a running store does not use. */
+  private void leavePrimary(Peer peer, StoreStatus status) {
+    List<Membership.Node> nodes = status.membership().nodes();
+    Links links = Links.among(nodes, store.keys());
+    if (links.answers().size() == nodes.size()
+        && links.areInOrder()
+        && links.answers().values().stream().noneMatch(it -> it.replacesKeys().orElse(true))
+        && mayMove(peer, peer.status(keys))) {
+      LOG.info("{} has the primary, so the store's leader moves to another node", node.name());
+      peer.giveWay();
+    }
   }
 
   /** A server that cannot write could win each election and fail after it, so it leaves. */
@@ -233,7 +257,7 @@ public final class StoreServer {
     List<String> voters =
         status.membership().numbered(status.voters()).stream().map(Membership.Node::name).toList();
     String line = state + (voters.isEmpty() ? "" : "; voters: " + String.join(", ", voters));
-    if (!line.equals(said)) {
+    if (!line.equals(said) && (status.serves() || !status.gaveWay())) {
       said = line;
       LOG.info("the store's server on {} {}", node, line);
     }

@@ -1,5 +1,7 @@
 package io.matriarch.server.store;
 
+import static java.util.Map.entry;
+
 import io.matriarch.agent.config.HostPort;
 import io.matriarch.core.settings.Section;
 import java.io.IOException;
@@ -18,6 +20,8 @@ import java.util.stream.Collectors;
  * @param leads it is that leader
  * @param version of ZooKeeper's list of voters
  * @param agents the names of the members whose agents have a session
+ * @param besidePrimary it leads at least three voters, and its node has the primary
+ * @param gaveWay it has given up the lead in the last seconds; see {@link LeaderMove}
  * @param attempts how its connections to the addresses in the request have ended; see {@link Links}
  * @param replacesKeys a {@link KeyReplacement} has not ended there; empty from an older server
  */
@@ -29,6 +33,8 @@ public record StoreStatus(
     Set<Long> voters,
     long version,
     List<String> agents,
+    boolean besidePrimary,
+    boolean gaveWay,
     Map<String, String> attempts,
     Optional<Boolean> replacesKeys) {
   private static final Duration ANSWER = Duration.ofSeconds(5);
@@ -44,6 +50,8 @@ public record StoreStatus(
           Set.of(),
           0,
           List.of(),
+          false,
+          false,
           Map.of(),
           Optional.empty());
 
@@ -85,7 +93,17 @@ public record StoreStatus(
 
   StoreStatus with(Map<String, String> made, boolean replaces) {
     return new StoreStatus(
-        number, serves, leads, membership, voters, version, agents, made, Optional.of(replaces));
+        number,
+        serves,
+        leads,
+        membership,
+        voters,
+        version,
+        agents,
+        besidePrimary,
+        gaveWay,
+        made,
+        Optional.of(replaces));
   }
 
   public static StoreStatus decode(Section json) {
@@ -97,30 +115,25 @@ public record StoreStatus(
         json.lines("voters").stream().map(Long::valueOf).collect(Collectors.toSet()),
         Long.parseLong(json.text("version").orElseThrow(), 16),
         json.lines("agents"),
+        json.flag("beside_primary").orElse(false),
+        json.flag("gave_way").orElse(false),
         json.texts("attempts"),
         json.flag("replaces_keys"));
   }
 
   Map<String, Object> encode() {
-    return Map.of(
-        "number",
-        number,
-        "serves",
-        serves,
-        "leads",
-        leads,
-        "membership",
-        membership.encode(),
-        "voters",
-        voters.stream().map(String::valueOf).toList(),
-        "version",
-        Long.toHexString(version),
-        "agents",
-        agents,
-        "attempts",
-        attempts,
-        "replaces_keys",
-        replacesKeys.orElse(false));
+    return Map.ofEntries(
+        entry("number", number),
+        entry("serves", serves),
+        entry("leads", leads),
+        entry("membership", membership.encode()),
+        entry("voters", voters.stream().map(String::valueOf).toList()),
+        entry("version", Long.toHexString(version)),
+        entry("agents", agents),
+        entry("beside_primary", besidePrimary),
+        entry("gave_way", gaveWay),
+        entry("attempts", attempts),
+        entry("replaces_keys", replacesKeys.orElse(false)));
   }
 
   /** The server serves, and no removed node has a vote any more. */

@@ -14,6 +14,8 @@ import io.matriarch.system.load.Writer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -49,7 +51,7 @@ class InitAndJoinEndToEnd {
       herd.awaitBackup();
       herd.note("backed up");
       herd.sql("CREATE TABLE orders AS SELECT id, 'new' AS state FROM generate_series(1, 2) id");
-      switchOver();
+      switchOverToTheStoresLeader(first);
       awaitWrites(first);
       DemoNode lost = failOver();
       awaitWrites(first);
@@ -98,11 +100,40 @@ class InitAndJoinEndToEnd {
     herd.start(node);
   }
 
-  private void switchOver() throws Exception {
+  /** The store's leader then moves on, while commands and writes go on. */
+  private void switchOverToTheStoresLeader(Writer writer) throws Exception {
     awaitWhole();
-    DemoNode former = herd.primary();
-    ctl("switchover --force");
-    assertThat(herd.primary()).isNotEqualTo(former);
+    DemoNode next = storeLeaderBeside(herd.primary());
+    ctl("switchover --force --candidate " + next.name());
+    assertThat(herd.primary()).isEqualTo(next);
+    awaitWrites(writer);
+    long errors = writer.ledger().errors();
+    long since = System.nanoTime();
+
+    storeLeaderBeside(next);
+
+    awaitWrites(writer);
+    assertThat(herd.primary()).isEqualTo(next);
+    assertThat(writer.ledger().errors()).isEqualTo(errors);
+    assertThat(writer.ledger().longestGapSince(since).length()).isLessThan(Duration.ofSeconds(2));
+  }
+
+  /** Waits until the store's leader is on another node. No command may fail meanwhile. */
+  private DemoNode storeLeaderBeside(DemoNode primary) throws InterruptedException {
+    List<DemoNode> leaders = new ArrayList<>();
+    Wait.until(
+        "the store's leader on another node than " + primary.name(),
+        SOON,
+        () -> {
+          String table = store.run(primary.spec(), "store");
+          return leaders.addAll(
+              herd.cluster.nodes().stream()
+                  .filter(node -> !node.equals(primary))
+                  .filter(
+                      node -> table.lines().anyMatch(row -> row.matches(node.name() + " .* leads")))
+                  .toList());
+        });
+    return leaders.get(0);
   }
 
   /** Kills the primary's machine just after a commit that nobody else has, and returns it. */
