@@ -210,12 +210,21 @@ final class Peer extends QuorumPeerMain {
    */
   void reloadKeys() throws IOException {
     ProviderRegistry.addOrUpdateProvider(ProviderRegistry.AUTHPROVIDER_PROPERTY_PREFIX + "x509");
+    reloadKeys(started.join());
+  }
+
+  static void reloadKeys(QuorumPeer peer) throws IOException {
+    X509Util tls = tlsOf(peer);
+    tls.close();
+    tls.enableCertFileReloading();
+  }
+
+  /** ZooKeeper has no public way to the keys with which its servers talk to each other. */
+  static X509Util tlsOf(QuorumPeer peer) {
     try {
       Method getter = QuorumPeer.class.getDeclaredMethod("getX509Util");
       getter.setAccessible(true);
-      X509Util tls = (X509Util) getter.invoke(started.join());
-      tls.close();
-      tls.enableCertFileReloading();
+      return (X509Util) getter.invoke(peer);
     } catch (ReflectiveOperationException e) {
       throw new LinkageError("ZooKeeper has changed", e);
     }

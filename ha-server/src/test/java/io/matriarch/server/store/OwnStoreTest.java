@@ -2,6 +2,7 @@ package io.matriarch.server.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.matriarch.agent.config.HostPort;
@@ -9,18 +10,25 @@ import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.settings.Section;
 import io.matriarch.core.tls.Identity;
 import io.matriarch.core.tls.PemFile;
+import io.matriarch.core.tls.TlsContexts;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLSocket;
+import org.apache.zookeeper.common.X509Util;
+import org.apache.zookeeper.server.quorum.QuorumPeer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -236,6 +244,47 @@ class OwnStoreTest {
     assertThat(nodes).noneMatch(node -> trusts(node, removed) || node.keys().areBeingReplaced());
     assertThat(token.isValid(keys, now)).isFalse();
     assertThat(keys.certificate(Keys.CERTIFICATE)).isEqualTo(shown);
+  }
+
+  /** This rests on ZooKeeper's internals. No watch of the files runs before the reload. */
+  @Test
+  void aServerShowsNewKeysAtOnceAfterAReloadAndGoesOnWatchingThem() throws Exception {
+    QuorumPeer peer = new QuorumPeer();
+    String property = "zookeeper.ssl.quorum.keyStore.location";
+    System.setProperty(property, keys.path(Keys.STORE_IDENTITY).toString());
+    try (X509Util tls = Peer.tlsOf(peer)) {
+      assertThat(shownBy(tls)).isEqualTo(keys.certificate(Keys.STORE_IDENTITY));
+
+      keys.renew("node1", "127.0.0.2", now);
+      Peer.reloadKeys(peer);
+      assertThat(shownBy(tls)).isEqualTo(keys.certificate(Keys.STORE_IDENTITY));
+
+      keys.renew("node1", HOST, now);
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .until(() -> shownBy(tls).equals(keys.certificate(Keys.STORE_IDENTITY)));
+    } finally {
+      System.clearProperty(property);
+    }
+  }
+
+  private static Certificate shownBy(X509Util tls) throws Exception {
+    InetAddress here = InetAddress.getLoopbackAddress();
+    try (ServerSocket port = new ServerSocket(0, 1, here);
+        SSLSocket client =
+            (SSLSocket)
+                TlsContexts.unverifying(Optional.empty())
+                    .getSocketFactory()
+                    .createSocket(here, port.getLocalPort());
+        SSLSocket server =
+            (SSLSocket)
+                tls.getDefaultSSLContext()
+                    .getSocketFactory()
+                    .createSocket(port.accept(), null, true)) {
+      client.setSoTimeout(30_000);
+      AdminPort.inBackground(server::getSession);
+      return client.getSession().getPeerCertificates()[0];
+    }
   }
 
   @Test
