@@ -58,8 +58,11 @@ final class ZooKeeperSession implements Watcher {
   /** The client pauses for up to a second before it connects again. */
   private static final Duration RECONNECTING = Duration.ofSeconds(2);
 
-  /** An election among the servers, and the client's pauses between three attempts. */
-  private static final Duration ELECTION = Duration.ofSeconds(4);
+  /**
+   * An election among busy servers, and the client's pauses. A renewal that fails sooner would
+   * begin failsafe mode, which holds failovers up for a ttl.
+   */
+  private static final Duration ELECTION = Duration.ofSeconds(8);
 
   /** Each takes 100 ms at least, so these outlast an election among the servers. */
   private static final int QUICK_ATTEMPTS = 15;
@@ -202,7 +205,7 @@ final class ZooKeeperSession implements Watcher {
 
   private MonoTime afterAnElection() {
     MonoTime now = ticker.now();
-    return MonoTime.earlier(now.plus(ELECTION), now.plus(timeout().dividedBy(4)));
+    return MonoTime.earlier(now.plus(ELECTION), now.plus(timeout().dividedBy(3)));
   }
 
   /** The server's name for the session; 0 before the first connection. */
