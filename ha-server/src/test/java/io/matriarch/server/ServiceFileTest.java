@@ -44,7 +44,7 @@ class ServiceFileTest {
 
     assertThat(Duration.ofSeconds(Long.parseLong(seconds)))
         .isGreaterThanOrEqualTo(NodeRuntime.LONGEST_CLOSE.plusSeconds(20));
-    assertThat(Path.of("../ha-testkit/spec/setups.md"))
+    assertThat(Path.of("../docs/reference/setups.md"))
         .content()
         .contains("`TimeoutStopSec=" + seconds + "`");
   }

@@ -59,7 +59,7 @@ class CommandsPageTest {
             unknownIn(
                 "`matriarchctl lsit`, `matriarchctl pause --now`, `matriarchctl pause --wait`"))
         .containsExactly("lsit", "pause --now");
-    try (Stream<Path> files = Files.list(PAGE.getParent())) {
+    try (Stream<Path> files = Files.walk(PAGE.getParent())) {
       for (Path page : files.filter(file -> file.toString().endsWith(".md")).toList()) {
         assertThat(unknownIn(Files.readString(page))).as("%s", page).isEmpty();
       }

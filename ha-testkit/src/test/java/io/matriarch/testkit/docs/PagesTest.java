@@ -40,7 +40,7 @@ class PagesTest {
   @Test
   void everyQuotedMessageIsInTheProgram() throws IOException {
     List<String> missing =
-        new ArrayList<>(matches(MESSAGE, ROOT.resolve("ha-testkit/spec/messages.md")));
+        new ArrayList<>(matches(MESSAGE, ROOT.resolve("docs/reference/messages.md")));
     assertThat(missing).isNotEmpty();
 
     for (Path file : files(ROOT, ".java")) {
@@ -60,6 +60,17 @@ class PagesTest {
             files(ROOT.resolve("docs"), ".md").stream()
                 .map(page -> ROOT.relativize(page).toString())
                 .toList());
+  }
+
+  /** The packages carry the manual, and not the test kit. */
+  @Test
+  void noPageForOperatorsLeadsIntoTheTestKit() throws IOException {
+    List<String> forDevelopers = List.of("design.md", "extending.md", "measurements.md");
+    for (Path page : files(ROOT.resolve("docs"), ".md")) {
+      if (!forDevelopers.contains(page.getFileName().toString())) {
+        assertThat(matches(LINK, page)).as("%s", page).noneMatch(to -> to.contains("ha-testkit"));
+      }
+    }
   }
 
   @Test

@@ -17,8 +17,7 @@ import org.junit.jupiter.api.Test;
 class SimulatorPageTest {
   private static final Path PAGE = Path.of("spec", "simulator.md");
   private static final Pattern LINKED_QUOTE =
-      Pattern.compile(
-          "\\[\"(.+)\"]\\((\\.\\./\\.\\./docs/[^#]+|(?:limits|behaviour|messages)\\.md)(#.+)?\\)");
+      Pattern.compile("\\[\"(.+)\"]\\((\\.\\./\\.\\./docs/[^#]+)(#.+)?\\)");
 
   @Test
   void listsEveryInvariant() throws IOException {
