@@ -120,7 +120,7 @@ public interface HaNode extends AutoCloseable {
   }
 
   /**
-   * {@return the resource's part in a major upgrade; cheap} By default it has none. Experimental.
+   * {@return the resource's part in a major upgrade; cheap} By default it has none.
    */
   default Optional<UpgradableResource.Steps> upgradeSteps() {
     return Optional.empty();

@@ -6,7 +6,7 @@ import java.io.InputStream;
 
 /**
  * A gateway that can carry the files of a major upgrade. Without one, a replica is cloned
- * afterwards. Experimental: a minor release may change it.
+ * afterwards.
  */
 public interface UpgradeGateway extends PeerGateway {
 

@@ -10,7 +10,7 @@ import java.util.Optional;
 
 /**
  * A resource whose copies can be converted to another major version, which gives them a new system
- * identifier. Experimental: a minor release may change it.
+ * identifier.
  *
  * <p>Every method of {@link Steps} blocks, ends when its thread is interrupted, and may be called
  * again after a crash at any point. The resource keeps an {@link UpgradeMark} on disk, and has it
