@@ -443,8 +443,9 @@ enum PlantedFault implements MemoryFixture.Change {
   }
 
   /** What the store does instead of what it should. */
-  String text() {
-    return text;
+  @Override
+  public String toString() {
+    return name() + " " + text;
   }
 
   private static LeaseResult countedFromNow(LeaseResult result, MemoryFixture fixture) {

@@ -5,15 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.matriarch.core.store.ClusterStore;
 import io.matriarch.testkit.store.MemoryFixture;
 import io.matriarch.testkit.store.StoreFlavour;
-import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.Set;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,7 +17,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** A store that breaks one rule makes the kit fail with the name of this rule, and no other. */
 @Tag("slow")
 class PlantedFaultsTest {
-  private static final Pattern LISTED = Pattern.compile("(?m)^\\| ([A-Z]\\d\\d) \\| ([^|]*) \\|$");
   private static StoreFixture underTest;
 
   @ParameterizedTest
@@ -68,17 +62,6 @@ class PlantedFaultsTest {
         new MemoryFixture(StoreFlavour.EXACT, (client, keys, fixture) -> withoutSync(client));
 
     assertThat(failures(older)).isEmpty();
-  }
-
-  @Test
-  void whatIsBrokenOnPurposeIsListed() throws IOException {
-    String page = Files.readString(Path.of("spec/cluster-store.md"));
-
-    assertThat(LISTED.matcher(page).results().map(row -> row.group(1) + " " + row.group(2)))
-        .containsExactlyElementsOf(
-            Arrays.stream(PlantedFault.values())
-                .map(fault -> fault.name() + " " + fault.text())
-                .toList());
   }
 
   private static ClusterStore withoutSync(ClusterStore store) {

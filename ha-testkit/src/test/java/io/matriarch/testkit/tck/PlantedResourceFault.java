@@ -245,8 +245,9 @@ enum PlantedResourceFault {
   }
 
   /** What the resource does instead of what it should. */
-  String text() {
-    return text;
+  @Override
+  public String toString() {
+    return name() + " " + text;
   }
 
   abstract ForwardingResource in(NoteResource good);
