@@ -119,9 +119,7 @@ public interface HaNode extends AutoCloseable {
     return Optional.of(StoreServers.UNTOLD);
   }
 
-  /**
-   * {@return the resource's part in a major upgrade; cheap} By default it has none.
-   */
+  /** {@return the resource's part in a major upgrade; cheap} By default it has none. */
   default Optional<UpgradableResource.Steps> upgradeSteps() {
     return Optional.empty();
   }
