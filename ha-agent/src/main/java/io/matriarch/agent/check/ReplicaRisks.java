@@ -18,6 +18,7 @@ final class ReplicaRisks extends Risks {
   void find() {
     List<String> missing = seen.missing().stream().map(NodeName::value).sorted().toList();
     if (!missing.isEmpty()) {
+      boolean builtIn = seen.storeNodes().filter(nodes -> !nodes.members().isEmpty()).isPresent();
       findings.add(
           new Finding(
               "member-missing",
@@ -26,9 +27,11 @@ final class ReplicaRisks extends Risks {
               Words.list(missing, "and")
                   + (missing.size() == 1 ? " is" : " are")
                   + " down, or cut off from the store.",
-              "Start its agent, or replace it. If it has left for good, run matriarchctl reload "
-                  + seen.cluster()
-                  + ". With the built-in store, run matriarch store remove instead."));
+              builtIn
+                  ? "Start each missing agent, or replace its machine. If a node has left for good, run matriarch store remove with its name."
+                  : "Start each missing agent. If a member has left for good, run matriarchctl reload "
+                      + seen.cluster()
+                      + "."));
     }
     Predicate<MemberFacts> follows =
         m ->
@@ -46,7 +49,11 @@ final class ReplicaRisks extends Risks {
             .and(m -> !m.serverRuns() || (!m.streams() && !m.published().tags().nostream()))
             .or(cutOffStandbyLeader),
         "No WAL streams to %s.",
-        "Run matriarchctl why, which names the cause.");
+        seen.members().stream().anyMatch(follows.and(MemberFacts::cannotStart))
+            ? "Run matriarchctl why, which names the cause. If a member's data are damaged, run matriarchctl reinit "
+                + seen.cluster()
+                + " with its name."
+            : "Run matriarchctl why, which names the cause.");
     members(
         "needs-clone",
         WARNING,

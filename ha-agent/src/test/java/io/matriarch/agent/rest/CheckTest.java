@@ -89,6 +89,13 @@ class CheckTest {
         row("WARNING fast-failover-off []", c -> c.keys.config = "{\"fast_failover\": true}"),
         row("WARNING not-streaming [b]", c -> c.b.status.remove("replication_state")),
         row("WARNING not-streaming [b]", c -> c.b.stopped()),
+        says(
+            "run matriarchctl reinit",
+            c -> {
+              c.b.stopped();
+              c.b.tags.put("failed_start", "global/pg_control is missing");
+            }),
+        says("for good, run matriarchctl reload", c -> c.missing = List.of(NodeName.of("d"))),
         row(
             "",
             c -> {
@@ -906,7 +913,9 @@ class CheckTest {
     try (RestServer server = RestServer.start(Loopback.section(), node, ticker)) {
       Http http = Http.to(server);
 
-      assertThat(check(http, node, ticker, "b")).contains("c is down, or cut off");
+      assertThat(check(http, node, ticker, "b"))
+          .contains("c is down, or cut off", "for good, run matriarch store remove")
+          .doesNotContain("matriarchctl reload");
       assertThat(check(http, node, ticker, "b", "c")).doesNotContain("member-missing");
     }
   }
