@@ -248,10 +248,12 @@ require_publishable() {
   [[ -n $(scripts/commit) && -z $(git status --porcelain) ]] || die "what is published must be a commit: commit or remove what git status lists"
   export DEBFULLNAME=${DEBFULLNAME:-$(git config user.name)} DEBEMAIL=${DEBEMAIL:-$(git config user.email)}
   [[ -n $DEBFULLNAME && -n $DEBEMAIL ]] || die "the maintainer is unknown: set git's user.name and user.email, or DEBFULLNAME and DEBEMAIL"
+  # gpg asks for the passphrase there, since its input is the file to sign.
+  [ ! -t 0 ] || export GPG_TTY=${GPG_TTY:-$(tty)}
   sign <LICENSE >/dev/null || die "gpg cannot sign as $(signer): make a key with gpg --full-generate-key, or name one in git's user.signingkey"
 }
 
-signer() { git config user.signingkey || say "$DEBEMAIL"; }
+signer() { { [[ $(git config gpg.format) != @(ssh|x509) ]] && git config user.signingkey; } || say "$DEBEMAIL"; }
 sign() { gpg --local-user "$(signer)" --armor --detach-sign; }
 xml_text() { sed 's/&/\&amp;/g; s/</\&lt;/g' <<<"$1"; }
 
