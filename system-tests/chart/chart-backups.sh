@@ -42,7 +42,7 @@ restore_before_drop() {
 
 fetch_the_table() {
   restore_before_drop --beside && kubectl exec "$restorer" -- bash -c "export PGPASSWORD=\$PATRONI_SUPERUSER_PASSWORD
-    $(sed -n 's/TABLE/kept/; s/DATABASE/postgres/g; /^ *pg_dump/p' "$trial_dir/restore.log")" >/dev/null &&
+    $(sed -n 's/TABLE/kept/; s/DATABASE/postgres/g; / pg_dump /p' "$trial_dir/restore.log")" >/dev/null &&
     table_is_back && ctl restore --beside --remove
 }
 
