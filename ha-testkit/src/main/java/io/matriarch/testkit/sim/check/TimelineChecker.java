@@ -8,6 +8,7 @@ import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.wire.HistoryCodec;
+import io.matriarch.testkit.sim.node.Agent;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.Branch;
 import io.matriarch.testkit.sim.postgres.Wal;
@@ -17,14 +18,18 @@ import java.util.TreeMap;
 
 /**
  * S5: nobody claims leadership to create a timeline that it has read of in the store, where the
- * configuration has timelines checked. What could not be known is counted.
+ * configuration has timelines checked. What could not be known is counted. No promotion relies on a
+ * notice after another node has left the timeline of its copy.
  */
 public final class TimelineChecker implements Checker {
   private final Findings findings;
   private final boolean timelinesChecked;
   private final Map<Integer, Branch> branches = new TreeMap<>();
   private final Map<Integer, Long> knownWhenClaiming = new TreeMap<>();
+  private Optional<Promotion> last = Optional.empty();
   private int twins;
+
+  private record Promotion(SimNode node, Branch left, Branch begun) {}
 
   public TimelineChecker(Findings findings, boolean timelinesChecked) {
     this.findings = findings;
@@ -56,8 +61,32 @@ public final class TimelineChecker implements Checker {
   }
 
   @Override
+  public void becomingPrimary(SimNode node) {
+    if (node.agent().filter(Agent::promotesWithNotice).isPresent()) {
+      Branch own = node.server().wal().orElseThrow().branch();
+      last.filter(it -> it.node().index() != node.index() && it.left().equals(own))
+          .ifPresent(
+              it ->
+                  findings.violated(
+                      Invariant.S5,
+                      node
+                          + " relies on a notice, although "
+                          + it.node()
+                          + " has begun "
+                          + it.begun()));
+    }
+  }
+
+  /** After a restore, or by an operator's word, an earlier timeline can go on. */
+  @Override
+  public void writable(SimNode node) {
+    last = last.filter(it -> it.begun().equals(node.server().wal().orElseThrow().branch()));
+  }
+
+  @Override
   public void promoted(SimNode node, Wal before) {
     Branch begun = node.server().wal().orElseThrow().branch();
+    last = Optional.of(new Promotion(node, before.branch(), begun));
     if (branches.put(begun.timeline(), begun) != null) {
       twin(node, begun);
     }

@@ -10,6 +10,7 @@ import io.matriarch.core.internal.effect.ResourceEffect;
 import io.matriarch.core.internal.effect.StoreEffect;
 import io.matriarch.core.internal.effect.TaskEffect;
 import io.matriarch.core.internal.effect.WatchdogEffect;
+import io.matriarch.core.internal.election.PromotionNotice;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.event.CommandEvent;
 import io.matriarch.core.internal.event.Event;
@@ -47,6 +48,7 @@ public final class Agent {
   private final SimThread loop;
   private final Lanes lanes;
   private final StatusAnswers desk;
+  private final PromotionNotice notice = new PromotionNotice();
   private NodeState state;
   private final Map<Long, Consumer<FailsafeAnswer>> votes = new TreeMap<>();
   private final Map<Long, Consumer<CommandResult>> callers = new TreeMap<>();
@@ -95,13 +97,20 @@ public final class Agent {
     if (!(given instanceof LeasePermit old)) {
       return given;
     }
-    boolean promotes =
-        state.tasks().running().filter(task -> task.spec() instanceof TaskSpec.Promote).isPresent();
     return state.lease() instanceof LeaseState.Held held
             && held.token().term().equals(old.term())
-            && !(promotes && lanes.peerLeases().filter(PeerLeaseLane::hasEnded).isPresent())
+            && !(promotes() && lanes.peerLeases().filter(PeerLeaseLane::hasEnded).isPresent())
         ? new LeasePermit(old.term(), MonoTime.later(old.validUntil(), held.times().validUntil()))
         : new LeasePermit(old.term(), MonoTime.MIN);
+  }
+
+  private boolean promotes() {
+    return state.tasks().running().filter(it -> it.spec() instanceof TaskSpec.Promote).isPresent();
+  }
+
+  /** Whether a promotion runs that may rely on what its resource has learned beforehand. */
+  public boolean promotesWithNotice() {
+    return promotes() && notice.since().isPresent();
   }
 
   /** Neither paused nor ended. */
@@ -152,6 +161,8 @@ public final class Agent {
     if (process.dead()) {
       return;
     }
+    boolean silent = lanes.peerLeases().filter(PeerLeaseLane::missesLeader).isPresent();
+    notice.update(state, silent, node.clock().now());
     Occurrence occurrence = new Occurrence(node.clock().now(), node.clock().wallClock(), event);
     Step step;
     try {

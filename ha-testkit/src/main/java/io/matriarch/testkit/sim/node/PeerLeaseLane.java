@@ -64,6 +64,10 @@ final class PeerLeaseLane {
     node.suspender().map(SimSuspender::order).ifPresent(leases::inherit);
   }
 
+  boolean missesLeader() {
+    return leases.missesLeader(node.clock().now());
+  }
+
   boolean hasEnded() {
     return node.clock().now().hasReached(leases.writesUntil());
   }
