@@ -98,10 +98,10 @@ class FastFailoverSimTest {
 
   /** The voters may replace a winner that is cut off at any moment of its promotion. */
   @ParameterizedTest
-  @EnumSource(names = {"CUT_OFF", "AGENT_PAUSE"})
-  void aCandidateThatWasReplacedTakesNoWrites(Fault beside) {
+  @CsvSource({"ASYNC,CUT_OFF", "ASYNC,AGENT_PAUSE", "SYNC,CUT_OFF"})
+  void aCandidateThatWasReplacedTakesNoWrites(Replication mode, Fault beside) {
     PlannedFault switchover = Calm.of(NEXT, Fault.SWITCHOVER, 0, 10);
-    RunResult calm = run(1, Calm.fast(3, Replication.ASYNC, false, 0, List.of(switchover)));
+    RunResult calm = run(1, Calm.fast(3, mode, false, 0, List.of(switchover)));
     int candidate = sinceTheFaults(calm).findFirst().orElseThrow().column();
     for (String step : List.of("700.40", "BECOMING")) {
       double at = first(calm, step, 0) - time(calm, "FAULT") + 0.02;
@@ -111,7 +111,7 @@ class FastFailoverSimTest {
               Calm.of(candidate, Fault.CUT_OFF, at, 12),
               Calm.of(candidate, beside, at, 4));
 
-      RunResult run = run(1, Calm.fast(3, Replication.ASYNC, false, 0, faults));
+      RunResult run = run(1, Calm.fast(3, mode, false, 0, faults));
 
       assertThat(first(run, "TakeOver", 0) - time(run, "FAULT") - at).isLessThan(2.5);
     }
@@ -203,6 +203,37 @@ class FastFailoverSimTest {
 
     assertThat(time(run, "BECOMING PRIMARY") - time(run, "FAULT") - cutOffAt)
         .isBetween(1.0, longest);
+  }
+
+  /** The members have known a longer ttl than the one that the leader counts on. */
+  @Test
+  void aSwitchoverDoesNotRunIntoThePromisesOfAnOutage() {
+    List<PlannedFault> faults =
+        List.of(
+            ofLeader(Fault.LONGER_TTL, 0, 5),
+            ofLeader(Fault.STORE_OUTAGE, 20, 22),
+            Calm.of(NEXT, Fault.SWITCHOVER, 115, 10));
+
+    RunResult run = run(1, Calm.fast(3, Replication.SYNC, true, 0, faults));
+
+    assertThat(first(run, "AskFailsafe", 0)).isFinite();
+    assertThat(time(run, "BECOMING PRIMARY") - time(run, "LEADER")).isBetween(0.0, 2.0);
+  }
+
+  @Test
+  void aCrashedPrimaryRecoversWhileTheOthersStandStill() {
+    List<PlannedFault> faults =
+        List.of(
+            ofLeader(Fault.STORE_OUTAGE, 40, 22),
+            ofLeader(Fault.SLOW_RECOVERY, 74, 20),
+            ofLeader(Fault.SERVER_CRASH, 75, 1));
+
+    RunResult run = run(1, Calm.fast(3, Replication.SYNC, true, 0, faults));
+
+    double promisesEnd = first(run, "AskFailsafe", 0) + 60;
+    assertThat(promisesEnd).isFinite();
+    assertThat(first(run, "BECOMING PRIMARY", 0)).isLessThan(promisesEnd - 20);
+    assertThat(first(run, "LEADER nobody", 0)).isGreaterThan(promisesEnd);
   }
 
   @Test

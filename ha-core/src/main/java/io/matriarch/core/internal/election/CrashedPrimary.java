@@ -33,6 +33,8 @@ public final class CrashedPrimary {
         && !s.state().config().paused()
         && !hasStartTimeout(s.state().config())
         && s.now().hasReached(seriesEnd(s))
+        // Nobody takes over while a promise of failsafe mode lasts.
+        && s.reached(s.state().promises().othersStandUntil())
         && s.state()
             .health()
             .startFailingSince()

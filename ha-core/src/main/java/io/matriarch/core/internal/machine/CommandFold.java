@@ -119,8 +119,9 @@ final class CommandFold {
    * Whoever accepts does not race before the asking leader's right has run out. That leader may
    * still know an older, longer ttl, which this node's process may never have seen; and whom
    * another has followed it is not let go on beside it. To promise less than it counts on would
-   * have two lead: what is too long is refused. A member that has voted confirms no commit of that
-   * leader, and must not keep it in place.
+   * have two lead: what is too long is refused. To promise more would leave its switchover without
+   * a successor. A member that has voted confirms no commit of that leader, and must not keep it in
+   * place.
    */
   private static FailsafeAnswer answer(Draft draft, CommandEvent.FailsafePing ping) {
     if (!draft.config.failsafeMode()) {
@@ -132,7 +133,7 @@ final class CommandFold {
       return new FailsafeAnswer.RunningAsLeader();
     }
     Duration own = draft.promises.longestTtl(draft.config.timing().ttl());
-    Duration asked = LeaseTimes.longer(ping.ttl().orElse(own), own);
+    Duration asked = ping.ttl().orElse(own);
     Duration most = LeaseTimes.longer(own, LONGEST_PROMISE);
     if (asked.compareTo(most) > 0) {
       return new FailsafeAnswer.TooLong(most);
