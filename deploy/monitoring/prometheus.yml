@@ -1,4 +1,5 @@
 # Merge this into your Prometheus configuration, and list every agent's restapi.connect_address.
+# A cluster of matriarch init has TLS: give both jobs "scheme: https" and "tls_config: {ca_file: ca.crt}".
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

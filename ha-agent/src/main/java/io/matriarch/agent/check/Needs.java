@@ -398,7 +398,7 @@ final class Needs {
               "not-tried",
               member,
               Effect.UNKNOWN,
-              "has a test without a result, so it is not known whether it " + reason,
+              "has a test without a result, which was to rule out that it " + reason,
               "Ask again. If it stays so, check the firewall and the load of both machines.");
       case SKIPPED ->
           skip(

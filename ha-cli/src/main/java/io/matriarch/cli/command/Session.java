@@ -87,7 +87,10 @@ final class Session implements AutoCloseable {
   String scope(Optional<String> named) {
     return named
         .or(() -> config().scope())
-        .orElseThrow(() -> new CtlException("no cluster is named and no scope is configured"));
+        .orElseThrow(
+            () ->
+                new CtlException(
+                    "no cluster is named and no scope is configured; name one, give -c FILE, or run matriarch init or join first"));
   }
 
   /** Reads a cluster, and says so once if its name is that of a member of the configured one. */
