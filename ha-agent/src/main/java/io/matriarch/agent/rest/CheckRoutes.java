@@ -158,7 +158,11 @@ final class CheckRoutes implements AutoCloseable {
   private Answer metrics(Assessment checked) {
     NodeStatus status = node.status();
     MetricsText text = new MetricsText(status.cluster().scope(), status.name().value());
-
+    text.flags(
+        "agent_version",
+        "1, with Matriarch's version as the label version.",
+        "version",
+        List.of(Versions.OURS));
     text.gauge(
         "check_status", "0: OK, 1: WARNING, 2: CRITICAL, 3: UNKNOWN.", checked.status().code());
     if (checked.survives().isPresent()) {

@@ -163,11 +163,6 @@ public final class Metrics {
   }
 
   private void node() {
-    text.flags(
-        "agent_version",
-        "1, with Matriarch's version as the label version.",
-        "version",
-        List.of(Versions.OURS));
     text.flag(
         "pending_restart",
         "1 if a changed setting waits for a restart.",

@@ -192,9 +192,9 @@ class InformationRoutesTest {
   void ourVersionIsToldBesideTheOneThatPatronisClientsRead() throws Exception {
     node(s -> {});
 
-    assertThat(http.get("/metrics").body())
-        .contains("patroni_agent_version{version=\"" + Versions.OURS + '"')
-        .containsPattern("patroni_version\\{.*} 040104\n");
+    assertThat(http.get("/ha/metrics").body())
+        .contains("patroni_agent_version{version=\"" + Versions.OURS + '"');
+    assertThat(http.get("/metrics").body()).containsPattern("patroni_version\\{.*} 040104\n");
     assertThat(http.get("/ha/facts").body()).contains("\"version\": \"" + Versions.OURS + '"');
   }
 

@@ -14,6 +14,7 @@ import io.matriarch.core.tls.TlsContexts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -276,11 +277,11 @@ class OwnStoreTest {
                 TlsContexts.unverifying(Optional.empty())
                     .getSocketFactory()
                     .createSocket(here, port.getLocalPort());
-        SSLSocket server =
-            (SSLSocket)
-                tls.getDefaultSSLContext()
-                    .getSocketFactory()
-                    .createSocket(port.accept(), null, true)) {
+        Socket accepted = port.accept()) {
+      // The server's side is closed below TLS, whose close can wait for a read that never ends.
+      SSLSocket server =
+          (SSLSocket)
+              tls.getDefaultSSLContext().getSocketFactory().createSocket(accepted, null, true);
       client.setSoTimeout(30_000);
       AdminPort.inBackground(server::getSession);
       return client.getSession().getPeerCertificates()[0];

@@ -8,13 +8,13 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.wire.PeerLeaseCodec.PeerLease;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /** A leader's messages to the other members, and the grants that it has from them. */
@@ -25,7 +25,7 @@ final class Heartbeats {
   private MonoTime sendAt = MonoTime.MIN;
 
   /** The members of the last leader's peer lease that have not answered this leader yet. */
-  private final Set<String> proven = new HashSet<>();
+  private final Set<String> proven = new TreeSet<>();
 
   private String lastLeader = "";
   private MonoTime ledSince = MonoTime.MIN;

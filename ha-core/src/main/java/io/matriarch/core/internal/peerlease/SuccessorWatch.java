@@ -6,10 +6,10 @@ import io.matriarch.core.model.Call;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.resource.Suspender;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Notices that the members which a switchover waits for have died. Silence alone is no proof, since
@@ -18,7 +18,7 @@ import java.util.Set;
 final class SuccessorWatch {
   private final Heartbeats heartbeats;
   private final List<PeerLeaseEffect> effects;
-  private final Set<NodeName> gone = new HashSet<>();
+  private final Set<NodeName> gone = new TreeSet<>();
   private Optional<PeerLeaseEffect.Probe> probe = Optional.empty();
   private MonoTime probeAt = MonoTime.MIN;
 
