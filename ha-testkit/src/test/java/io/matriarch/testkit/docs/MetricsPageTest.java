@@ -29,8 +29,10 @@ class MetricsPageTest {
     Map<String, String> rows = rows();
     StringBuilder node = table("GET /metrics", "These describe the node that answers.");
     StringBuilder check =
-        table("GET /ha/metrics", "These are the result of `check`, for the whole cluster.");
-    rows.forEach((name, row) -> (name.startsWith("check_") ? check : node).append(row));
+        table(
+            "GET /ha/metrics",
+            "These are the version, and the result of `check` for the whole cluster.");
+    rows.forEach((name, row) -> (name.matches("check_.*|agent_.*") ? check : node).append(row));
     String old = Files.readString(PAGE);
     String page = old.substring(0, old.indexOf(MARK)) + MARK + node + check;
     if (Boolean.getBoolean("pages.rewrite")) {
