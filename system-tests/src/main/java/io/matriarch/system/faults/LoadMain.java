@@ -175,6 +175,10 @@ public final class LoadMain {
   private boolean trial(String row, double phase)
       throws IOException, InterruptedException, SQLException {
     cluster.powerOn();
+    if (options.ours() && row.endsWith("crash")) {
+      // A primary that a failover has just made would recover in place.
+      cluster.switchOver(cluster.awaitStreaming(), cluster.awaitReplica("/sync"));
+    }
     NodeSpec primary = cluster.awaitStreaming();
     boolean onStoreLeader = row.equals("store-leader");
     boolean dies = onStoreLeader || row.equals("machine");
