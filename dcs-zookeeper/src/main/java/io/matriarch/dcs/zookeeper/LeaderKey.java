@@ -9,6 +9,7 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.store.LeaseClaim;
 import io.matriarch.core.store.LeaseResult;
+import io.matriarch.core.store.OutcomeUnknownException;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.WriteResult;
 import io.matriarch.core.wire.FailsafeCodec;
@@ -263,13 +264,24 @@ final class LeaderKey {
     return false;
   }
 
+  /** A release outlasts the loss of its connection, because the key would stay for a ttl. */
+  WriteResult release(Holding mine, ZooKeeperSession session, LeaderBeacon last, Call call)
+      throws StoreException {
+    try {
+      return session.repeated(call, () -> delete(mine, session, last, call));
+    } catch (OutcomeUnknownException unknown) {
+      mine.giveUp();
+      throw unknown;
+    }
+  }
+
   /**
    * Looks first: should the key have gone to somebody else although our session lives, its version
    * could not tell.
    */
-  WriteResult release(Holding mine, ZooKeeperSession session, LeaderBeacon last, Call call)
+  private WriteResult delete(Holding mine, ZooKeeperSession session, LeaderBeacon last, Call call)
       throws StoreException {
-    Reply<Stat> stat = session.await(session.stat(keys.leader()), call);
+    Reply<Stat> stat = session.await(session.currentStat(keys.leader()), call);
     if (isGone(stat.code()) || stat.ok() && !mine.owns(stat.body())) {
       mine.giveUp();
       return WriteResult.CONFLICT;
@@ -309,7 +321,9 @@ final class LeaderKey {
         mine.end();
         return WriteResult.APPLIED;
       }
-      mine.giveUp();
+      if (!reply.is(Code.CONNECTIONLOSS)) {
+        mine.giveUp();
+      }
       if (isGone(reply.code())) {
         return WriteResult.CONFLICT;
       }

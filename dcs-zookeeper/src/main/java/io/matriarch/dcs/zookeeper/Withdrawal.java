@@ -58,7 +58,7 @@ final class Withdrawal {
       return;
     }
     if (peerLease.isEmpty()) {
-      session.stat(path).thenAccept(seen -> looked(seen.code(), seen.body(), List.of()));
+      session.currentStat(path).thenAccept(seen -> looked(seen.code(), seen.body(), List.of()));
     } else {
       PeerLeaseLook.take(session, peerLease.get(), path)
           .thenAccept(

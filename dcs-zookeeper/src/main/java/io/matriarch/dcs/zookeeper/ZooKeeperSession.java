@@ -252,6 +252,15 @@ final class ZooKeeperSession implements Watcher {
         answer -> handle.exists(path, false, (rc, p, ctx, stat) -> reply(answer, rc, stat), null));
   }
 
+  /** A server that lags behind could still show a node whose deletion has lost its answer. */
+  CompletableFuture<Reply<Stat>> currentStat(String path) {
+    return sync()
+        .thenCombine(
+            stat(path),
+            (synced, seen) ->
+                synced.ok() ? seen : new Reply<>(synced.code(), null, connection, ticker.now()));
+  }
+
   /** Leaves a watch for the next creation, change or deletion. */
   CompletableFuture<Reply<Stat>> watch(String path, Watcher watcher) {
     return send(

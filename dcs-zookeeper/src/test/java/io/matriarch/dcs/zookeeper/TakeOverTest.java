@@ -20,6 +20,7 @@ import io.matriarch.testkit.tck.Link;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -144,14 +145,46 @@ class TakeOverTest {
     }
   }
 
-  /** A session reads the clock just before it sends; this one pauses there before a transaction. */
+  /** The look or the deletion never reaches the server. */
+  @ParameterizedTest
+  @ValueSource(strings = {"stat", "multi"})
+  void a_release_that_loses_its_connection_still_frees_the_key(String lost) throws Exception {
+    PausingTicker ticker = new PausingTicker();
+    try (Link link = new Link(server.port());
+        ZooKeeperConnection linked =
+            new ZooKeeperConnection(Given.section(List.of(link.address()), TICK), ticker);
+        ZooKeeperStore a = linked.store(new ClusterId("service", lost));
+        ZooKeeperStore b = Given.store(lost, "b", List.of(server.address()), TICK)) {
+      LeaseToken token = held(a.acquire(claim("a"), call())).token();
+      Runnable loss =
+          () -> {
+            link.silence();
+            CompletableFuture.delayedExecutor(300, TimeUnit.MILLISECONDS)
+                .execute(
+                    () -> {
+                      link.cut();
+                      link.heal();
+                    });
+          };
+      ticker.request = lost;
+      ticker.meanwhile = new FutureTask<>(loss, null);
+
+      assertThat(a.release(token, BEACON, call())).isEqualTo(APPLIED);
+
+      held(b.acquire(claim("b"), call()));
+      assertThat(b.read(call()).status().position()).isEqualTo(BEACON.position());
+    }
+  }
+
+  /** A session reads the clock just before it sends; this one pauses there before a request. */
   private static final class PausingTicker implements Ticker {
+    volatile String request = "multi";
     volatile Runnable meanwhile = () -> {};
 
     @Override
     public MonoTime now() {
       if (StackWalker.getInstance()
-          .walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals("multi")))) {
+          .walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals(request)))) {
         meanwhile.run();
       }
       return Given.TICKER.now();
