@@ -3,6 +3,8 @@ package io.matriarch.core.peer;
 import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Signals;
 import io.matriarch.core.model.Tags;
 import java.util.Optional;
@@ -11,7 +13,8 @@ import java.util.Optional;
  * What a member answered, or that it did not.
  *
  * @param name the member asked
- * @param reachable it answered with something usable; if false all else is meaningless
+ * @param reachable it answered with something usable; if false, only {@link #deniesBeingPrimary}
+ *     has a meaning
  * @param primary it runs writable
  * @param position the further of received and replayed, or written on a primary; epoch 0 if the
  *     answer does not tell the timeline
@@ -38,13 +41,24 @@ public record PeerStatus(
   }
 
   /**
+   * {@return what is known of a member whose server starts as a replica and does not answer yet}
+   *
+   * @param name the member
+   */
+  public static PeerStatus startingReplica(NodeName name) {
+    return new PeerStatus(
+        name, false, false, Optional.empty(), Tags.NONE, false, Optional.of(false));
+  }
+
+  /**
    * {@return the part of an answer that elections go by} Unreachable if the server did not answer.
    *
    * @param status the whole answer
    */
   public static PeerStatus of(MemberStatus status) {
+    boolean starts = status.state() == RunState.STARTING && status.role() == Role.REPLICA;
     return status.wal().isEmpty()
-        ? unreachable(status.name())
+        ? starts ? startingReplica(status.name()) : unreachable(status.name())
         : new PeerStatus(
             status.name(),
             true,
@@ -53,6 +67,11 @@ public record PeerStatus(
             status.signals().addTo(status.tags()),
             status.watchdogFailed(),
             status.streaming());
+  }
+
+  /** {@return whether the member has said that it runs or starts as a replica} */
+  public boolean deniesBeingPrimary() {
+    return reachable ? !primary : equals(startingReplica(name));
   }
 
   /** {@return the signals among its tags} */

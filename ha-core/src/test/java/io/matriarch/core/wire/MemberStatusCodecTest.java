@@ -13,6 +13,7 @@ import io.matriarch.core.model.Signal;
 import io.matriarch.core.model.Signals;
 import io.matriarch.core.peer.PeerStatus;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class MemberStatusCodecTest {
@@ -29,6 +30,20 @@ class MemberStatusCodecTest {
     assertThat(status.lsn()).contains(new Lsn(9));
     assertThat(PeerStatus.of(status).position()).contains(new Position(3, 9));
     assertThat(status("{'xlog':{'received_location':0,'replayed_location':null}}").lsn()).isEmpty();
+  }
+
+  @Test
+  void withoutItsServerOnlyAStartingReplicaDeniesBeingPrimary() {
+    PeerStatus starting = PeerStatus.of(status("{'state':'starting','role':'replica'}"));
+
+    assertThat(starting.reachable()).isFalse();
+    assertThat(starting.deniesBeingPrimary()).isTrue();
+    assertThat(
+            Stream.of(
+                "{'state':'starting','role':'primary'}",
+                "{'state':'starting','role':'demoted'}",
+                "{'state':'unknown','role':'replica'}"))
+        .noneMatch(answer -> PeerStatus.of(status(answer)).deniesBeingPrimary());
   }
 
   @Test

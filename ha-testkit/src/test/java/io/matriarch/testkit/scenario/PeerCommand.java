@@ -13,7 +13,7 @@ import java.util.Optional;
  * What another member answers when it is asked: {@code peer c 1:0/5000000 [primary] [nofailover]
  * [restarted] [cut-off] [slow 2s]}: {@code cut-off} for a replica without a stream, {@code slow}
  * for one whose answers take that long, {@code peer c refuses} (its host answers, it does not),
- * {@code peer c silent}.
+ * {@code peer c recovers} (it starts as a replica), {@code peer c silent}.
  */
 final class PeerCommand implements Command {
   @Override
@@ -25,6 +25,8 @@ final class PeerCommand implements Command {
       stage.peers.answers.remove(name);
     } else if (words.has("refuses")) {
       stage.peers.answers.put(name, PeerStatus.unreachable(name));
+    } else if (words.has("recovers")) {
+      stage.peers.answers.put(name, PeerStatus.startingReplica(name));
     } else {
       stage.peers.answers.put(
           name,

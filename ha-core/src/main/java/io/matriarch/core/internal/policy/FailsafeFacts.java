@@ -121,8 +121,7 @@ public final class FailsafeFacts implements FactFinder {
 
   private static boolean denies(Situation s, NodeName name) {
     return s.survey().answers().containsKey(name)
-        && s.survey().answers().get(name).reachable()
-        && !s.survey().answers().get(name).primary();
+        && s.survey().answers().get(name).deniesBeingPrimary();
   }
 
   private static SortedMap<NodeName, String> listed(Situation s) {

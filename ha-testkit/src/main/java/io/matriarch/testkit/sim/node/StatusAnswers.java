@@ -8,6 +8,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Signals;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.peer.PeerStatus;
@@ -63,12 +64,18 @@ final class StatusAnswers {
   }
 
   private static PeerStatus status(NodeState state, boolean late) {
+    boolean starts =
+        MemberRecordFactory.runState(state) == RunState.STARTING
+            && MemberRecordFactory.role(state) == Role.REPLICA;
     return state
         .resource()
         .report()
         .filter(report -> report.running() == ResourceReport.RunPhase.RUNNING)
         .map(report -> of(state, report, late))
-        .orElseGet(() -> PeerStatus.unreachable(state.self()));
+        .orElse(
+            starts
+                ? PeerStatus.startingReplica(state.self())
+                : PeerStatus.unreachable(state.self()));
   }
 
   private static PeerStatus of(NodeState state, ResourceReport report, boolean late) {
