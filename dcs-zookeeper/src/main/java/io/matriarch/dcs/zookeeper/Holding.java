@@ -115,7 +115,7 @@ final class Holding implements Watcher {
     return writesBefore == peerLeaseWrites ? Optional.of(send.get()) : Optional.empty();
   }
 
-  /** While another session replaces the znode, a peer lease could hit the new one. */
+  /** While the znode is being replaced or released, a peer lease could hit the next one. */
   synchronized void moving(boolean isMoving) {
     moving = isMoving;
   }

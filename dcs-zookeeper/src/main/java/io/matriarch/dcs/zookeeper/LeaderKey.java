@@ -267,11 +267,14 @@ final class LeaderKey {
   /** A release outlasts the loss of its connection, because the key would stay for a ttl. */
   WriteResult release(Holding mine, ZooKeeperSession session, LeaderBeacon last, Call call)
       throws StoreException {
+    mine.moving(true);
     try {
       return session.repeated(call, () -> delete(mine, session, last, call));
     } catch (OutcomeUnknownException unknown) {
       mine.giveUp();
       throw unknown;
+    } finally {
+      mine.moving(false);
     }
   }
 

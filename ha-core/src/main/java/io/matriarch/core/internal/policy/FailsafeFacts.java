@@ -2,6 +2,7 @@ package io.matriarch.core.internal.policy;
 
 import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.SyncMembers;
 import io.matriarch.core.internal.election.Upstream;
 import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.FactSet;
@@ -10,6 +11,7 @@ import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.peer.PeerStatus;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -119,9 +121,10 @@ public final class FailsafeFacts implements FactFinder {
     return s.surveyDone() && listed.keySet().stream().allMatch(name -> denies(s, name));
   }
 
+  /** In asynchronous replication, a member that still starts may have commits worth waiting for. */
   private static boolean denies(Situation s, NodeName name) {
-    return s.survey().answers().containsKey(name)
-        && s.survey().answers().get(name).deniesBeingPrimary();
+    PeerStatus answer = s.survey().answers().getOrDefault(name, PeerStatus.unreachable(name));
+    return answer.deniesBeingPrimary() && (answer.reachable() || SyncMembers.inForce(s));
   }
 
   private static SortedMap<NodeName, String> listed(Situation s) {
