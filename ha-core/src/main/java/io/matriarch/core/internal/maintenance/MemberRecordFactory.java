@@ -376,9 +376,21 @@ public final class MemberRecordFactory {
                 return Role.UNINITIALIZED;
               }
               boolean demoted = report.role() == Role.PRIMARY && !report.running().alive();
-              return demoted ? Role.DEMOTED : report.role();
+              if (demoted) {
+                return startsAsReplica(state) ? Role.REPLICA : Role.DEMOTED;
+              }
+              return report.role();
             })
         .orElse(Role.UNINITIALIZED);
+  }
+
+  /** An election may wait to hear this, and the next look would tell it too late. */
+  private static boolean startsAsReplica(NodeState state) {
+    return state
+        .tasks()
+        .running()
+        .filter(task -> task.spec() instanceof TaskSpec.Start start && !start.makesPrimary())
+        .isPresent();
   }
 
   /** A promotion has ended, and nobody has looked since. */
