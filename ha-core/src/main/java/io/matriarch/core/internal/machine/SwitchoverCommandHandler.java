@@ -85,8 +85,8 @@ final class SwitchoverCommandHandler {
     switch (moving.stage()) {
       case LOOKING -> look(draft, replyId, moving);
       case ASKING -> ask(draft, replyId, moving);
-      case WRITING -> {}
-      case WAITING -> await(draft, replyId, moving);
+      case WRITING, REPEATING -> {}
+      case DOUBTING, WAITING -> await(draft, replyId, moving);
     }
   }
 
@@ -158,14 +158,18 @@ final class SwitchoverCommandHandler {
               .because(Cause.NO_CANDIDATE, objections));
       return;
     }
-    Call call = draft.call(draft.config.timing().retryTimeout());
-    long id = draft.newId();
     Situation s = draft.situation();
     boolean lacks =
         !moving.switchover()
             && round.answers().values().stream().anyMatch(peer -> mayLack(s, peer));
     Moving judged = moving.judged(moving.oldLeader(), moving.mayLose() || lacks);
-    draft.requests = draft.requests.with(replyId, judged.asking(round).writing(id));
+    write(draft, replyId, judged.asking(round), Stage.WRITING);
+  }
+
+  private static void write(Draft draft, long replyId, Moving moving, Stage stage) {
+    Call call = draft.call(draft.config.timing().retryTimeout());
+    long id = draft.newId();
+    draft.requests = draft.requests.with(replyId, moving.writing(stage, id));
     draft.emit(
         new StoreEffect.Put(
             id,
@@ -196,7 +200,7 @@ final class SwitchoverCommandHandler {
   }
 
   static void written(Draft draft, long replyId, Moving moving, StoreEvent event) {
-    if (moving.stage() != Stage.WRITING) {
+    if (moving.stage() != Stage.WRITING && moving.stage() != Stage.REPEATING) {
       return;
     }
     if (event instanceof StoreEvent.Written written && written.id() == moving.effectId()) {
@@ -211,7 +215,8 @@ final class SwitchoverCommandHandler {
     } else if (event instanceof StoreEvent.WriteFailed failed && failed.id() == moving.effectId()) {
       draft.storeDirty();
       if (failed.failure().unknown() && moving.at().isEmpty()) {
-        draft.requests = draft.requests.with(replyId, moving.at(Stage.WAITING));
+        Stage next = moving.stage() == Stage.WRITING ? Stage.DOUBTING : Stage.WAITING;
+        draft.requests = draft.requests.with(replyId, moving.at(next));
       } else {
         draft.reply(replyId, CommandResult.failed(WRITE_FAILED));
       }
@@ -225,6 +230,8 @@ final class SwitchoverCommandHandler {
     Optional<String> obstacle = obstacle(draft, moving);
     if (obstacle.isPresent() && !obstacle.equals(moving.obstacle())) {
       draft.requests = draft.requests.with(replyId, moving.heldUpBy(obstacle.get()));
+    } else if (moving.stage() == Stage.DOUBTING && draft.situation().move().isPresent()) {
+      draft.requests = draft.requests.with(replyId, moving.at(Stage.WAITING));
     }
     if (!fresh) {
       return;
@@ -242,6 +249,11 @@ final class SwitchoverCommandHandler {
           replyId,
           CommandResult.done(
               success(moving, leader.get(), draft.situation().siteOf(leader.get())) + loss));
+    } else if (!requested
+        && moving.stage() == Stage.DOUBTING
+        && moving.obstacle().isEmpty()
+        && leader.equals(moving.oldLeader())) {
+      write(draft, replyId, moving, Stage.REPEATING);
     } else if (!requested) {
       String reason = moving.obstacle().orElse("the request was withdrawn; see the leader's log");
       draft.reply(

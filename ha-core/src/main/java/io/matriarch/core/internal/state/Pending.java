@@ -61,6 +61,10 @@ public sealed interface Pending {
       ASKING,
       /** The request is being written. */
       WRITING,
+      /** The answer was lost; the next view tells whether the request has arrived. */
+      DOUBTING,
+      /** It had not, and is being written once more. */
+      REPEATING,
       /** It stands in the store; somebody is to lead. */
       WAITING
     }
@@ -100,9 +104,9 @@ public sealed interface Pending {
           Optional.of(reason));
     }
 
-    public Moving writing(long effect) {
+    public Moving writing(Stage next, long effect) {
       return new Moving(
-          move, at, askedAt, deadline, Stage.WRITING, oldLeader, mayLose, survey, effect, obstacle);
+          move, at, askedAt, deadline, next, oldLeader, mayLose, survey, effect, obstacle);
     }
   }
 
