@@ -89,7 +89,7 @@ paths:
   /patroni:
     get:
       tags: [information]
-      summary: The node's status, with a fresh look at the server
+      summary: The node's status, with a fresh look at the server. In a synchronous mode, a replica that starts answers without one.
       responses: {"200": {$ref: "#/components/responses/Status"}}
   /cluster:
     get:

@@ -6,8 +6,12 @@ import io.matriarch.agent.status.StatusJson;
 import io.matriarch.core.api.Durability;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.api.StatusNow;
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.Role;
+import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.resource.ResourceReport.RunPhase;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -72,7 +76,21 @@ final class StatusRoutes {
 
   /** Peers decide by what they read here, so it must not be older than their question. */
   private CompletionStage<Answer> patroni() {
-    return fresh().thenApply(at -> Answer.json(200, statusJson.body(at)));
+    StatusNow known = now();
+    CompletionStage<StatusNow> fresh = fresh();
+    return (startsAsReplica(known.status()) ? CompletableFuture.completedFuture(known) : fresh)
+        .thenApply(at -> Answer.json(200, statusJson.body(at)));
+  }
+
+  /**
+   * A look at a server that starts is slow and finds no position, while a failover waits for this
+   * answer. In a synchronous mode, no commit is lost if the server has just become ready.
+   */
+  private static boolean startsAsReplica(NodeStatus status) {
+    return status.state() == RunState.STARTING
+        && status.role() == Role.REPLICA
+        && status.report().filter(report -> report.running() == RunPhase.RUNNING).isEmpty()
+        && status.config().synchronous().mode() != SynchronousReplication.Mode.OFF;
   }
 
   /** A snapshot says nothing of commits once the lease has passed, or the server is silent. */

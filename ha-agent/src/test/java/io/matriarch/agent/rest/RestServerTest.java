@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.matriarch.agent.config.RestSection;
 import io.matriarch.core.api.FailsafeAnswer;
 import io.matriarch.core.config.Json;
+import io.matriarch.core.model.RunState;
+import io.matriarch.core.resource.ResourceReport.RunPhase;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -73,6 +75,22 @@ class RestServerTest {
                 Statuses.replica().with(s -> s.replayed = 1_999_999).build());
 
     assertThat(get("/patroni").body()).contains("\"replayed_location\": 1999999");
+  }
+
+  @Test
+  void onlyInASynchronousModeAStartingReplicaAnswersWithoutALook() throws Exception {
+    node.refreshed = () -> CompletableFuture.completedFuture(Statuses.replica().build());
+    Statuses starting = Statuses.replica();
+    starting.state = RunState.STARTING;
+    starting.running = RunPhase.STARTING;
+    node.status = starting.build();
+    assertThat(get("/patroni").body()).contains("replayed_location");
+
+    node.status = starting.with(s -> s.config = "{\"synchronous_mode\": true}").build();
+
+    assertThat(get("/patroni").body())
+        .contains("\"state\": \"starting\"", "\"role\": \"replica\"")
+        .doesNotContain("xlog");
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.matriarch.testkit.sim.node;
 
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.internal.election.Candidacy;
 import io.matriarch.core.internal.maintenance.MemberRecordFactory;
 import io.matriarch.core.internal.state.NodeState;
@@ -40,6 +41,12 @@ final class StatusAnswers {
 
   void await(NodeState state, MonoTime now, Consumer<PeerStatus> answer) {
     latest = state;
+    PeerStatus known = status(state, false);
+    if (known.equals(PeerStatus.startingReplica(state.self()))
+        && state.config().synchronous().mode() != SynchronousReplication.Mode.OFF) {
+      answer.accept(known);
+      return;
+    }
     Waiter waiter = new Waiter(now, answer);
     waiters.add(waiter);
     thread.runAfter(
