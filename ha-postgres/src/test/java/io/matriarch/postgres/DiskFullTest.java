@@ -214,8 +214,11 @@ class DiskFullTest {
     assertThatThrownBy(b::promote)
         .isInstanceOf(PromotionRefused.class)
         .hasMessageContaining("no room");
+    c.retainFor("b");
     b.resource.follow(new FollowRequest(c.asSource(), b.cluster), new TestTask());
-    await().atMost(LONG).until(() -> b.look().streaming());
+    // A receiver that its source refuses also says "streaming" for a moment.
+    a.sql("SELECT pg_logical_emit_message(true, 'test', 'WAL that needs no block')");
+    b.awaitWalOf(a);
 
     assertThat(DataDirectory.lacksRoom(b.sourceFile())).isFalse();
     assertThat(DataDirectory.lacksRoom(b.dataDir.resolve("postgresql.base.conf")))
