@@ -31,13 +31,29 @@ final class Evidence {
 
   /** It is ahead by WAL that this node has not fetched, and that may have been acknowledged. */
   static boolean isEvidence(Situation s, PeerStatus peer) {
-    if (!SyncMembers.inForce(s) || !isAhead(s, peer) || Fetching.succeeded(s, peer)) {
+    if (!SyncMembers.inForce(s)
+        || !isAhead(s, peer)
+        || Fetching.succeeded(s, peer)
+        || wasGivenUp(s, peer)) {
       return false;
     }
     boolean closes = s.epoch().isPresent() && peer.signals().has(Signal.EPOCHS);
     return SyncMembers.heedsEverybody(s)
         || restsOnRestartedVoter(s)
         || (!closes && theirs(peer, own(s)).epoch() > own(s).epoch());
+  }
+
+  /**
+   * The member has diverged, on a timeline from before this node began to lead with a new copy and
+   * without a series, as at the promotion of a standby cluster.
+   */
+  private static boolean wasGivenUp(Situation s, PeerStatus peer) {
+    return Fetching.result(s, peer).filter(it -> it.outcome() == Divergence.DIVERGED).isPresent()
+        && s.epoch()
+            .filter(sync -> sync.leader().equalsIgnoreCase(s.self().value()))
+            .filter(sync -> sync.copyOf(sync.leader()).isEmpty())
+            .flatMap(sync -> Copy.timelineOf(peer).filter(it -> it.isOfEndedSeries(sync)))
+            .isPresent();
   }
 
   /**

@@ -62,10 +62,20 @@ public record Timeline(long number, long fork, String stamp) {
     return series(sync)
         .flatMap(
             epoch ->
-                Optional.of(stamp.split(" ", -1))
-                    .filter(it -> it.length == 3 && it[0].equals(epoch.series()) && isNumber(it[1]))
-                    .map(it -> Long.valueOf(it[1]))
+                stampedEpoch()
+                    .filter(any -> stamp.startsWith(epoch.series() + " "))
                     .or(() -> Optional.ofNullable(epoch.adopted().get(name()))));
+  }
+
+  /** Its stamp is older than the document, which has no series. */
+  boolean isOfEndedSeries(Sync sync) {
+    return series(sync).isEmpty() && stampedEpoch().filter(it -> it < sync.number()).isPresent();
+  }
+
+  private Optional<Long> stampedEpoch() {
+    return Optional.of(stamp.split(" ", -1))
+        .filter(it -> it.length == 3 && isNumber(it[1]))
+        .map(it -> Long.valueOf(it[1]));
   }
 
   /** It has a stamp, and not one of the document's leader. */

@@ -42,6 +42,7 @@ class FetchingTest {
               new Epoch(9, new TreeMap<>(Map.of("a", "a1", "b", "b1")), "s", Map.of("1/0/", 1L))));
   private static final MonoTime NOW = new MonoTime(0);
   private String ownStamp = "s 5 a1";
+  private Sync sync = SYNC;
   private boolean olderAgent;
 
   @Test
@@ -74,6 +75,27 @@ class FetchingTest {
           .anyMatch(reason -> reason.endsWith("on a timeline that no leader began"))
           .anyMatch(reason -> reason.contains("waiting for one of the synchronous members"));
     }
+  }
+
+  @Test
+  void aLeaderThatBeganWithANewCopyPassesOnlyWhatHadDivergedBefore() {
+    sync = firstDocument("");
+    assertThat(mayLeadBeside("s 8 b1", Divergence.DIVERGED)).isTrue();
+    assertThat(mayLeadBeside("s 8 b1", Divergence.UNKNOWN)).isFalse();
+    assertThat(mayLeadBeside("s 9 b1", Divergence.DIVERGED)).isFalse();
+    assertThat(mayLeadBeside("", Divergence.DIVERGED)).isFalse();
+    sync = firstDocument("c1");
+    assertThat(mayLeadBeside("s 8 b1", Divergence.DIVERGED)).isFalse();
+  }
+
+  private static Sync firstDocument(String copy) {
+    Epoch epoch = new Epoch(9, new TreeMap<>(Map.of("c", copy)), "", Map.of());
+    return new Sync("c", List.of(), 0, Optional.of(epoch));
+  }
+
+  private boolean mayLeadBeside(String stamp, Divergence outcome) {
+    Position ahead = new Position(2, 900);
+    return situation(ahead, stamp, result(ahead, outcome)).candidacy().yes();
   }
 
   @Test
@@ -140,7 +162,7 @@ class FetchingTest {
             .identity(Optional.of("7000"))
             .build()
             .withEpochs(new Epochs("c1", 9, 9, Optional.empty()));
-    Layout layout = new Layout("---").listing(SYNC);
+    Layout layout = new Layout("---").listing(sync);
 
     layout.expiredRecords = "a";
     NodeState empty = layout.seenBy("c").state().capableOf(new Capabilities(true, true, true));
