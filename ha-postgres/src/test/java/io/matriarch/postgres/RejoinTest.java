@@ -117,6 +117,21 @@ class RejoinTest {
   }
 
   @Test
+  void dataThatWereRewoundAreNotKeptAfterALaterClone() throws Exception {
+    awaitCaughtUp(b, a);
+    b.promote();
+    a.sql("INSERT INTO t VALUES (1)");
+    a.stop(StopMode.FAST);
+    await().atMost(Duration.ofSeconds(10)).until(() -> !b.look().checkpointPending());
+    assertThat(a.resource.compare(b.asSource(), TestNode.call())).isEqualTo(Divergence.DIVERGED);
+    a.resource.realign(new FollowRequest(b.asSource(), TestNode.CLUSTER), new TestTask());
+
+    a.rebuildFrom(b);
+
+    assertThat(siblings(a)).noneMatch(name -> name.startsWith("data.old-"));
+  }
+
+  @Test
   void optionsOfTheRewindAreUsed() throws Exception {
     a.stop(StopMode.FAST);
     b.promote();

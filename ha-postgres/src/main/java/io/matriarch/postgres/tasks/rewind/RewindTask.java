@@ -105,6 +105,7 @@ public final class RewindTask {
         throw refused("pg_rewind did not see the difference to " + request.source().name());
       }
     }
+    instance.state().diverged(false);
     foreign.keepOut(request.source(), task);
   }
 
