@@ -10,22 +10,28 @@ import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskStage;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.postgresql.PGConnection;
 
 /** What a graceful stop does while clients still write. */
 class StopPreparationTest {
   private static final Duration SOON = Duration.ofSeconds(10);
   private static final String CATCH_UP = "replicas catch up before the stop";
+  private static final long SIGTERM_BIT = 1L << 14;
 
   @RegisterExtension final PostgresHarness harness = new PostgresHarness();
 
@@ -75,29 +81,86 @@ class StopPreparationTest {
 
   @Test
   void idleSessionsEndBeforeTheStopUnlessTheyHoldALock() throws Exception {
-    a = harness.node("a").primary();
-    List<Connection> idle = new ArrayList<>();
-    while (idle.size() < 23) {
-      idle.add(a.connect());
-    }
-    try (Statement statement = idle.get(0).createStatement()) {
-      statement.execute("SELECT pg_advisory_lock(1)");
-    }
-    await()
-        .atMost(SOON)
-        .until(
-            () ->
-                a.ask(
-                        "SELECT count(*) >= 23 FROM pg_stat_activity WHERE state_change < now() - interval '1 s' AND application_name NOT ILIKE 'matriarch%'")
-                    .equals("t"));
+    Map<Integer, Connection> idle = idleSessions();
+    lock(idle.values().iterator().next());
+    awaitIdle();
 
     a.resource.stop(StopMode.GRACEFUL, new TestTask());
 
-    assertThat(
-            Files.readAllLines(a.config.serverLog()).stream()
-                .takeWhile(line -> !line.contains("received fast shutdown")))
-        .filteredOn(line -> line.contains("terminating connection"))
-        .hasSize(22);
+    assertThat(endedBeforeTheShutdown()).hasSize(22);
+  }
+
+  @Test
+  void fourIdleSessionsEndAtOnceAndALockThatIsTakenMeanwhileIsKept() throws Exception {
+    NavigableMap<Integer, Connection> idle = idleSessions();
+    awaitIdle();
+    Set<Integer> frozen = idle.headMap(idle.lastKey()).keySet();
+    CompletableFuture<Throwable> end;
+
+    signal("STOP", frozen);
+    try {
+      end = stopGracefully(new TestTask());
+      await().pollInterval(Duration.ofMillis(5)).atMost(SOON).until(() -> toldToEnd(frozen) >= 4);
+      lock(idle.lastEntry().getValue());
+      assertThat(toldToEnd(frozen)).isEqualTo(4);
+    } finally {
+      signal("CONT", frozen);
+    }
+
+    end.get(30, TimeUnit.SECONDS);
+    assertThat(a.look().cleanShutdown()).isTrue();
+    assertThat(endedBeforeTheShutdown())
+        .hasSizeGreaterThanOrEqualTo(4)
+        .noneMatch(line -> line.contains("[" + idle.lastKey() + "]"));
+  }
+
+  /** Starts a primary, and returns 23 connections to it by their process IDs. */
+  private NavigableMap<Integer, Connection> idleSessions() throws Exception {
+    a = harness.node("a").primary();
+    NavigableMap<Integer, Connection> idle = new TreeMap<>();
+    while (idle.size() < 23) {
+      Connection connection = a.connect();
+      idle.put(connection.unwrap(PGConnection.class).getBackendPID(), connection);
+    }
+    return idle;
+  }
+
+  private void awaitIdle() {
+    String all =
+        "SELECT count(*) >= 23 FROM pg_stat_activity"
+            + " WHERE state_change < now() - interval '1 s' AND application_name NOT ILIKE 'matriarch%'";
+    await().atMost(SOON).until(() -> a.ask(all).equals("t"));
+  }
+
+  private static void lock(Connection connection) throws Exception {
+    try (Statement statement = connection.createStatement()) {
+      statement.execute("SELECT pg_advisory_lock(1)");
+    }
+  }
+
+  private static void signal(String name, Set<Integer> pids) throws Exception {
+    List<String> command = new ArrayList<>(List.of("kill", "-" + name));
+    pids.forEach(pid -> command.add(pid.toString()));
+    new ProcessBuilder(command).start().waitFor();
+  }
+
+  /** How many of these frozen processes have a pending SIGTERM. */
+  private static int toldToEnd(Set<Integer> pids) throws Exception {
+    int told = 0;
+    for (int pid : pids) {
+      String status = Files.readString(Path.of("/proc/" + pid + "/status"));
+      long pending =
+          Long.parseUnsignedLong(status.replaceAll("(?s).*ShdPnd:\\s*(\\w+).*", "$1"), 16);
+      told += (pending & SIGTERM_BIT) == 0 ? 0 : 1;
+    }
+    return told;
+  }
+
+  private List<String> endedBeforeTheShutdown() throws Exception {
+    return Files.readAllLines(a.config.serverLog()).stream()
+        .takeWhile(line -> !line.contains("received fast shutdown"))
+        .filter(line -> line.contains("terminating connection"))
+        .toList();
   }
 
   @Test

@@ -99,6 +99,11 @@ final class Announcement implements AutoCloseable {
     }
   }
 
+  /** Whether any client has been told of the stop, and so starts no further transaction. */
+  boolean isMade() {
+    return !sessions.isEmpty();
+  }
+
   private boolean isOver(MonoTime limit, TaskContext task) throws TaskCancelled {
     task.checkCancelled();
     try {

@@ -10,8 +10,6 @@ import io.matriarch.postgres.os.Poll;
 import io.matriarch.postgres.sql.SwitchoverQuery;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,17 +37,6 @@ final class StopPreparation {
                        > (SELECT bytes_per_wal_segment / 16 FROM pg_control_init()) THEN pg_switch_wal() END
       """;
 
-  /** An advisory lock must last as long as others can write. A few sessions do not delay a stop. */
-  private static final String END_IDLE_SESSIONS =
-      """
-      WITH idle AS MATERIALIZED (
-        SELECT pid FROM pg_stat_activity
-        WHERE backend_type = 'client backend' AND state = 'idle' AND NOT pg_is_in_recovery()
-          AND state_change < now() - interval '1 s' AND application_name NOT ILIKE 'matriarch%'
-          AND pid NOT IN (SELECT pid FROM pg_locks WHERE pid IS NOT NULL))
-      SELECT pid, pg_terminate_backend(pid) FROM idle WHERE (SELECT count(*) FROM idle) > 20
-      """;
-
   private final Instance instance;
   private final Checkpoints checkpoints;
 
@@ -74,7 +61,7 @@ final class StopPreparation {
         return;
       }
       if (!task.successors().isEmpty()) {
-        attempt(NEW_SEGMENT);
+        beginNewSegment();
       }
       long unsaved = catchUp(limit, task);
       // What was written meanwhile gets less only if saving is faster than writing.
@@ -85,29 +72,11 @@ final class StopPreparation {
     }
   }
 
-  /**
-   * Ends the idle sessions while the others still write. PostgreSQL takes a millisecond or two for
-   * each.
-   */
-  void endIdleSessions() throws ResourceException, TaskCancelled, InterruptedException {
-    List<String> left = new ArrayList<>(attempt(END_IDLE_SESSIONS));
-    Poll.until(
-        () -> {
-          left.removeIf(pid -> ProcessHandle.of(Long.parseLong(pid)).isEmpty());
-          return left.isEmpty();
-        },
-        instance.in(ASK_WITHIN),
-        instance.ticker());
-  }
-
-  private List<String> attempt(String sql) {
+  private void beginNewSegment() {
     try {
-      return instance
-          .admin()
-          .query(instance.in(ASK_WITHIN), sql, row -> String.valueOf(row.getString(1)));
+      instance.admin().query(instance.in(ASK_WITHIN), NEW_SEGMENT, row -> true);
     } catch (SQLException e) {
       LOG.warn("cannot prepare the stop: {}", e.getMessage());
-      return List.of();
     }
   }
 

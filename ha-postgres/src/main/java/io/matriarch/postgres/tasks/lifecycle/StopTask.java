@@ -92,7 +92,7 @@ public final class StopTask {
       try (Announcement announcement = new Announcement(instance)) {
         if (isPlanned(mode, task) && instance.postmaster().acceptsConnections()) {
           announcement.makeAndWait(task);
-          preparation.endIdleSessions();
+          new IdleSessions(instance).end(announcement.isMade(), task);
         }
         WalSenders senders =
             new WalSenders(
