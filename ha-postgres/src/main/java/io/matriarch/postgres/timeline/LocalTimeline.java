@@ -5,6 +5,7 @@ import io.matriarch.postgres.sql.Connections;
 import io.matriarch.postgres.sql.ReplicationProtocol;
 import io.matriarch.postgres.sql.ServerStatus;
 import io.matriarch.postgres.wal.LocalHistory;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -13,8 +14,8 @@ import java.time.Duration;
 /**
  * The timeline that a running server is on. A replica tells it in its status only while it
  * receives; what it told last stays true when its source is gone, which is when it matters. If it
- * has told nothing since it started, the replication protocol is asked. It is asked again after
- * replay that may have entered another timeline. Thread safe.
+ * does not stream and may have entered a newer timeline, the replication protocol is asked, which
+ * costs a login. Thread safe.
  */
 public final class LocalTimeline {
   private final Connections connections;
@@ -38,14 +39,25 @@ public final class LocalTimeline {
     }
     if (status.receivedTimeline() != 0) {
       known = Math.max(known, status.receivedTimeline());
-    } else if (known == 0
-        || !status.replayLsn().equals(askedAt)
-            && (!status.restoreCommand().isEmpty() || history.of(known + 1).isPresent())) {
+    } else if ((known == 0 || !status.replayLsn().equals(askedAt))
+        && hasHistoryAfter(Math.max(known, status.checkpointTimeline()))) {
       // The archive, or a stream between two looks, may have brought another timeline.
       askedAt = status.replayLsn();
       known = Math.max(known, ask(within));
     }
     return Math.max(known, status.checkpointTimeline());
+  }
+
+  /**
+   * PostgreSQL saves a timeline's history file in {@code pg_wal} before it replays that timeline,
+   * also if the file comes from the archive.
+   */
+  private boolean hasHistoryAfter(long timeline) {
+    try {
+      return history.highest() > timeline;
+    } catch (IOException unknown) {
+      return true;
+    }
   }
 
   private long ask(Duration within) {
