@@ -254,6 +254,15 @@ public final class DataDirectory {
     writeForServer(file, bytes(content));
   }
 
+  /**
+   * Writes a private file that need not survive a crash of the machine, so the call does not wait
+   * for the disk. A concurrent reader may find the file missing or empty.
+   */
+  public void writeUnsynced(Path file, String content) throws IOException {
+    Files.deleteIfExists(file);
+    writeFresh(file, bytes(content), PRIVATE);
+  }
+
   private String serverMode() throws IOException {
     boolean shared =
         Files.exists(path)
@@ -274,6 +283,7 @@ public final class DataDirectory {
     Files.deleteIfExists(fresh);
     try {
       writeFresh(fresh, content, mode);
+      Disk.sync(fresh);
     } catch (AccessDeniedException | ClosedByInterruptException notTheDisk) {
       throw notTheDisk;
     } catch (IOException noRoom) {
@@ -339,7 +349,6 @@ public final class DataDirectory {
       // Not at creation, where the umask may take it away.
       Files.setPosixFilePermissions(fresh, PosixFilePermissions.fromString(mode));
     }
-    Disk.sync(fresh);
   }
 
   /** A file that would stay the same costs no wait for the disk, and no room on it. */

@@ -146,9 +146,11 @@ public final class EpochFile {
         data.writeSynced(file, Json.compact(fields) + "\n");
         formerName = null;
       }
-      // Also for unchanged content, whose writer may have died before this.
-      Disk.sync(file);
-      Disk.sync(data.path());
+      if (wanted.equals(known)) {
+        // The process that wrote this content may have died before it reached the disk.
+        Disk.sync(file);
+        Disk.sync(data.path());
+      }
       if (known.copy().isEmpty() && !wanted.copy().isEmpty()) {
         Files.deleteIfExists(closedFile);
       }

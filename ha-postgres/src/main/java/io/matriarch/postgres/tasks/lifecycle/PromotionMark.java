@@ -37,10 +37,15 @@ public final class PromotionMark {
     }
   }
 
-  /** A full disk must not prevent the promotion, so a failure is only logged. */
+  /**
+   * A full disk must not prevent the promotion, so a failure is only logged. The file is not
+   * synced, because a crash of the machine also ends the postmaster that it names.
+   */
   void set() {
     try {
-      instance.data().write(file, postmaster().orElse("") + "\n");
+      if (!isSet()) {
+        instance.data().writeUnsynced(file, postmaster().orElse("") + "\n");
+      }
     } catch (IOException e) {
       LOG.warn("cannot note the promotion in {}: {}", file, e.toString());
     }
