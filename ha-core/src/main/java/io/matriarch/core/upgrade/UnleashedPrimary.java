@@ -5,7 +5,6 @@ import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
-import io.matriarch.core.model.RunState;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -90,10 +89,14 @@ public final class UnleashedPrimary {
                     .formatted(name));
   }
 
+  /** A start or a promotion goes on if the agent dies, so it counts like a running primary. */
   private static boolean mayAcceptWrites(MemberRecord member) {
+    boolean primary = member.role() == Role.PRIMARY || member.role() == Role.PROMOTED;
     return switch (member.state()) {
       case STOPPED, CRASHED, START_FAILED -> false;
-      default -> member.state() == RunState.UNKNOWN || member.role() == Role.PRIMARY;
+      case UNKNOWN -> true;
+      case STARTING, RESTARTING -> primary || member.role() == Role.DEMOTED;
+      default -> primary;
     };
   }
 }

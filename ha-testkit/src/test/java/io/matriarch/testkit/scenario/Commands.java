@@ -13,6 +13,7 @@ import io.matriarch.core.model.Term;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.store.DocumentKind;
+import io.matriarch.core.upgrade.UnleashedPrimary;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -135,7 +136,12 @@ final class Commands {
             .after("unguarded")
             .map(name -> Map.of(LeaderBeacon.UNGUARDED + name, 1L))
             .orElse(Map.of());
-    LeaderBeacon empty = new LeaderBeacon(0, note, List.of());
+    LeaderBeacon unguarded = new LeaderBeacon(0, note, List.of());
+    LeaderBeacon empty =
+        words
+            .after("unleashed")
+            .map(name -> UnleashedPrimary.withNote(unguarded, NodeName.of(name), true))
+            .orElse(unguarded);
     return words
         .after("released")
         .map(

@@ -16,9 +16,18 @@ import java.util.TreeMap;
 /**
  * What another member publishes: {@code member a primary 1:0/5000000 [starting|crashed]
  * [checkpoint-pending] [nofailover] [nosync] [sync_priority 2] [foreign] [at HOST] [site north]},
- * {@code member a empty}, {@code member a replica …}, {@code member a gone}. Members give no hint.
+ * {@code member a empty}, {@code member a replica|promoted|demoted …}, {@code member a gone}.
+ * Members give no hint.
  */
 final class MemberCommand implements Command {
+  private static final Map<String, Role> ROLES =
+      Map.of(
+          "primary", Role.PRIMARY,
+          "promoted", Role.PROMOTED,
+          "demoted", Role.DEMOTED,
+          "standby-leader", Role.STANDBY_LEADER,
+          "empty", Role.UNINITIALIZED);
+
   @Override
   public void run(Stage stage, Words words) {
     NodeName name = words.name(1);
@@ -38,11 +47,7 @@ final class MemberCommand implements Command {
             words.has("starting")
                 ? RunState.STARTING
                 : words.has("crashed") ? RunState.CRASHED : RunState.RUNNING,
-            words.has("primary")
-                ? Role.PRIMARY
-                : words.has("standby-leader")
-                    ? Role.STANDBY_LEADER
-                    : words.has("empty") ? Role.UNINITIALIZED : Role.REPLICA,
+            role(words),
             "4.1.0",
             tags(words),
             offset,
@@ -59,6 +64,14 @@ final class MemberCommand implements Command {
             !words.has("foreign"),
             EpochCommand.epochs(words),
             words.after("site")));
+  }
+
+  private static Role role(Words words) {
+    return ROLES.entrySet().stream()
+        .filter(role -> words.has(role.getKey()))
+        .map(Map.Entry::getValue)
+        .findFirst()
+        .orElse(Role.REPLICA);
   }
 
   private static Tags tags(Words words) {
