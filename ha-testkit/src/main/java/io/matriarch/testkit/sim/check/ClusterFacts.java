@@ -71,8 +71,8 @@ public final class ClusterFacts implements Checker {
     return store.image();
   }
 
-  long outdatedReads() {
-    return store.outdatedReads();
+  boolean wasMisled(Term term) {
+    return store.wasMisled(term);
   }
 
   boolean wasReleased(Term term) {

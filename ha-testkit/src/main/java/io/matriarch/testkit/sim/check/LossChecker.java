@@ -83,7 +83,7 @@ public final class LossChecker implements Checker {
   private long judgedBy(NodeName claimant, Optional<ClusterView> read) {
     if (ClusterFacts.byHand(read.flatMap(ClusterView::failover), claimant)
         || synchronous(read)
-        || replacesHistory(read)) {
+        || isRestoredMember(claimant, read)) {
       return 0;
     }
     boolean again =
@@ -94,12 +94,13 @@ public final class LossChecker implements Checker {
   }
 
   /**
-   * Whether a restore has changed the history, and the store is still to be rewritten. That claim
-   * is no election, and the published position belongs to the other history.
+   * Whether the claimant has the copy of a committed restore, and has yet to rewrite the store. Its
+   * claim is no election, and the published position belongs to the former history.
    */
-  private static boolean replacesHistory(Optional<ClusterView> read) {
+  private static boolean isRestoredMember(NodeName claimant, Optional<ClusterView> read) {
     return read.flatMap(UpgradeRun::of)
-        .filter(run -> run.phase() == Phase.COMMITTED || run.phase() == Phase.RETURNING)
+        .filter(run -> run.restore().isPresent() && run.phase() == Phase.COMMITTED)
+        .filter(run -> run.leader().equals(claimant))
         .isPresent();
   }
 

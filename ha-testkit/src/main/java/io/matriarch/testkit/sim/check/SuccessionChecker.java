@@ -56,7 +56,12 @@ public final class SuccessionChecker implements Checker {
   private Duration changedAt = Duration.ZERO;
   private Optional<Loss> loss = Optional.empty();
   private Duration freeSince = Duration.ZERO;
-  private long outdatedReadsAtLoss;
+
+  /**
+   * A named winner has read an outdated state and released the lock, so another member may take
+   * over. The forecast need not predict that, because no real store may return such a read.
+   */
+  private boolean winnerSteppedBack;
 
   /**
    * @param due somebody must take over: a member was named, and none is slow to fetch or replay
@@ -100,7 +105,7 @@ public final class SuccessionChecker implements Checker {
                     isSettled(one)
                         && others.stream().allMatch(other -> facts.linked(one, other, QUIET)))) {
       loss = Optional.of(ask(node));
-      outdatedReadsAtLoss = facts.outdatedReads();
+      winnerSteppedBack = false;
       freeSince = facts.now();
     }
   }
@@ -154,6 +159,12 @@ public final class SuccessionChecker implements Checker {
   @Override
   public void leaderKeyChanged(StoreImage before, StoreImage after) {
     noticeChanges();
+    winnerSteppedBack |=
+        before
+            .lease()
+            .filter(held -> loss.filter(lost -> lost.named().contains(held.holder())).isPresent())
+            .filter(held -> facts.wasMisled(held.term()) && facts.wasReleased(held.term()))
+            .isPresent();
     loss.ifPresent(
         lost ->
             facts
@@ -162,20 +173,12 @@ public final class SuccessionChecker implements Checker {
                 .ifPresent(node -> unnamed(node, lost)));
   }
 
-  /**
-   * A winner that reads an outdated state releases the lock, and another member takes over. That is
-   * safe, and the forecast need not predict it, because no real store may return such a read.
-   */
-  private boolean readsWereCurrent() {
-    return facts.outdatedReads() == outdatedReadsAtLoss;
-  }
-
   private void unnamed(SimNode winner, Loss lost) {
     boolean waited =
         facts.synchronous()
             && !lost.named().isEmpty()
             && facts.now().minus(freeSince).compareTo(LISTED_FIRST) >= 0;
-    if (!findings.excuses(Invariant.S20, Exemption.SLOW_STANDBY, waited) && readsWereCurrent()) {
+    if (!findings.excuses(Invariant.S20, Exemption.SLOW_STANDBY, waited) && !winnerSteppedBack) {
       findings.violated(Invariant.S20, winner + " takes over, and check said " + lost.said());
     }
   }
@@ -184,7 +187,7 @@ public final class SuccessionChecker implements Checker {
   public void secondPassed() {
     noticeChanges();
     if (facts.nodes().stream().noneMatch(LivenessChecker::leads)) {
-      findings.second(Invariant.S20, loss.isPresent() && readsWereCurrent());
+      findings.second(Invariant.S20, loss.isPresent() && !winnerSteppedBack);
       findings.second(Invariant.L6, loss.filter(Loss::due).isPresent());
     }
     loss = loss.flatMap(this::follow);

@@ -36,7 +36,7 @@ public final class SimStore {
   private final LeaderObserver observer;
   private final StoreKeys keys;
   private boolean readsAreCurrent;
-  private long outdatedReads;
+  private Optional<Term> misled = Optional.empty();
   private final Latency latency;
   private final Dice dice;
   private final boolean extendsLeasesAfterOutage;
@@ -191,20 +191,25 @@ public final class SimStore {
   }
 
   /** What a read finds: in one flavour possibly what was true a moment ago. */
-  StoreImage readable() {
+  StoreImage readable(String session) {
     if (keys.flavour() != StoreFlavour.OBSERVED || !dice.chance(0.2)) {
       return keys.image();
     }
     long asOf = world.nanos() - dice.between(Duration.ZERO, LONGEST_LAG).toNanos();
     Optional<Past> outdated =
         past.stream().filter(old -> !readsAreCurrent && old.until() > asOf).findFirst();
-    outdatedReads += outdated.isPresent() ? 1 : 0;
+    keys.image()
+        .lease()
+        .filter(held -> outdated.isPresent() && held.session().equals(session))
+        .ifPresent(held -> misled = Optional.of(held.term()));
     return outdated.map(Past::image).orElse(keys.image());
   }
 
-  /** How many reads have missed a write so far, which no real store allows. */
-  public long outdatedReads() {
-    return outdatedReads;
+  /**
+   * The last holder of the key whose read missed a write had this term. No real store does that.
+   */
+  public boolean wasMisled(Term term) {
+    return misled.equals(Optional.of(term));
   }
 
   /**

@@ -95,7 +95,7 @@ public final class StoreClient {
     send(
         () -> {
           store.operate(keys -> true);
-          return operation.apply(store.readable());
+          return operation.apply(store.readable(session));
         },
         back);
   }

@@ -3,6 +3,7 @@ package io.matriarch.testkit.sim.check;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.api.NodeSettings;
+import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.internal.effect.Effect;
 import io.matriarch.core.internal.effect.LeaseEffect;
@@ -21,9 +22,13 @@ import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.store.LeaseClaim;
 import io.matriarch.core.store.LeaseResult;
+import io.matriarch.core.upgrade.Restore;
+import io.matriarch.core.upgrade.UpgradeRun;
+import io.matriarch.core.upgrade.UpgradeRun.Phase;
 import io.matriarch.testkit.sim.fault.Swarm;
 import io.matriarch.testkit.sim.net.SimNetwork;
 import io.matriarch.testkit.sim.node.SimNode;
@@ -142,6 +147,50 @@ class LossCheckerTest {
     getsTheKey();
 
     assertForbidden();
+  }
+
+  @Test
+  void theRestoredMemberIsNotComparedWithTheFormerHistory() {
+    restoreIsAt(Phase.COMMITTED, "a");
+    claims(1, read());
+    getsTheKey();
+
+    assertAllowed();
+  }
+
+  @Test
+  void aCommittedRestoreExcusesNoOtherMember() {
+    restoreIsAt(Phase.COMMITTED, "b");
+    claims(1, read());
+    getsTheKey();
+
+    assertForbidden();
+  }
+
+  @Test
+  void aClaimThatArrivesAfterTheAbortOfARestoreIsAnElection() {
+    restoreIsAt(Phase.RETURNING, "a");
+    claims(1, read());
+    restoreIsAt(Phase.RETURNED, "a");
+    checker.historyReplaced(node.server().wal().orElseThrow());
+    getsTheKey();
+
+    assertForbidden();
+  }
+
+  private void restoreIsAt(Phase phase, String member) {
+    operate(keys -> keys.write(StoreKeys.INITIALIZE, "1"));
+    Restore restore =
+        new Restore(
+            15,
+            NodeName.of("c"),
+            NodeName.of(member),
+            new RestorePoint(Instant.EPOCH, 1, "full", 0),
+            true,
+            Optional.of(new Position(2, 1)));
+    UpgradeRun run = UpgradeRun.begun(1, restore, read()).withPhase(phase);
+    operate(keys -> keys.write(StoreKeys.CONFIG, run.into("{}")));
+    assertThat(UpgradeRun.of(read())).contains(run);
   }
 
   private void leaderKeyChanged(StoreImage before, StoreImage after) {
