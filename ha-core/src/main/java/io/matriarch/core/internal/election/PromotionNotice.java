@@ -70,15 +70,16 @@ public final class PromotionNotice {
   }
 
   /**
-   * Whether the leader runs as a replica, or the store shows a timeline after this replica's. The
-   * leader then promotes, or has promoted, possibly without a new epoch.
+   * Whether the leader runs as a replica or is being promoted, or the store shows a timeline after
+   * this replica's. The leader then begins a timeline, possibly without a new epoch.
    */
   private static boolean leaderMayPromoteAgain(Situation s) {
     Optional<MemberRecord> leader = s.leaderMember();
     long newest =
         Math.max(s.clusterTimeline(), leader.map(it -> it.timeline().orElse(0)).orElse(0L));
     return leader
-            .filter(it -> it.role() == Role.REPLICA && it.state() == RunState.RUNNING)
+            .filter(it -> it.role() == Role.REPLICA || it.role() == Role.PROMOTED)
+            .filter(it -> it.state() == RunState.RUNNING)
             .isPresent()
         || s.position().filter(own -> own.epoch() > 0 && own.epoch() < newest).isPresent();
   }
