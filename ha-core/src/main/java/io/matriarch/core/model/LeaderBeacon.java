@@ -132,6 +132,16 @@ public record LeaderBeacon(
   }
 
   /**
+   * {@return the same beacon with other slots}
+   *
+   * @param newSlots position per replication slot, by slot name; the map is copied
+   */
+  public LeaderBeacon withSlots(SortedMap<String, Long> newSlots) {
+    return new LeaderBeacon(
+        position, newSlots, retainSlots, failsafe, required, streaming, site, failsafeMode);
+  }
+
+  /**
    * {@return the same beacon with another failsafe topology}
    *
    * @param members names and addresses; absent: what is published stays

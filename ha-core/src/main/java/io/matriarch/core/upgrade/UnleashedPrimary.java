@@ -42,15 +42,7 @@ public final class UnleashedPrimary {
     }
     SortedMap<String, Long> slots = new TreeMap<>(beacon.slots());
     slots.compute(PREFIX + member, (name, old) -> wanted ? 1L : null);
-    return new LeaderBeacon(
-        beacon.position(),
-        slots,
-        beacon.retainSlots(),
-        beacon.failsafe(),
-        beacon.required(),
-        beacon.streaming(),
-        beacon.site(),
-        beacon.failsafeMode());
+    return beacon.withSlots(slots);
   }
 
   /**

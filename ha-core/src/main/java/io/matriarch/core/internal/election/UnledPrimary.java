@@ -147,14 +147,6 @@ public final class UnledPrimary {
     slots.compute(
         LeaderBeacon.UNGUARDED + s.self(),
         (name, old) -> wanted ? checksum(own.connUrl(), own.apiUrl()) : null);
-    return new LeaderBeacon(
-        beacon.position(),
-        slots,
-        beacon.retainSlots(),
-        beacon.failsafe(),
-        beacon.required(),
-        beacon.streaming(),
-        beacon.site(),
-        beacon.failsafeMode());
+    return beacon.withSlots(slots);
   }
 }

@@ -30,15 +30,7 @@ public final class ReleaseNote {
     SortedMap<String, Long> slots = new TreeMap<>(beacon.slots());
     slots.keySet().removeIf(ReleaseNote::isNote);
     slots.put(PREFIX + leader, term.value());
-    return new LeaderBeacon(
-        beacon.position(),
-        slots,
-        beacon.retainSlots(),
-        beacon.failsafe(),
-        beacon.required(),
-        beacon.streaming(),
-        beacon.site(),
-        beacon.failsafeMode());
+    return beacon.withSlots(slots);
   }
 
   static boolean isIn(LeaderBeacon status, NodeName leader, Term term) {
