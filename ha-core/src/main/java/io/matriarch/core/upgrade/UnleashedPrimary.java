@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Keeps a restore from starting while a former primary without a leash may still accept writes.
@@ -16,7 +17,8 @@ import java.util.TreeMap;
  * <p>With a leash, an expired leader lock proves that the primary has stopped. Without one, the
  * primary outlives its agent, and its commits after a restore would be lost. A leader without a
  * leash therefore writes a note with its name among the slots of its status. No slot can have such
- * a name, so Patroni and older agents ignore the note. The next primary replaces it.
+ * a name, so Patroni and older agents ignore the note. The next primary replaces it. A pause
+ * disarms the leash, so the note of a pause has the same effect.
  *
  * <p>All methods are pure functions.
  */
@@ -50,9 +52,12 @@ public final class UnleashedPrimary {
    * the data yet. The restoring member is not among them, because it stops its own server first.
    */
   public static List<NodeName> awaitedBy(Restore restore, ClusterView view) {
-    return view.status().slots().keySet().stream()
-        .filter(UnleashedPrimary::isNote)
-        .map(note -> note.substring(PREFIX.length()))
+    Stream<String> noted =
+        view.status().slots().keySet().stream()
+            .filter(UnleashedPrimary::isNote)
+            .map(note -> note.substring(PREFIX.length()));
+    return Stream.concat(noted, view.unguardedPrimary().stream())
+        .distinct()
         .filter(name -> !name.isBlank() && !name.contains("/"))
         .map(NodeName::of)
         .filter(name -> !name.equals(restore.leader()))
@@ -74,7 +79,7 @@ public final class UnleashedPrimary {
         .findFirst()
         .map(
             name ->
-                ("%1$s was the leader without a leash, and its agent is gone, so its primary may still"
+                ("%1$s led without a leash or during a pause, and its agent is gone, so its primary may still"
                         + " accept writes that the restore would lose. Start the agent on %1$s. If that is"
                         + " impossible, make sure that its PostgreSQL or its machine is down, and run"
                         + " matriarchctl restore again with --confirm-stopped %1$s")

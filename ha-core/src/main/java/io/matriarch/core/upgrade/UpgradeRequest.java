@@ -172,14 +172,6 @@ public record UpgradeRequest(
       RestoreChange.runningPrimary(view)
           .filter(name -> !name.equals(run.leader()))
           .ifPresent(name -> lines.add(name + " is the running primary; try again"));
-      // No lease binds that primary, so only its own agent can stop it.
-      view.unguardedPrimary()
-          .filter(name -> view.members().keySet().stream().noneMatch(it -> it.value().equals(name)))
-          .ifPresent(
-              name ->
-                  lines.add(
-                      name
-                          + " led during a pause, and its primary may still run; start its agent, or make sure that it is down and run matriarchctl failover"));
       UnleashedPrimary.refusal(run.restore().orElseThrow(), view).ifPresent(lines::add);
     } else if (view.leader().filter(lock -> lock.holder().equals(run.primary())).isEmpty()) {
       lines.add(run.primary() + " is not the leader; try again");

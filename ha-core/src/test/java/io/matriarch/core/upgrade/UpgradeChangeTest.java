@@ -243,6 +243,20 @@ class UpgradeChangeTest {
     assertThat(awaitedBy(restoreAlone(B))).isEmpty();
   }
 
+  @Test
+  void aRestoreTreatsThePrimaryOfAPauseAsOneWithoutALeash() {
+    status = status.withSlots(new TreeMap<>(Map.of(LeaderBeacon.UNGUARDED + A, 1L)));
+    assertThat(awaitedBy(restoreAlone(B))).as("its agent still reports it").containsExactly(A);
+
+    members.remove(A);
+    status = UnleashedPrimary.withNote(status, A, true);
+    assertThat(((UpgradeChange.Refused) restoreAlone(B)).reasons())
+        .singleElement()
+        .asString()
+        .endsWith("--confirm-stopped a");
+    assertThat(awaitedBy(restoreAlone(B, A))).isEmpty();
+  }
+
   private UpgradeChange restoreAlone(NodeName member, NodeName... confirmedStopped) {
     return RestoreChange.beginAlone(
         view("{\"ttl\":30}", "2").withLeader(Optional.empty()),
