@@ -3,6 +3,10 @@ package io.matriarch.dcs.zookeeper;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,6 +21,11 @@ final class KnownTick {
   private static final Duration TIMEOUT = Duration.ofMillis(500);
 
   private final ServerTicks said;
+  private final AtomicBoolean started = new AtomicBoolean();
+
+  /** The servers that have answered, or are being asked. */
+  private final Set<InetSocketAddress> asked = ConcurrentHashMap.newKeySet();
+
   private volatile ServerTicks ticks;
 
   /**
@@ -36,14 +45,26 @@ final class KnownTick {
     return ticks;
   }
 
+  /** Asks the servers at the first call only, so that a later claim does not have to. */
+  void askAtStart(ServerList servers) {
+    if (!started.getAndSet(true)) {
+      askEach(servers);
+    }
+  }
+
   /**
-   * Asks the servers, in a thread of its own. They answer long before a renewal proves anything,
-   * which takes most of a tick; those that do not are left alone.
+   * Asks the servers that have not answered yet, in a thread of its own. They answer long before a
+   * renewal proves anything, which takes most of a tick; those that do not are left alone until the
+   * next call.
    */
   void askEach(ServerList servers) {
+    List<InetSocketAddress> unknown = servers.all().stream().filter(asked::add).toList();
+    if (unknown.isEmpty()) {
+      return;
+    }
     Thread thread =
         new Thread(
-            () -> servers.all().forEach(server -> ask(servers.dialer(), server, TIMEOUT)),
+            () -> unknown.forEach(server -> ask(servers.dialer(), server, TIMEOUT)),
             "matriarch-zookeeper-tick");
     thread.setDaemon(true);
     thread.start();
@@ -54,6 +75,7 @@ final class KnownTick {
     try {
       grants(ShortestSession.grantedBy(dialer, server, timeout));
     } catch (IOException noAnswer) {
+      asked.remove(server);
       LOG.debug("{} does not tell its shortest session", server, noAnswer);
     }
   }

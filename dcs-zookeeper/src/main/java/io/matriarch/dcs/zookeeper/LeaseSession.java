@@ -15,9 +15,9 @@ import org.apache.zookeeper.OpResult;
 import org.apache.zookeeper.Watcher.Event.KeeperState;
 
 /**
- * A session that exists only for leader keys: it begins with a claim, serves those that come after
- * it, and ends with the last. Holdings that are over before that have their key deleted, since the
- * session would keep it. Ends once and for all. Thread safe.
+ * A session that exists only for leader keys: it begins with or shortly before a claim, serves
+ * those that come after it, and ends with the last. Holdings that are over before that have their
+ * key deleted, since the session would keep it. Ends once and for all. Thread safe.
  */
 final class LeaseSession implements ZooKeeperSession.Observer {
 

@@ -1,5 +1,6 @@
 package io.matriarch.dcs.zookeeper;
 
+import io.matriarch.core.model.Call;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.store.StoreUnavailableException;
 import java.io.IOException;
@@ -10,6 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,6 +31,7 @@ final class LeaseSessions {
   private final Ticker ticker;
   private final ScheduledExecutorService timer;
   private final List<LeaseSession> open = new ArrayList<>();
+  private Optional<PreparedSession> prepared = Optional.empty();
   private boolean closed;
 
   LeaseSessions(ServerList servers, KnownTick tick, Ticker ticker, ScheduledExecutorService timer) {
@@ -38,11 +41,49 @@ final class LeaseSessions {
     this.timer = timer;
   }
 
-  /** A new holding, in a session that is there or is only begun; does not wait. */
-  synchronized Holding enter(String path, Duration ttl) throws StoreUnavailableException {
+  /** Opens a session for an expected claim, unless a suitable one is open. Does not wait. */
+  synchronized void prepare(Duration ttl, SharedSession shared) {
+    if (closed
+        || open.stream().anyMatch(session -> !session.hasEnded() && session.ttl().equals(ttl))
+        || (prepared.isPresent() && prepared.get().extend(ttl))) {
+      return;
+    }
+    removePrepared().ifPresent(PreparedSession::discard);
+    Optional<ZooKeeperSession> connected = shared.connectedNow();
+    if (connected.isEmpty()) {
+      return;
+    }
+    try {
+      PreparedSession next = new PreparedSession(begin(ttl), shared, connected.get(), ticker);
+      next.keepProven(timer, tick.said().tick().dividedBy(2));
+      prepared = Optional.of(next);
+    } catch (StoreUnavailableException e) {
+      LOG.debug("no session could be prepared, so the claim will open one", e);
+    }
+  }
+
+  /** The prepared session, if there is one. Blocks as {@link PreparedSession#take} does. */
+  Optional<LeaseSession> takePrepared(Call call) {
+    return removePrepared().flatMap(session -> session.take(call));
+  }
+
+  private synchronized Optional<PreparedSession> removePrepared() {
+    Optional<PreparedSession> removed = prepared;
+    prepared = Optional.empty();
+    return removed;
+  }
+
+  /**
+   * A new holding, in a session that is there or is only begun; does not wait.
+   *
+   * @param ready from {@link #takePrepared}; the caller ends it if it has not been used
+   */
+  synchronized Holding enter(String path, Duration ttl, Optional<LeaseSession> ready)
+      throws StoreUnavailableException {
     if (closed) {
       throw new StoreUnavailableException("the zookeeper store has been closed", null);
     }
+    ready.ifPresent(open::add);
     open.removeIf(LeaseSession::hasEnded);
     for (LeaseSession session : open) {
       Optional<Holding> mine = session.enter(path, ttl);
@@ -51,7 +92,9 @@ final class LeaseSessions {
         return mine.get();
       }
     }
-    Holding mine = begin(ttl).enter(path, ttl).orElseThrow();
+    LeaseSession session = begin(ttl);
+    open.add(session);
+    Holding mine = session.enter(path, ttl).orElseThrow();
     endWhenSilent(mine);
     return mine;
   }
@@ -65,6 +108,7 @@ final class LeaseSessions {
    */
   synchronized CompletableFuture<Void> close() {
     closed = true;
+    removePrepared().map(PreparedSession::lease).ifPresent(open::add);
     List<CompletableFuture<Void>> ends = new ArrayList<>();
     for (LeaseSession session : open) {
       List<String> held = session.endUnlessHeld();
@@ -88,7 +132,9 @@ final class LeaseSessions {
   }
 
   synchronized List<ZooKeeperSession> sessions() {
-    return open.stream().map(LeaseSession::session).toList();
+    return Stream.concat(open.stream(), prepared.map(PreparedSession::lease).stream())
+        .map(LeaseSession::session)
+        .toList();
   }
 
   synchronized boolean isClosed() {
@@ -99,7 +145,6 @@ final class LeaseSessions {
     try {
       LeaseSession session = LeaseSession.begin(servers, ttl, tick, ticker, timer);
       tick.askEach(servers);
-      open.add(session);
       return session;
     } catch (IOException e) {
       throw new StoreUnavailableException("no zookeeper client could be opened", e);

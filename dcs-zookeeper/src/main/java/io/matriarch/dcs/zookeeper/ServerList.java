@@ -47,6 +47,14 @@ final class ServerList {
     servers = List.copyOf(next);
   }
 
+  /** Makes the next new session begin with this server, if it is still listed. */
+  void prefer(InetSocketAddress server) {
+    int index = servers.indexOf(server);
+    if (index >= 0) {
+      first.set(index);
+    }
+  }
+
   Dialer dialer() {
     return dialer;
   }

@@ -63,7 +63,7 @@ final class ZooKeeperLease {
       }
       abandonChange();
       Optional<Holding> live = live();
-      Holding mine = live.isPresent() ? live.get() : begin(call.ttl());
+      Holding mine = live.isPresent() ? live.get() : begin(call);
       boolean isNew = live.isEmpty() && !mine.session().hasBeenConnected();
       Optional<ZooKeeperSession> session =
           mine.session().await(isNew ? call.deadline() : patienceEnds(mine, call));
@@ -121,7 +121,8 @@ final class ZooKeeperLease {
     }
     if (change.isEmpty() && !mine.session().ttl().equals(call.ttl())) {
       SessionChange begun =
-          new SessionChange(mine, sessions.enter(keys.leader(), call.ttl()), name, ticker);
+          new SessionChange(
+              mine, sessions.enter(keys.leader(), call.ttl(), Optional.empty()), name, ticker);
       change = Optional.of(begun);
       MonoTime now = ticker.now();
       begun.mark(
@@ -201,11 +202,21 @@ final class ZooKeeperLease {
     return current.map(Holding::giveUp).orElseGet(() -> CompletableFuture.completedFuture(null));
   }
 
-  private synchronized Holding begin(Duration ttl) throws StoreUnavailableException {
+  private Holding begin(Call call) throws StoreUnavailableException {
+    Optional<LeaseSession> prepared = sessions.takePrepared(call);
+    try {
+      return begin(call.ttl(), prepared);
+    } finally {
+      prepared.ifPresent(LeaseSession::endUnlessHeld);
+    }
+  }
+
+  private synchronized Holding begin(Duration ttl, Optional<LeaseSession> prepared)
+      throws StoreUnavailableException {
     if (closed) {
       throw closed();
     }
-    Holding mine = sessions.enter(keys.leader(), ttl);
+    Holding mine = sessions.enter(keys.leader(), ttl, prepared);
     current.flatMap(Holding::token).map(LeaseToken::term).ifPresent(adoption::ended);
     current = Optional.of(mine);
     formerToken = Optional.empty();

@@ -226,6 +226,11 @@ final class ZooKeeperSession implements Watcher {
     return connectionBegunAt;
   }
 
+  /** Makes the next new session begin with the server that this session dialled last. */
+  void preferOwnServer() {
+    servers.prefer(dialled);
+  }
+
   /** Which of the session's connections stands, or stood last; counted from 1. */
   int connection() {
     return connection;

@@ -102,6 +102,13 @@ public final class ZooKeeperStore
   }
 
   @Override
+  public void expectClaim(Duration ttl) {
+    if (!closed.get()) {
+      connection.leases().prepare(ttl, connection.shared());
+    }
+  }
+
+  @Override
   public LeaseResult acquire(LeaseClaim claim, Call call) throws StoreException {
     checkOpen();
     try {
@@ -190,7 +197,10 @@ public final class ZooKeeperStore
   public WriteResult announce(MemberRecord self, Call call) throws StoreException {
     checkOpen();
     try {
-      return backoff.write(call, () -> member.announce(self, call));
+      WriteResult result = backoff.write(call, () -> member.announce(self, call));
+      // Only a member can come to claim the key, so a client that only reads does not ask.
+      connection.knownTick().askAtStart(connection.servers());
+      return result;
     } finally {
       known.disturbed();
     }

@@ -4,6 +4,7 @@ import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MemberRecord;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 
@@ -47,6 +48,20 @@ public interface ClusterStore extends AutoCloseable {
   default ClusterView readRoutinely(Call call) throws StoreException {
     return read(call);
   }
+
+  /**
+   * Tells the store that this node will probably call {@link #acquire} soon, so that the store can
+   * prepare, for example by opening a session. The node repeats the call about every 10 s while it
+   * expects to claim. A claim may also come without this call, or never come, so the store must
+   * discard an unused preparation by itself. A preparation must not change any key, and a claim
+   * must not hang on one that has become useless.
+   *
+   * <p>May be called from any thread. Waits for no server and does not fail. By default it does
+   * nothing.
+   *
+   * @param ttl the ttl that the claim's call will have
+   */
+  default void expectClaim(Duration ttl) {}
 
   /**
    * Takes the leader key if nobody has it. Re-entrant: if this client's live leader session already

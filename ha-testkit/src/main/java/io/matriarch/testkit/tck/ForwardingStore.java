@@ -19,6 +19,7 @@ import io.matriarch.core.store.StoreTraits;
 import io.matriarch.core.store.SynchronousStore;
 import io.matriarch.core.store.WatchHandle;
 import io.matriarch.core.store.WriteResult;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -55,6 +56,11 @@ public class ForwardingStore implements SynchronousStore, PeerLeaseStore {
   @Override
   public ClusterView read(Call call) throws StoreException {
     return run(call, () -> behind.read(call));
+  }
+
+  @Override
+  public void expectClaim(Duration ttl) {
+    behind.expectClaim(ttl);
   }
 
   @Override

@@ -18,6 +18,7 @@ import io.matriarch.core.internal.event.StoreEvent;
 import io.matriarch.core.internal.event.TimerEvent;
 import io.matriarch.core.internal.event.WatchdogEvent;
 import io.matriarch.core.internal.state.GuardOrders;
+import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.MonoTime;
@@ -94,11 +95,19 @@ final class Dispatcher implements AutoCloseable {
         state.watchdog().missing() && !state.config().paused() && state.resource().mayWrite());
   }
 
-  /** Tells the resource and the tasks whether a promotion is expected. */
+  /** Tells the store, the resource and the tasks whether a promotion is expected. */
   void beforeStep(NodeState state, boolean leaderSilent) {
     MonoTime now = ticker.now();
     if (notice.update(state, leaderSilent, now) && resource instanceof EpochResource replica) {
       Duration ttl = state.config().timing().ttl();
+      Duration claimed = LeaseTimes.kept(ttl, state.traits().longestRenewInterval());
+      leaseLane.submit(
+          new Call(now.plus(ttl), ttl),
+          () -> {
+            store.expectClaim(claimed);
+            return new TimerEvent.Woke();
+          },
+          failure -> new TimerEvent.Woke());
       maintenanceLane.submit(
           new Call(now.plus(ttl), ttl),
           () -> {
