@@ -11,6 +11,7 @@ import io.matriarch.core.store.LeaseResult;
 import io.matriarch.core.store.LeaseToken;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.TreeSet;
 
 /** The store's side of the node's lease. */
 final class ScriptedLease {
@@ -18,6 +19,13 @@ final class ScriptedLease {
   Behaviour behaviour = Behaviour.ANSWERS;
   Duration answerTakes = Stage.LATENCY;
   MonoTime othersBarredUntil = MonoTime.MIN;
+
+  /** A success counts only once a request that was sent this much later has succeeded too. */
+  Duration provenAfter = Duration.ZERO;
+
+  /** When the successful claims and renewals were sent. */
+  final TreeSet<MonoTime> successes = new TreeSet<>();
+
   private long lastTerm = 10;
 
   ScriptedLease(ScriptedStore store) {
@@ -91,7 +99,9 @@ final class ScriptedLease {
   }
 
   private LeaseResult held(Term term, LeaseEffect effect, MonoTime sentAt) {
+    successes.add(sentAt);
+    MonoTime proven = successes.floor(MonoTime.later(successes.first(), sentAt.minus(provenAfter)));
     return new LeaseResult.Held(
-        new LeaseToken(term, "session"), sentAt, effect.call().ttl(), othersBarredUntil);
+        new LeaseToken(term, "session"), proven, effect.call().ttl(), othersBarredUntil);
   }
 }

@@ -319,19 +319,23 @@ public class LeaseManager {
 
   private LeaseState.Held held(
       Draft draft, long claim, LeaseResult.Held held, MonoTime sentAt, LeaderBeacon published) {
-    MonoTime countedFrom = countFrom(held, sentAt, draft.now);
-    Duration every =
-        LeaseTimes.renewEvery(
-            held.guarantee(),
-            draft.config.timing().loopWait(),
-            draft.traits.longestRenewInterval());
+    LeaseTimes times = LeaseTimes.of(countFrom(held, sentAt, draft.now), held.guarantee());
     return new LeaseState.Held(
-        claim,
-        held.token(),
-        LeaseTimes.of(countedFrom, held.guarantee()),
-        draft.routineAfter(sentAt, every),
-        Optional.empty(),
-        published);
+        claim, held.token(), times, renewAt(draft, times, sentAt), Optional.empty(), published);
+  }
+
+  /**
+   * Only ZooKeeper is known to keep its guarantee if renewals come less often than its traits ask
+   * for. Elections keep the common schedule on which they share their renewals.
+   */
+  private static MonoTime renewAt(Draft draft, LeaseTimes times, MonoTime sentAt) {
+    Duration loopWait = draft.config.timing().loopWait();
+    Duration every =
+        LeaseTimes.renewEvery(times.guarantee(), loopWait, draft.traits.longestRenewInterval());
+    MonoTime asked = draft.routineAfter(sentAt, every);
+    return draft.election.isEmpty() && draft.traits.name().equals("zookeeper")
+        ? MonoTime.later(asked, times.latestRenewal(sentAt, loopWait))
+        : asked;
   }
 
   /**

@@ -60,6 +60,25 @@ public record LeaseTimes(
     return shorter(shorter(loopWait, share(guarantee, 4)), asked);
   }
 
+  /**
+   * The latest instant for the next renewal on ZooKeeper, whose short tick would cause needlessly
+   * many renewals. ZooKeeper counts a lease from the renewal before the last, so with twelve
+   * renewals per ttl, a lease is at most a sixth of the ttl old. A leader with a ttl of 10 s then
+   * outlasts a stall, or an election of the store, of 5 s. A lease that counts from an even earlier
+   * renewal is due sooner.
+   *
+   * @param sentAt when the last successful claim or renewal was sent
+   * @return {@code sentAt} if the lease is too short to spare any renewal
+   */
+  public MonoTime latestRenewal(MonoTime sentAt, Duration loopWait) {
+    if (guarantee.compareTo(SPARES_AN_INTERVAL) < 0) {
+      return sentAt;
+    }
+    return MonoTime.earlier(
+        sentAt.plus(shorter(loopWait, share(guarantee, 12))),
+        countedFrom.plus(share(guarantee, 6)));
+  }
+
   /** Every step asks for some, and durations themselves divide by way of decimal numbers. */
   public static Duration share(Duration whole, int parts) {
     return Duration.ofNanos(whole.toNanos() / parts);
