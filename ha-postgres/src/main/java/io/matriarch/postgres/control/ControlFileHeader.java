@@ -3,6 +3,7 @@ package io.matriarch.postgres.control;
 import io.matriarch.core.model.Lsn;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -41,6 +42,9 @@ record ControlFileHeader(
   private static final int FIXED_PART = 56;
   private static final int LONGEST = 512;
 
+  /** No known layout has {@code minRecoveryPoint} or a setting before this offset. */
+  private static final int AFTER_CHECKPOINT = 136;
+
   /** Empty if the layout is not known, or if the file was being written while it was read. */
   static Optional<ControlFileHeader> of(byte[] file) {
     ByteBuffer bytes = ByteBuffer.wrap(file).order(ByteOrder.nativeOrder());
@@ -48,7 +52,7 @@ record ControlFileHeader(
         || !KNOWN_LAYOUTS.contains(bytes.getInt(LAYOUT))
         || bytes.getInt(STATE) < 0
         || bytes.getInt(STATE) >= STATES.size()
-        || !isWhole(file, bytes)) {
+        || checksumOffset(file) < 0) {
       return Optional.empty();
     }
     return Optional.of(
@@ -60,16 +64,35 @@ record ControlFileHeader(
             Integer.toUnsignedLong(bytes.getInt(TIMELINE))));
   }
 
-  /** The checksum stands behind the last field, wherever that is: some prefix must have it. */
-  private static boolean isWhole(byte[] file, ByteBuffer bytes) {
+  /**
+   * Whether two intact files of a known layout differ at most in their state and their latest
+   * checkpoint.
+   */
+  static boolean differOnlyInCheckpoint(byte[] one, byte[] other) {
+    if (of(one).isEmpty() || of(other).isEmpty()) {
+      return false;
+    }
+    int end = checksumOffset(one);
+    return end > AFTER_CHECKPOINT
+        && end == checksumOffset(other)
+        && Arrays.equals(one, 0, STATE, other, 0, STATE)
+        && Arrays.equals(one, AFTER_CHECKPOINT, end, other, AFTER_CHECKPOINT, end);
+  }
+
+  /**
+   * The checksum stands behind the last field, wherever that is: some prefix must have it. Returns
+   * -1 if none has.
+   */
+  private static int checksumOffset(byte[] file) {
+    ByteBuffer bytes = ByteBuffer.wrap(file).order(ByteOrder.nativeOrder());
     CRC32C checksum = new CRC32C();
     checksum.update(file, 0, FIXED_PART);
     for (int end = FIXED_PART; end < LONGEST; end += Integer.BYTES) {
       if ((int) checksum.getValue() == bytes.getInt(end)) {
-        return true;
+        return end;
       }
       checksum.update(file, end, Integer.BYTES);
     }
-    return false;
+    return -1;
   }
 }

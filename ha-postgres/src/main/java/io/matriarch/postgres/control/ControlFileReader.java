@@ -28,7 +28,18 @@ public final class ControlFileReader {
   private final Path dataDir;
   private final ServerPrograms programs;
   private final CommandRunner runner;
-  private volatile ControlFile lastRead;
+  private volatile Reading lastRead;
+
+  /** The program's output, and the file that it describes; no bytes if that is uncertain. */
+  private static final class Reading {
+    final ControlFile control;
+    final byte[] file;
+
+    Reading(ControlFile control, byte[] file) {
+      this.control = control;
+      this.file = file;
+    }
+  }
 
   public ControlFileReader(Path dataDir, ServerPrograms programs, CommandRunner runner) {
     this.dataDir = dataDir;
@@ -37,12 +48,30 @@ public final class ControlFileReader {
   }
 
   /**
+   * Returns the file's current content. Runs no program if only the state and the checkpoint have
+   * changed since the program last ran, as is the case throughout a primary's shutdown.
+   *
    * @throws ResourceException it cannot be read, or was written by another major version
    */
   public ControlFile read(MonoTime deadline) throws ResourceException, InterruptedException {
+    Reading known = lastRead;
+    byte[] file = bytes();
+    if (known != null && ControlFileHeader.differOnlyInCheckpoint(known.file, file)) {
+      return known.control.with(ControlFileHeader.of(file).orElseThrow());
+    }
     ControlFile found = parse(fields(deadline));
-    lastRead = found;
+    boolean unchanged = ControlFileHeader.differOnlyInCheckpoint(file, bytes());
+    lastRead = new Reading(found, unchanged ? file : new byte[0]);
     return found;
+  }
+
+  /** Returns no bytes if the file cannot be read; the program then reports the cause. */
+  private byte[] bytes() {
+    try {
+      return Files.readAllBytes(dataDir.resolve("global/pg_control"));
+    } catch (IOException notReadable) {
+      return new byte[0];
+    }
   }
 
   /** All that the program prints, by its labels. One value is secret. */
@@ -66,17 +95,13 @@ public final class ControlFileReader {
    * @return empty if nothing was read before, or this file cannot be read that way
    */
   public Optional<ControlFile> glance() {
-    ControlFile known = lastRead;
+    Reading known = lastRead;
     if (known == null) {
       return Optional.empty();
     }
-    try {
-      return ControlFileHeader.of(Files.readAllBytes(dataDir.resolve("global/pg_control")))
-          .filter(glance -> glance.systemId().equals(known.systemId()))
-          .map(known::with);
-    } catch (IOException notReadable) {
-      return Optional.empty();
-    }
+    return ControlFileHeader.of(bytes())
+        .filter(glance -> glance.systemId().equals(known.control.systemId()))
+        .map(known.control::with);
   }
 
   static ControlFile parse(Map<String, String> fields) throws ResourceException {

@@ -29,6 +29,11 @@ public record PostmasterFile(
     boolean standAlone) {
   private static final String NAME = "postmaster.pid";
 
+  /** Whether the server is shutting down, and therefore refuses new connections. */
+  public boolean isStopping() {
+    return status.equals("stopping");
+  }
+
   /** Its Unix socket; empty if it has none, or does not say yet. */
   public Optional<Path> socket() {
     return socketDirectory.isEmpty() || port == 0

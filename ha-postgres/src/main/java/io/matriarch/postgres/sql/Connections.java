@@ -31,6 +31,7 @@ public final class Connections {
   private static final Duration LONGEST_CONNECT = Duration.ofSeconds(3);
   private static final Duration LONGEST_STATEMENT = Duration.ofSeconds(2);
   private static final String UNKNOWN_PARAMETER = "42704";
+  private static final String CANNOT_CONNECT_NOW = "57P03";
 
   /** The driver's words for libpq's; it knows nothing of revocation lists. */
   private static final Map<String, String> SECURITY =
@@ -101,6 +102,10 @@ public final class Connections {
   }
 
   private Connection here(boolean unix, Properties properties) throws SQLException {
+    if (running.get().filter(PostmasterFile::isStopping).isPresent()) {
+      // The server would start a process and complete a TLS handshake only to give this answer.
+      throw new SQLException("the database system is shutting down", CANNOT_CONNECT_NOW);
+    }
     socket(unix).ifPresent(path -> through(path, properties));
     return connect(localHost(), localPort(), properties);
   }

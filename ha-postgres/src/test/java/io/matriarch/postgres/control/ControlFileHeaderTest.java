@@ -36,6 +36,30 @@ class ControlFileHeaderTest {
   }
 
   @Test
+  void onlyTheStateAndTheCheckpointMayDifferFromAnEarlierReading() {
+    assertThat(ControlFileHeader.differOnlyInCheckpoint(file, changedAt(32))).isTrue();
+    assertThat(ControlFileHeader.differOnlyInCheckpoint(file(1300, 6), file(1300, 1))).isTrue();
+
+    assertThat(ControlFileHeader.differOnlyInCheckpoint(file, changedAt(0))).isFalse();
+    assertThat(ControlFileHeader.differOnlyInCheckpoint(file, changedAt(136))).isFalse();
+    assertThat(ControlFileHeader.differOnlyInCheckpoint(file, changedAt(CHECKSUM_AT - 1)))
+        .isFalse();
+    assertThat(ControlFileHeader.differOnlyInCheckpoint(file(1900, 1), file(1900, 1))).isFalse();
+    assertThat(ControlFileHeader.differOnlyInCheckpoint(new byte[0], new byte[0])).isFalse();
+  }
+
+  private byte[] changedAt(int offset) {
+    byte[] changed = file.clone();
+    changed[offset] ^= 1;
+    CRC32C checksum = new CRC32C();
+    checksum.update(changed, 0, CHECKSUM_AT);
+    return ByteBuffer.wrap(changed)
+        .order(ByteOrder.nativeOrder())
+        .putInt(CHECKSUM_AT, (int) checksum.getValue())
+        .array();
+  }
+
+  @Test
   void aFileThatIsBeingWrittenIsNotBelieved() {
     file[40] ^= 1;
 

@@ -3,6 +3,7 @@ package io.matriarch.core.internal.machine;
 import io.matriarch.core.internal.election.ContinuityTracker;
 import io.matriarch.core.internal.election.CrashedPrimary;
 import io.matriarch.core.internal.election.FailoverRequests;
+import io.matriarch.core.internal.election.FormerPrimary;
 import io.matriarch.core.internal.election.Hangs;
 import io.matriarch.core.internal.election.Identity;
 import io.matriarch.core.internal.election.LostData;
@@ -108,7 +109,12 @@ final class ConditionTimers {
                     .build());
     draft.switchover =
         ifChanged(
-            draft.switchover, old -> old.withMoveDueSince(since(old.moveDueSince(), due, now)));
+            draft.switchover,
+            old ->
+                old.with()
+                    .moveDueSince(since(old.moveDueSince(), due, now))
+                    .handover(FormerPrimary.nextHandover(situation))
+                    .build());
     draft.bootstrap =
         ifChanged(
             draft.bootstrap,

@@ -231,6 +231,8 @@ public enum Fact {
   FAILOVER_FEASIBLE,
   /** And it has everything the stopping resource had. */
   SUCCESSOR_HAS_ALL,
+  /** This node has just handed over, and its successor can accept writes without it. */
+  SUCCESSOR_AWAITED,
 
   // Elections without data.
 

@@ -3,6 +3,7 @@ package io.matriarch.core.internal.policy;
 import io.matriarch.core.internal.election.Candidacy;
 import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Fetching;
+import io.matriarch.core.internal.election.FormerPrimary;
 import io.matriarch.core.internal.election.Hangs;
 import io.matriarch.core.internal.election.OtherCandidates;
 import io.matriarch.core.internal.election.Situation;
@@ -40,6 +41,7 @@ public final class ElectionFacts implements FactFinder {
             Fact.FAILOVER_FEASIBLE,
             done && (Hangs.hung(s) ? Hangs.hasSuccessor(s) : OtherCandidates.anyCouldLead(s)))
         .with(Fact.SUCCESSOR_HAS_ALL, (done || survey.running()) && OtherCandidates.anyHasAll(s))
+        .with(Fact.SUCCESSOR_AWAITED, FormerPrimary.awaitsSuccessor(s))
         .toSet();
   }
 

@@ -182,6 +182,8 @@ public final class FactConstraints {
           whenever(SUCCESSOR_HAS_ALL).oneOf(SURVEY_DONE, SURVEY_RUNNING),
           // There must be an end to be reached.
           whenever(SUCCESSOR_HAS_ALL).oneOf(HANDOVER_READY, HANDING_OVER),
+          whenever(SUCCESSOR_AWAITED).then(RETURN_PENDING, VIEW_KNOWN),
+          whenever(SUCCESSOR_AWAITED).neither(LEASE_HELD),
           whenever(ELIGIBLE).then(REPORT_KNOWN),
           whenever(ELIGIBLE).neither(MODE_NOT_BUILT, REALIGN_FAILED));
 

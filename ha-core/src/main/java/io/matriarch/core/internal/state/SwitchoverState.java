@@ -13,13 +13,15 @@ import java.util.Optional;
  *     then.
  * @param moveDueSince a request has asked this node to step aside since then
  * @param returning the resource was stopped by request and has not come back yet
+ * @param handover the switchover that ends, or has ended, this node's latest leadership
  */
 @RecordBuilder
 public record SwitchoverState(
     Optional<Versioned> answeredRequest,
     Optional<MonoTime> moveDueSince,
-    Optional<Returning> returning)
+    Optional<Returning> returning,
+    Optional<Handover> handover)
     implements SwitchoverStateBuilder.With {
   static final SwitchoverState NONE =
-      new SwitchoverState(Optional.empty(), Optional.empty(), Optional.empty());
+      new SwitchoverState(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
 }

@@ -20,6 +20,7 @@ import org.slf4j.LoggerFactory;
 public final class StopTask {
   private static final Logger LOG = LoggerFactory.getLogger(StopTask.class);
   private static final Duration AFTER_QUIT = Duration.ofSeconds(5);
+  private static final Duration EARLY_READ = Duration.ofSeconds(1);
   private static final Duration CONSUMERS_FINISH = Duration.ofSeconds(8);
 
   private final Instance instance;
@@ -77,6 +78,7 @@ public final class StopTask {
     }
     if (mode == StopMode.GRACEFUL && instance.postmaster().acceptsConnections()) {
       preparation.run(task);
+      readControlFileEarly();
       task.checkCancelled();
     }
     if (mode != StopMode.IMMEDIATE && instance.postmaster().alive()) {
@@ -113,6 +115,15 @@ public final class StopTask {
     }
     instance.admin().close();
     instance.postmaster().endStrays(instance.in(AFTER_QUIT));
+  }
+
+  /** Runs {@code pg_controldata} while clients still write, so that the shutdown need not. */
+  private void readControlFileEarly() throws InterruptedException {
+    try {
+      instance.control().read(instance.in(EARLY_READ));
+    } catch (ResourceException e) {
+      LOG.debug("cannot read pg_control before the stop: {}", e.getMessage());
+    }
   }
 
   /** A fast stop names successors only if the node ends; a forced demotion must not wait. */

@@ -182,6 +182,10 @@ final class RecoveryRules {
                           NONE,
                           start(s, Optional.empty(), Optional.empty()),
                           "taking part in the election again")),
+          row("500.79", "Handed over a moment ago: the successor's promotion comes first")
+              .when(Fact.SUCCESSOR_AWAITED)
+              .then(
+                  s -> Plan.hold(NONE, "switchover: waiting for the new primary before starting")),
           row("500.80", "Start, to be there for an election")
               .then(
                   s ->
