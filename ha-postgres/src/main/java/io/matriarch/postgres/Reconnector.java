@@ -163,6 +163,7 @@ final class Reconnector implements AutoCloseable {
           if (local.get().receiver() != 0) {
             awaitEnd(local.get().receiver());
           } else {
+            archive.streamEnded();
             attempt(local.get());
           }
         }

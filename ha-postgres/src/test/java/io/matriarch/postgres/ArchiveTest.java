@@ -412,7 +412,7 @@ class ArchiveTest {
     hears(b, a);
     a.stop(StopMode.FAST);
     Path stray = b.dataDir.resolve("pg_wal/00000002.history");
-    until(() -> Files.exists(stray));
+    until(() -> b.look() != null && Files.exists(stray));
     b.stop(StopMode.FAST);
 
     startAlone(b);

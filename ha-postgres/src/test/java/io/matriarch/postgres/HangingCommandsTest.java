@@ -39,7 +39,7 @@ class HangingCommandsTest {
     await().atMost(Duration.ofSeconds(10)).until(() -> b.look().streaming());
     Files.createFile(hang);
     a.resource.fence();
-    await().atMost(Duration.ofSeconds(10)).until(() -> restoreCommandRuns(b));
+    await().atMost(Duration.ofSeconds(10)).until(() -> b.look() != null && restoreCommandRuns(b));
     TestTask task = new TestTask();
 
     long begin = System.nanoTime();

@@ -25,10 +25,10 @@ final class KillableAgent {
 
   /**
    * @param source whom to follow; nobody is asked to {@code create}
-   * @param what {@code realign}, {@code rebuild}, {@code create} or {@code stop}
-   * @param program one of the server's programs, {@code method} for a replica method, or {@code
-   *     post_bootstrap}
-   * @param instead what it is replaced by
+   * @param what {@code realign}, {@code rebuild}, {@code create}, {@code stop} or {@code watch}
+   * @param program one of the server's programs, {@code method} for a replica method, {@code
+   *     post_bootstrap}, or {@code restore_command}
+   * @param instead what it is replaced by; for {@code restore_command}, the archive's folder
    */
   static KillableAgent begin(
       TestNode node, TestNode source, String what, String program, Path instead)
@@ -82,6 +82,8 @@ final class KillableAgent {
                       new CustomBootstrap(
                           "mine", Script.of(instead), true, Map.of(), false, Map.of()));
               case "post_bootstrap" -> config.postBootstrap(Script.of(instead));
+              case "restore_command" ->
+                  config.recoveryConf(Map.of(program, "cp " + instead + "/%f %p"));
               default -> config.binNames(Map.of(program, instead));
             });
     ReplicationSource source =
@@ -90,6 +92,7 @@ final class KillableAgent {
     switch (words[5]) {
       case "create" -> node.bootstrap();
       case "stop" -> node.resource.stop(StopMode.GRACEFUL, new TestTask(Duration.ofMinutes(2)));
+      case "watch" -> await().atMost(Duration.ofMinutes(2)).until(() -> node.look() == null);
       case "restore" -> node.resource.restore(TestNode.CLUSTER, new TestTask());
       // As an agent does: the first connection of a new JVM may take too long on a busy machine.
       case "realign" ->

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.matriarch.core.model.Role;
+import io.matriarch.postgres.parameters.ConfigurationFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -19,6 +20,7 @@ class SlowArchiveSwitchoverTest {
       """
       [ -e "$(dirname "$0")/slow" ] || exit 1
       if grep -qs '^ready' ../../node1/data/postmaster.pid; then when=before; else when=during; fi
+      [ -e standby.signal ] || exit 1
       echo "$(basename "$(dirname "$PWD")") $when $2" >>"$(dirname "$0")/calls"
       [ $when = before ] && sleep 2 || while [ -e "$(dirname "$0")/slow" ]; do sleep 0.2; done
       exit 1
@@ -42,6 +44,8 @@ class SlowArchiveSwitchoverTest {
       cluster.sql("node1", "INSERT INTO orders VALUES (1)");
       String standby =
           await().atMost(ThreeNodes.SOON).until(() -> standby(cluster), it -> !it.isEmpty());
+      Path marker = cluster.dataDirectory(standby).resolve(ConfigurationFiles.NO_ARCHIVE);
+      await().atMost(ThreeNodes.SOON).until(() -> Files.exists(marker));
       Path slow = Files.createFile(archive.resolve("slow"));
       try {
         cluster.node("node1").switchover(standby);
@@ -58,15 +62,52 @@ class SlowArchiveSwitchoverTest {
           .contains(standby + " before pg_wal/pgsql_tmp.matriarch.timelines")
           .as("a promotion waits for the calls that write these files")
           .noneMatch(call -> call.matches(".*matriarch\\.(history|segment)"));
+      assertThat(Files.readAllLines(archive.resolve("calls")))
+          .as("what the successor and its agent have asked between the stop and the promotion")
+          .noneMatch(call -> call.startsWith(standby + " during"))
+          .as("the third node is neither listed nor named, and prepares no promotion")
+          .filteredOn(call -> call.endsWith("matriarch.next"))
+          .allMatch(call -> call.startsWith(standby));
+    }
+  }
+
+  @Test
+  void aPausedReplicaWithoutAStreamAsksTheArchive() throws Exception {
+    Path archive = Files.createDirectories(harness.folder().resolve("archive"));
+    Files.setPosixFilePermissions(archive, PosixFilePermissions.fromString("rwxrwxrwx"));
+    String settings =
+        """
+        "postgresql": {"recovery_conf": {"restore_command": "cp %s/%%f %%p"}},
+        """
+            .formatted(archive);
+    try (ThreeNodes cluster = new ThreeNodes(settings)) {
+      Path marker = cluster.dataDirectory("node2").resolve(ConfigurationFiles.NO_ARCHIVE);
+      await().atMost(ThreeNodes.SOON).until(() -> Files.exists(marker));
+      cluster.pause();
+
+      cluster.sql("node1", "ALTER ROLE replicator NOLOGIN");
+      cluster.sql("node1", "SELECT pg_terminate_backend(pid) FROM pg_stat_replication");
+      await().atMost(ThreeNodes.SOON).until(() -> !Files.exists(marker));
+      cluster.sql("node1", "INSERT INTO orders VALUES (1)");
+      String segment = ask(cluster, "SELECT pg_walfile_name(pg_switch_wal())");
+      Path copy = archive.resolve("copy");
+      Files.write(
+          copy, Files.readAllBytes(cluster.dataDirectory("node1").resolve("pg_wal/" + segment)));
+      Files.move(copy, archive.resolve(segment));
+
+      await().atMost(ThreeNodes.SOON).until(() -> cluster.ids("node2").contains(1L));
     }
   }
 
   private static String standby(ThreeNodes cluster) throws Exception {
+    return ask(
+        cluster, "SELECT application_name FROM pg_stat_replication WHERE sync_state = 'sync'");
+  }
+
+  private static String ask(ThreeNodes cluster, String query) throws Exception {
     try (Connection connection = cluster.connect("node1");
         Statement statement = connection.createStatement();
-        ResultSet row =
-            statement.executeQuery(
-                "SELECT application_name FROM pg_stat_replication WHERE sync_state = 'sync'")) {
+        ResultSet row = statement.executeQuery(query)) {
       return row.next() ? row.getString(1) : "";
     }
   }

@@ -87,6 +87,8 @@ class StrayTimelineTest {
     // Without the guard, and without a file for the skipped number, as Patroni promotes.
     await().until(() -> "1".equals(c.ask(ROWS)));
     c.resource.configure(TestNode.CLUSTER, false, TestNode.call());
+    Path streamMark = c.dataDir.resolve("pgsql_tmp.matriarch.no_archive");
+    await().until(() -> c.look() != null && !Files.isSymbolicLink(streamMark));
     assertThat(c.dataDir).isDirectoryNotContaining("glob:**/pgsql_tmp.matriarch.no_*");
     c.promote();
     Files.delete(c.dataDir.resolve(STRAY));

@@ -3,6 +3,7 @@ package io.matriarch.postgres.archive;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.ResourceReport.RunPhase;
 import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.os.ProgressMonitor;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,6 +25,10 @@ import org.slf4j.LoggerFactory;
  * Decides when a replica's recovery may ask the archive. PostgreSQL asks it before {@code pg_wal}
  * and before the stream, and waits for the answer without end. While the gate is closed, {@code
  * restore_command} answers "not found" at once. Thread safe; failures are only logged.
+ *
+ * <p>The gate is also closed while a replica streams, because PostgreSQL would otherwise run the
+ * command as soon as the stream ends, and again after each reload. That can last for months, so it
+ * has its own marker, which backups skip and which expires with the thread that would remove it.
  */
 public final class ArchiveGate implements AutoCloseable {
   /** What recovery does, for people. */
@@ -30,6 +36,7 @@ public final class ArchiveGate implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveGate.class);
   private static final Duration PERIOD = Duration.ofMillis(250);
+  private static final Duration PERIOD_WHILE_STREAMING = Duration.ofMinutes(1);
   private static final Duration STANDS_STILL = Duration.ofSeconds(2);
 
   /** Before its first segment, a server may sync its files without any sign of it. */
@@ -41,13 +48,21 @@ public final class ArchiveGate implements AutoCloseable {
 
   private final Instance instance;
   private final Path mark;
+  private final ThreadLink streamMark;
 
-  private boolean watching;
+  private Optional<Thread> watcher = Optional.empty();
+
+  /** Whether the watcher has nothing to do until it is woken. */
+  private volatile boolean resting;
+
   private boolean streaming;
   private boolean promoting;
   private boolean ended;
   private MonoTime movedAt = MonoTime.MIN;
   private Optional<RecoveryActivity> activity = Optional.empty();
+  private OptionalLong replayed = OptionalLong.empty();
+  private MonoTime replayedSince = MonoTime.MIN;
+  private boolean replayStands;
   private List<Long> fetching = List.of();
   private Optional<ProcessHandle> killed = Optional.empty();
   private volatile boolean waits;
@@ -62,11 +77,14 @@ public final class ArchiveGate implements AutoCloseable {
   public ArchiveGate(Instance instance) {
     this.instance = instance;
     this.mark = instance.data().path().resolve(ConfigurationFiles.ARCHIVE_GIVEN_UP);
+    this.streamMark = new ThreadLink(instance.data().path().resolve(ConfigurationFiles.NO_ARCHIVE));
   }
 
   /** Takes in a look, and returns at once. */
   public synchronized void seen(ResourceReport report) {
-    streaming = report.streaming();
+    streaming(report.streaming());
+    boolean withoutStream = report.running() == RunPhase.RUNNING && !streaming;
+    noteReplay(withoutStream ? report.replayed() : OptionalLong.empty());
     if (report.sourceAddress().isEmpty()) {
       atEndOf = report.atEnd() ? report.position().orElseThrow().epoch() : 0;
     }
@@ -74,9 +92,41 @@ public final class ArchiveGate implements AutoCloseable {
         .anyMatch(fork -> fork.epoch() >= heldOn && report.replayed().orElse(0) > fork.offset())) {
       heldUntil = MonoTime.MIN;
     }
-    if (report.running().alive() && (report.role() == Role.REPLICA && !streaming || isClosed())) {
+    if (report.running().alive() && (report.role() == Role.REPLICA || isClosed())) {
       watch();
     }
+  }
+
+  /** Tells the gate that the stream has ended, which the next look would show only later. */
+  public synchronized void streamEnded() {
+    streaming(false);
+  }
+
+  /** Removes the marker of a stream that no longer matters. */
+  public synchronized void forgetStream() {
+    streaming(false);
+    streamMark.clear();
+  }
+
+  private void streaming(boolean now) {
+    if (streaming && !now && !isClosed()) {
+      movedAt = instance.ticker().now();
+    }
+    streaming = now;
+    wake();
+  }
+
+  /**
+   * With a short {@code wal_retrieve_retry_interval}, the attempts to get WAL look like work in
+   * {@code /proc}. Only the replayed LSN then shows that recovery needs the archive.
+   */
+  private void noteReplay(OptionalLong lsn) {
+    MonoTime now = instance.ticker().now();
+    if (lsn.isEmpty() || !lsn.equals(replayed)) {
+      replayed = lsn;
+      replayedSince = now;
+    }
+    replayStands = now.hasReached(replayedSince.plus(STANDS_STILL));
   }
 
   /** Whether recovery has been waiting for {@code restore_command} for a while. */
@@ -87,7 +137,7 @@ public final class ArchiveGate implements AutoCloseable {
   /** Closes the gate for as long as recovery gets on with its own WAL or with a stream. */
   public synchronized void bypass() {
     if (!promoting && restores()) {
-      streaming = false;
+      streaming(false);
       shut();
     }
   }
@@ -120,7 +170,7 @@ public final class ArchiveGate implements AutoCloseable {
    * @return whether it was closed before
    */
   public synchronized boolean forPromotion(boolean open) {
-    boolean wasClosed = isClosed();
+    boolean wasClosed = isClosed() || streamMark.isSet();
     promoting = true;
     if (open) {
       open();
@@ -137,7 +187,13 @@ public final class ArchiveGate implements AutoCloseable {
     open();
   }
 
+  /** Lets recovery ask the archive, until a look shows a stream. */
   public synchronized void open() {
+    forgetStream();
+    removeMark();
+  }
+
+  private void removeMark() {
     MonoTime limit = instance.in(STANDS_STILL);
     // A shell whose command was killed reads the mark once more.
     while (killed.filter(ProcessHandle::isAlive).isPresent()) {
@@ -160,6 +216,7 @@ public final class ArchiveGate implements AutoCloseable {
         instance.data().writeForServer(mark, new byte[0]);
       }
       movedAt = instance.ticker().now();
+      noteReplay(OptionalLong.empty());
       command().ifPresent(this::kill);
     } catch (IOException e) {
       LOG.warn("cannot write {}: {}", mark, Disk.reason(e));
@@ -189,34 +246,59 @@ public final class ArchiveGate implements AutoCloseable {
   }
 
   private void watch() {
-    if (!watching && (restores() || isClosed() || promoting)) {
-      watching = true;
+    wake();
+    if (watcher.isEmpty()
+        && (isClosed() || promoting || closesForStream() || !streaming && restores())) {
       Thread thread = new Thread(this::run, "postgres-restore");
       thread.setDaemon(true);
+      watcher = Optional.of(thread);
       thread.start();
     }
   }
 
+  private void wake() {
+    if (resting) {
+      resting = false;
+      watcher.ifPresent(LockSupport::unpark);
+    }
+  }
+
+  /** A standby cluster has no writes whose outage a closed gate could shorten. */
+  private boolean closesForStream() {
+    return streaming && !promoting && instance.settings().standby().isEmpty() && restores();
+  }
+
   private void run() {
-    do {
-      LockSupport.parkNanos(PERIOD.toNanos());
-    } while (look());
+    while (look()) {
+      LockSupport.parkNanos((resting ? PERIOD_WHILE_STREAMING : PERIOD).toNanos());
+    }
   }
 
   /** Whether another look is to follow. */
   private synchronized boolean look() {
-    Optional<ProcessHandle> command = ended ? Optional.empty() : command();
+    boolean forStream = !ended && closesForStream();
+    if (forStream) {
+      streamMark.set();
+    }
+    resting = forStream && !isClosed();
+    Optional<ProcessHandle> command = ended || resting ? Optional.empty() : command();
     MonoTime now = instance.ticker().now();
     boolean waited = waits;
-    if (ended) {
+    if (ended || resting) {
       waits = false;
     } else if (isClosed()) {
       waits = false;
       command.ifPresent(this::kill);
       if ((streaming || !compared) && now.isBefore(heldUntil)) {
         movedAt = now;
-      } else if (!promoting && (streaming || standsStill(now))) {
+      } else if (!promoting && streaming) {
+        removeMark();
+      } else if (!promoting && standsStill(now)) {
         open();
+      }
+    } else if (streamMark.isSet()) {
+      if (streaming || !instance.postmaster().alive() || standsStill(now)) {
+        streamMark.clear();
       }
     } else {
       Path target = instance.data().path().resolve("pg_wal/RECOVERYXLOG");
@@ -232,11 +314,14 @@ public final class ArchiveGate implements AutoCloseable {
     if (waits != waited) {
       instance.hint().run();
     }
-    watching =
+    boolean watching =
         !ended
             && (promoting
+                || forStream
                 || isClosed()
+                || streamMark.isSet()
                 || !streaming && postmaster().isPresent() && instance.data().hasStandbySignal());
+    watcher = watcher.filter(any -> watching);
     return watching;
   }
 
@@ -250,7 +335,8 @@ public final class ArchiveGate implements AutoCloseable {
     boolean replays =
         activity.flatMap(RecoveryActivity::segment).isPresent()
             || instance.postmaster().acceptsConnections();
-    return now.hasReached(movedAt.plus(replays ? STANDS_STILL : STANDS_STILL_AT_START));
+    return replayStands
+        || now.hasReached(movedAt.plus(replays ? STANDS_STILL : STANDS_STILL_AT_START));
   }
 
   private void giveUpIfSilent(MonoTime now) {
@@ -277,8 +363,21 @@ public final class ArchiveGate implements AutoCloseable {
         ProgressMonitor.text(patience));
   }
 
+  /**
+   * Opens the gate for a server that goes on without an agent. It stays closed for a server that is
+   * starting, being promoted or waiting for its source's promotion, which the archive could
+   * mislead.
+   */
   @Override
   public synchronized void close() {
     ended = true;
+    if (watcher.isPresent()) {
+      forgetStream();
+      if (!promoting
+          && instance.ticker().now().hasReached(heldUntil)
+          && instance.postmaster().acceptsConnections()) {
+        removeMark();
+      }
+    }
   }
 }

@@ -46,7 +46,10 @@ public final class ConfigurationFiles {
   /** Present in the data directory while recovery gets no history files from the archive. */
   public static final String NO_ARCHIVED_HISTORY = "pgsql_tmp.matriarch.no_archived_history";
 
-  /** Present in the data directory while recovery gets nothing from the archive. */
+  /**
+   * Present in the data directory while recovery gets nothing from the archive. It is a regular
+   * file for a replica that was started without a source, and a symbolic link for one that streams.
+   */
   public static final String NO_ARCHIVE = "pgsql_tmp.matriarch.no_archive";
 
   /**

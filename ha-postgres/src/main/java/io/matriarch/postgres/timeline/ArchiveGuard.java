@@ -28,6 +28,7 @@ import io.matriarch.postgres.wal.Lineage;
 import io.matriarch.postgres.wal.LocalHistory;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -154,6 +155,11 @@ public final class ArchiveGuard {
     gate.bypass();
   }
 
+  /** Lets recovery use the archive again if no other stream comes. */
+  public void streamEnded() {
+    gate.streamEnded();
+  }
+
   /** Ends all work in the background, until the next look. */
   public void rest() {
     keeper.close();
@@ -188,7 +194,8 @@ public final class ArchiveGuard {
   private boolean mark(String name, boolean present) {
     Path file = instance.data().path().resolve(name);
     try {
-      if (present == Files.exists(file)) {
+      // A link of this name belongs to the gate.
+      if (present == Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
         return false;
       }
       if (present) {
@@ -205,6 +212,7 @@ public final class ArchiveGuard {
   /** For a stopped server. Waits for the archive for a few seconds at most. */
   public void beforeStart(StartRequest request, TaskContext task)
       throws TaskCancelled, InterruptedException {
+    gate.forgetStream();
     hasStreamed = false;
     end = Optional.empty();
     instance.configure(request.clusterConfig());

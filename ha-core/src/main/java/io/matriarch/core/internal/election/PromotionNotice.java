@@ -57,7 +57,10 @@ public final class PromotionNotice {
       followed = 0;
       since = Optional.empty();
     }
-    if (sync == null || !isUnchanged(s, sync) || !isLikely(s, leaderSilent)) {
+    if (sync == null
+        || !isUnchanged(s, sync)
+        || !isCandidate(s, sync)
+        || !isLikely(s, leaderSilent)) {
       since = Optional.empty();
       return false;
     }
@@ -101,6 +104,16 @@ public final class PromotionNotice {
         || (since.isPresent()
             && s.lease().isPresent()
             && sync.leader().equalsIgnoreCase(s.self().value()));
+  }
+
+  /**
+   * Whether the epoch lists this node, or a request names it. Another replica rarely wins, and its
+   * preparations would compete with the winner's. If it does win, its promotion does that work.
+   */
+  private boolean isCandidate(Situation s, Sync sync) {
+    return since.isPresent()
+        || sync.lists(s.self())
+        || s.move().flatMap(move -> move.candidate()).filter(s.self()::equals).isPresent();
   }
 
   private static boolean isLikely(Situation s, boolean leaderSilent) {
