@@ -2,9 +2,11 @@
 
 figures_folder=target/verify/figures
 figure_seconds=900
+# A copy of the newest released version, with class archives.
+compared=$PWD/target/compared
 
 # figures [PATTERN [OPTION...]]: writes target/verify/figures.md; with a pattern, only from the parts whose names match it.
-# The options are for the two parts under load, or for the two parts named outage.
+# The options are for the three parts under load, or for the two parts named outage.
 # It needs a built tree, etcd, Patroni, PgBouncer, HAProxy, pgBackRest, the fault tools, and two versions of PostgreSQL.
 figures() {
   local wanted=${1:-.} started=$SECONDS load
@@ -29,12 +31,19 @@ figures() {
 short_figures() {
   local pages
   figure_seconds=1800 figure matriarch-load under_load "$figures_folder/matriarch-load" "$@"
-  figure_seconds=1800 figure patroni-load under_load "$figures_folder/patroni-load" --patroni "$@"
+  figure_seconds=1800 figure released-load released_load "$figures_folder/released-load" "$@"
+  figure_seconds=2400 figure patroni-load under_load "$figures_folder/patroni-load" --patroni "$@"
   figure matriarch-clients clients "$figures_folder/clients.md"
   for pages in 25 250; do
     figure "matriarch-upgrade-$pages" bench_program UpgradeMain \
       "${MATRIARCH_UPGRADED_POSTGRES_BIN:-${MATRIARCH_POSTGRES_BIN:-}}" "${MATRIARCH_NEWEST_POSTGRES_BIN:-}" "$pages"
   done
+}
+
+# released_load LOGS OPTION...
+released_load() {
+  [ -x "$compared/bin/matriarch" ] || { say "bench: the released version is not in this clone, or cannot be built" && return 1; }
+  under_load "$1" --released "$compared/bin/matriarch" "${@:2}"
 }
 
 # outage_figures LAYOUT OPTION...
@@ -86,13 +95,15 @@ outage_rows() {
 outage_sum() { cat "$figures_folder"/outage-*.log | LC_ALL=C awk -v name="$1" '$1 == "figure" && $2 == name { sum += $3; n++ } END { print n ? sum : "an unknown number" }'; }
 
 # loaded AGENT NAME FORMAT: a figure under load. In the format, MEDIAN, WORST, SUM and COUNT stand for those of its values.
+# EXACT is the median without rounding.
 loaded() {
   sed -n "s/^figure $2 //p" "$figures_folder/$1-load.log" | LC_ALL=C sort -n | LC_ALL=C awk -v text="$3" '
     { value[NR] = $1; sum += $1 }
     function shown(number) { return sprintf(number >= 100 ? "%.0f" : number >= 10 ? "%.1f" : "%.2f", number) }
     END {
-      sub(/MEDIAN/, shown((value[int((NR + 1) / 2)] + value[int(NR / 2) + 1]) / 2), text)
-      sub(/WORST/, shown(value[NR]), text); sub(/SUM/, sum + 0, text); sub(/COUNT/, NR, text)
+      median = (value[int((NR + 1) / 2)] + value[int(NR / 2) + 1]) / 2
+      sub(/MEDIAN/, shown(median), text)
+      sub(/WORST/, shown(value[NR]), text); sub(/SUM/, sum + 0, text); sub(/COUNT/, NR, text); sub(/EXACT/, median, text)
       print NR ? text : "not measured"
     }'
 }
@@ -100,16 +111,16 @@ loaded() {
 # size NAME: an option of the runs under load.
 size() { logged "^figure $1 [0-9]*" | sed 's/.* //'; }
 
-# outage NAME: the cells of a fault under load.
+# gaps AGENT NAME: the two cells of a fault under load.
+gaps() { printf '%s | %s' "$(loaded "$1" "$2" 'MEDIAN s (worst of COUNT: WORST s)')" "$(loaded "$1" "$2-further" 'MEDIAN s (WORST s)')"; }
+
+# outage NAME [PATRONI'S-NAME]: the cells of a fault for both products.
 outage() {
-  local agent
-  for agent in matriarch patroni; do
-    printf '%s | %s | ' "$(loaded $agent "$1" 'MEDIAN s (worst of COUNT: WORST s)')" "$(loaded $agent "$1-further" 'MEDIAN s (WORST s)')"
-  done
-  printf '%s / %s' "$(loaded matriarch "$1-lost" SUM)" "$(loaded patroni "$1-lost" SUM)"
+  printf '%s | %s | %s / %s' "$(gaps matriarch "$1")" "$(gaps patroni "${2:-$1}")" \
+    "$(loaded matriarch "$1-lost" SUM)" "$(loaded patroni "${2:-$1}-lost" SUM)"
 }
 
-# idle NAME: the cells of a process.
+# idle NAME: the cells of a process, or of a node.
 idle() {
   local agent
   for agent in matriarch patroni; do
@@ -117,23 +128,30 @@ idle() {
   done
 }
 
+# share NAME FORMAT: the cells of a figure of the released version, of today's, and of the ratio of their medians.
+share() {
+  printf '%s | %s | ' "$(loaded released "$1" "$2")" "$(loaded matriarch "$1" "$2")"
+  LC_ALL=C awk -v old="$(loaded released "$1" EXACT)" -v new="$(loaded matriarch "$1" EXACT)" \
+    'BEGIN { print (old + 0 > 0 && new ~ /^[0-9]/ ? sprintf("%.0f %%", 100 * new / old) : "-") }'
+}
+
 # logged PATTERN: the first text that matches it in any log.
 logged() { cat "$figures_folder"/*.log | { grep -o "$1" || say unknown; } | sed -n 1p; }
 
 figures_page() {
+  local old="\`${released[-1]}\`" seconds='MEDIAN s (WORST s)'
   touch "$figures_folder/clients.md"
   cat <<TEXT
-\`./verify --figures\` made these tables on $(date -u +%F) at commit $(git describe --always --dirty --exclude '*' 2>/dev/null || say unknown), in $(minutes_seconds $((SECONDS - started))) minutes.
-The machine: $(logged '^[0-9]* cores, .*PostgreSQL [0-9.]*'). Its load average was $load at the start.
-The runs used $(logged 'Patroni [0-9][0-9.]*') and $(logged 'etcd [0-9][0-9.]*').
-Each cluster had the machine to itself, except that the two clusters of the first table ran side by side.
-A cell with several trials gives their median, and the worst in parentheses.
+\`./verify --figures\` measured these tables on $(date -u +%F) at commit $(git describe --always --dirty --exclude '*' 2>/dev/null || say unknown), in $(minutes_seconds $((SECONDS - started))) minutes.
+The machine has $(logged '^[0-9]* cores, .*PostgreSQL [0-9.]*'). Its load average was $load at the start.${MATRIARCH_JAVA_OPTS:+ The agents ran with the additional JVM options \`$MATRIARCH_JAVA_OPTS\`.}
+If a cell is based on several trials, it gives their median, and the worst trial in parentheses.
 
 ## A disturbance and then a fault
 
-Each cell gives the longest time without writes in seconds: first with three databases, then with two databases and a witness.
+The two clusters of this table ran at the same time.
+Each cell gives the longest time without writes in seconds: **first with three database nodes, then with two database nodes and a witness**. A dash means that the case was not measured.
 
-| Disturbance | The disturbance alone | Then the primary's machine dies | Then its postmaster is killed | Then the standby's machine dies | Then the link between the two fails |
+| Disturbance | The disturbance alone (worst trial) | Then the primary's machine dies | Then its postmaster is killed | Then the standby's machine dies | Then the link between the two fails |
 | --- | --- | --- | --- | --- | --- |
 $(outage_rows)
 
@@ -141,40 +159,77 @@ Of $(outage_sum commits) acknowledged commits, $(outage_sum lost) were lost.
 
 ## Beside Patroni
 
-Matriarch runs as \`init\` and \`join\` set it up, with the built-in store, TLS, synchronous replication and fast failover.
-Patroni has a server of etcd on each node, synchronous and failsafe mode, and TLS for PostgreSQL.
-Both have $(size data-mb) MB of tables on a disk, pgbench at 50 transactions a second, $(size connections) idle connections, and pgBackRest, whose calls each take 300 ms longer.
-Each fault comes $(size wal-mb) MB of WAL after a checkpoint, unless its row names another amount. The nodes share a page cache, so a crash recovery reads nothing from the disk.
-A client tries each node every 20 ms. The cells give its longest time without writes, and the sum of its further gaps over 0.25 s.
+\`./verify --figures load\` measured the tables of this section and the next in one run, on $(date -u +%F). Only one cluster ran at a time. These were the conditions:
 
-| Fault | Matriarch | Further gaps | Patroni | Further gaps | Commits lost |
+- Matriarch was set up by \`init\` and \`join\`, with the built-in store, TLS, synchronous replication and \`fast_failover\`.
+- $(logged 'Patroni [0-9][0-9.]*') had an $(logged 'etcd [0-9][0-9.]*') server on each node, synchronous mode, failsafe mode, and TLS for PostgreSQL.
+- Each product ran with its own default timing: \`ttl\` was $(loaded matriarch ttl EXACT) for Matriarch and $(loaded patroni ttl EXACT) for Patroni, whose minimum is 20.
+- Both had $(size data-mb) MB of tables on a disk, pgbench at 50 transactions per second, and $(size connections) idle connections. Both archived with pgBackRest, and each of its calls was delayed by 300 ms.
+- Each fault came when $(size wal-mb) MB of WAL had been written since the last checkpoint, unless the row names another amount. The nodes shared a page cache, so crash recovery read nothing from the disk.
+- The store's leader ran on another machine than the primary, except in the last row.
+- Patroni checks its server every 10 s. The unplanned faults of each row were spread evenly over that interval.
+
+One client tried to write to each node every 20 ms. The table gives that client's longest time without writes. *Further gaps* is the sum of its other waits that lasted more than 0.25 s.
+
+| Fault | Matriarch | Matriarch: further gaps | Patroni | Patroni: further gaps | Commits lost (Matriarch / Patroni) |
 | --- | --- | --- | --- | --- | --- |
 | Switchover | $(outage switchover) |
+| The first switchover after the agents have started (one trial) | $(outage first-switchover | sed 's/ ([^)]*)//g') |
 | The postmaster is killed | $(outage crash) |
-| The same with $(size large-wal-mb) MB of WAL | $(outage large-crash) |
-| The primary's machine falls silent | $(outage machine) |
-| The same while it leads the store, just after a switchover | $(outage store-leader) |
+| The postmaster is killed, and Patroni has \`primary_start_timeout: 0\` | $(outage crash crash-failover) |
+| The postmaster is killed, with $(size large-wal-mb) MB of WAL to recover | $(outage large-crash) |
+| The primary's machine dies | $(outage machine) |
+| The primary's machine dies while it also runs the store's leader | $(outage store-leader) |
 
-Trials of the fourth row in which the silent machine led the store: Matriarch $(loaded matriarch machine-led 'SUM of COUNT'), Patroni $(loaded patroni machine-led 'SUM of COUNT').
+After a crash of the postmaster, Matriarch [promoted a standby](replication.md#a-primary-that-crashes) in $(loaded matriarch crash-promoted 'SUM of COUNT') trials, and Patroni in $(loaded patroni crash-promoted 'SUM of COUNT'). In the other trials, the same server was restarted.
+With \`primary_start_timeout: 0\`, Patroni promoted a standby in $(loaded patroni crash-failover-promoted 'SUM of COUNT') trials, so that row compares a failover with a failover. Matriarch's cells in that row repeat the row above.
+With $(size large-wal-mb) MB of WAL, Matriarch promoted a standby in $(loaded matriarch large-crash-promoted 'SUM of COUNT') trials, and Patroni, again with its default setting, in $(loaded patroni large-crash-promoted 'SUM of COUNT').
 
-The same clusters were idle for $(size idle-seconds) s before the load began. The agent is that of the build, which is larger than the packaged one.
+Matriarch's times for a dead machine require [\`fast_failover\`](replication.md#fast-failover), which Patroni does not have. Without that setting, Matriarch also waits for about \`ttl\`.
+Matriarch [moves the store's leader away from the primary](own-store.md#the-store-leader) within seconds, so in the last row its fault came just after a switchover to the machine of the store's leader. For Patroni, the benchmark moved etcd's leader to the primary's machine.
 
-| Idle process | Matriarch: resident memory | Share of a core | Patroni: resident memory | Share of a core |
+The next table shows the same clusters during $(size idle-seconds) idle seconds before the load began. It measures the agent from the Maven build, which needs more memory than the packaged agent.
+
+| Idle process | Matriarch: resident memory | Matriarch: share of a core | Patroni: resident memory | Patroni: share of a core |
 | --- | --- | --- | --- | --- |
 | The leader's agent |$(idle leader)
 | A replica's agent |$(idle replica)
 | A server of the store |$(idle store)
+| The leader's whole node |$(idle leader-node)
+| A replica's whole node |$(idle replica-node)
+
+A *whole node* is the agent, the store's server and Matriarch's [leash](security.md#the-leash) (the watchdog process), without PostgreSQL. Memory that these processes share, such as Java's libraries, counts once, and in full for each node.
+
+## Compared with the last release
+
+The same run measured the released version $old under the same conditions. Each version ran with the defaults of its own \`init\`, so \`ttl\` was $(loaded released ttl EXACT) for $old and $(loaded matriarch ttl EXACT) for this version.
+The class data sharing archives of both versions came from the same training, and $(loaded released class-archive 'SUM of COUNT') agents of $old and $(loaded matriarch class-archive 'SUM of COUNT') of this version used them.
+
+| Figure | $old | This version | This version as a share of $old |
+| --- | --- | --- | --- |
+| Switchover | $(share switchover "$seconds") |
+| Switchover: further gaps | $(share switchover-further "$seconds") |
+| The first switchover after the agents have started (one trial) | $(share first-switchover 'MEDIAN s') |
+| The postmaster is killed | $(share crash "$seconds") |
+| The postmaster is killed: further gaps | $(share crash-further "$seconds") |
+| The primary's machine dies | $(share machine "$seconds") |
+| The primary's machine dies: further gaps | $(share machine-further "$seconds") |
+| The leader's idle agent: share of a core | $(share leader-core 'MEDIAN %') |
+| A replica's idle agent: share of a core | $(share replica-core 'MEDIAN %') |
+| An idle server of the store: share of a core | $(share store-core 'MEDIAN %') |
+| Memory of the leader's whole node | $(share leader-node-memory 'MEDIAN MiB') |
+| Memory of a replica's whole node | $(share replica-node-memory 'MEDIAN MiB') |
 
 ## What clients notice
 
-All clients write at once to the cluster of [the installation guide](install.md), with the settings of [their page](applications.md).
+All clients wrote at the same time to the cluster from [the installation guide](install.md), with the settings from [Connecting applications](applications.md).
 
 $(grep -s '' "$figures_folder/clients.md" || say 'Not measured.')
 
 ## Major upgrade
 
-Three nodes in \`synchronous_mode: on\` with 500 tables, under one writer, on $(stat -f -c %T "${MATRIARCH_WORK_DIR:-/tmp}"). The tables of the second row are ten times as large.
-Each size was tried once.
+\`./verify --figures upgrade\` upgrades three nodes with \`synchronous_mode: on\` and 500 tables, while one client writes. The data is on $(stat -f -c %T "${MATRIARCH_WORK_DIR:-/tmp}").
+The tables in the second row are ten times as large as in the first. Each size was measured once.
 
 | PostgreSQL | Data | Time without writes | Whole command | Commits lost |
 | --- | --- | --- | --- | --- |

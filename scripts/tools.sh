@@ -136,18 +136,38 @@ ready_for_load() {
   type -P openssl >/dev/null || quietly "$logs/openssl.log" "Installing openssl" apt_install openssl || die "install openssl"
 }
 
+# Copies the newest released version to $compared, and trains its class archives and ours in the same way.
+# The main tests leave archives from another training, so ours are never reused.
+ready_for_released_load() {
+  local commit=${released[-1]}
+  released=("$commit")
+  ensure_released "$logs/released.log"
+  rm -rf "$compared" "$distribution"/*.jsa
+  train_class_archives
+  [ -n "$MATRIARCH_RELEASED" ] || return 0 # The part released-load then fails, and says why.
+  cp -a "$(released_folder "$commit")/matriarch" "$compared"
+  rm -f "$compared"/*.jsa
+  logs=$logs/compared distribution=$compared train_class_archives
+  [[ -e $compared/matriarch.jsa && -e $distribution/matriarch.jsa || ! -e $compared/matriarch.jsa && ! -e $distribution/matriarch.jsa ]] ||
+    die "only one of the two versions has got a class archive, so the comparison would be unfair; see classes.log in $logs and $logs/compared"
+}
+
 # only_figures [PATTERN [OPTION...]]
 only_figures() {
   [[ ${1:-} != -* ]] || bad_option "--figures takes a pattern before '$1', such as load"
   if [[ ${1:-} == outage* ]]; then
     ready_for_clusters --dcs etcd # The class archives are trained on etcd too.
+  elif [[ ${1:-} == *load ]]; then
+    ready_for_clusters
+    need patroni-4.1 etcd-3.5
+    ready_for_load
   else
     ready_for_timings
     ready_for_load
     need etcdctl postgresql-newest postgresql-upgraded
   fi
   work_in_memory
-  train_class_archives
+  if [[ released-load =~ ${1:-} ]]; then ready_for_released_load; else train_class_archives; fi
   [[ ! matriarch-clients =~ ${1:-} || -n $(why_no_machines) ]] || ready_for_applications
   figures "$@"
 }

@@ -13,6 +13,7 @@ import io.matriarch.system.cluster.Passwords;
 import io.matriarch.system.cluster.PatroniProgram;
 import io.matriarch.system.cluster.PeerLeaseStatus;
 import io.matriarch.system.cluster.ServerPrograms;
+import io.matriarch.system.cluster.Timing;
 import io.matriarch.system.cluster.TrialException;
 import io.matriarch.system.cluster.Wait;
 import io.matriarch.system.load.Writer;
@@ -27,6 +28,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -91,6 +93,8 @@ final class Installation {
         listen: $ADDRESS:5432
         connect_address: $ADDRESS:5432
         data_dir: $PWD/$NODE/data
+        pgpass: $PWD/$NODE/pgpass
+        remove_data_directory_on_rewind_failure: true
         basebackup: {checkpoint: fast}
         authentication:
           superuser: {username: postgres, password: '$PGPASSWORD'}
@@ -127,6 +131,7 @@ final class Installation {
   private final Path work;
   private final ServerPrograms programs;
   private final boolean ours;
+  private final Path launcher;
   private final Namespaces network;
   private final List<NodeSpec> nodes = new ArrayList<>();
   private final List<NodeSpec> witnesses = new ArrayList<>();
@@ -137,10 +142,19 @@ final class Installation {
   private final List<Process> started = new ArrayList<>();
   private final Place clients = new Place("clients", "", Optional.empty());
   private Passwords passwords = Passwords.random();
+  private boolean hurried;
+  private long lastWakeUp = System.nanoTime();
 
   /** Makes the machines, whose files lie in this empty directory. */
   Installation(Path work, ServerPrograms programs, boolean ours)
       throws IOException, InterruptedException {
+    this(work, programs, ours, Launcher.find());
+  }
+
+  /** The same with this {@code bin/matriarch}, which may be that of a released version. */
+  Installation(Path work, ServerPrograms programs, boolean ours, Path launcher)
+      throws IOException, InterruptedException {
+    this.launcher = launcher;
     this.work = work;
     this.programs = programs;
     this.ours = ours;
@@ -375,6 +389,56 @@ final class Installation {
     }
   }
 
+  /**
+   * Patroni takes one step of a rejoin in each loop, and sleeps for 10 s between two loops. While
+   * this is on, the waits for replicas wake its agents every second. It must be off during a fault.
+   */
+  void hurry(boolean on) {
+    hurried = on && !ours;
+  }
+
+  private void until(String what, Wait.Condition condition) throws InterruptedException {
+    Wait.until(
+        what,
+        LONGEST,
+        () -> {
+          if (condition.holds()) {
+            return true;
+          }
+          if (hurried && System.nanoTime() - lastWakeUp > TimeUnit.SECONDS.toNanos(1)) {
+            for (NodeSpec node : nodes) {
+              wake(node);
+            }
+            lastWakeUp = System.nanoTime();
+          }
+          return false;
+        });
+  }
+
+  /** Starts Patroni's next loop now, with a request that leaves its configuration as it is. */
+  boolean wake(NodeSpec node) throws InterruptedException {
+    return configure(node, "{\"synchronous_mode\": true}");
+  }
+
+  /** Patches the dynamic configuration through this node; false if the node has not accepted it. */
+  boolean configure(NodeSpec node, String patch) throws InterruptedException {
+    try {
+      return rests.get(node).send("PATCH", "/config", patch).code() == 200;
+    } catch (TrialException notListening) {
+      return false;
+    }
+  }
+
+  /** The cluster's {@code ttl} in seconds. */
+  int ttl() throws InterruptedException, SQLException {
+    Map<String, Object> configuration =
+        rests
+            .get(primary())
+            .document("/config")
+            .orElseThrow(() -> new TrialException("the primary does not show its configuration"));
+    return configuration.get("ttl") instanceof Number ttl ? ttl.intValue() : Timing.DEFAULT.ttl();
+  }
+
   /** While the archive is slow, each of its calls takes 300 ms longer. */
   void slowArchive(boolean slow) throws IOException {
     if (slow) {
@@ -406,7 +470,7 @@ final class Installation {
         "SELECT count(*) FROM pg_stat_replication WHERE application_name LIKE 'node_'"
             + " AND state = 'streaming' AND pg_current_wal_lsn() - replay_lsn < 1e6";
     String all = Integer.toString(nodes.size() - 1);
-    Wait.until("replicas that stream", LONGEST, () -> sql(primary(), streaming).contains(all));
+    until("replicas that stream", () -> sql(primary(), streaming).contains(all));
     return primary();
   }
 
@@ -427,9 +491,8 @@ final class Installation {
   /** Waits for a replica that answers this health check with 200. */
   NodeSpec awaitReplica(String path) throws InterruptedException {
     List<NodeSpec> found = new ArrayList<>();
-    Wait.until(
+    until(
         "a replica for " + path,
-        LONGEST,
         () -> {
           for (NodeSpec node : nodes) {
             if (rests.get(node).isOk(path)) {
@@ -454,13 +517,46 @@ final class Installation {
     }
   }
 
+  /** Waits for the end of an election in the store, if there is one. */
   NodeSpec storeLeader() throws IOException, InterruptedException {
-    for (NodeSpec node : Stream.concat(nodes.stream(), witnesses.stream()).toList()) {
-      if (leadsStore(node)) {
-        return node;
-      }
-    }
-    throw new TrialException("the store has no leader");
+    List<NodeSpec> found = new ArrayList<>();
+    Wait.until(
+        "a leader of the store",
+        LONGEST,
+        () -> {
+          for (NodeSpec node : Stream.concat(nodes.stream(), witnesses.stream()).toList()) {
+            if (leadsStore(node)) {
+              return found.add(node);
+            }
+          }
+          return false;
+        });
+    return found.get(0);
+  }
+
+  /** Blocks until etcd's leader is on this machine. */
+  void moveEtcdLeader(NodeSpec to) throws InterruptedException {
+    Wait.until(
+        "etcd's leader on " + to.name(),
+        LONGEST,
+        () -> {
+          NodeSpec from = storeLeader();
+          if (from.equals(to)) {
+            return true;
+          }
+          String id =
+              askEtcd(to, "status", "{}")
+                  .replaceFirst("(?s).*\"member_id\":\\s*(\"\\d+\").*", "$1");
+          askEtcd(from, "transfer-leadership", "{\"targetID\": %s}".formatted(id));
+          return false;
+        });
+  }
+
+  private static String askEtcd(NodeSpec node, String method, String body)
+      throws InterruptedException {
+    return new NodeRest(node.address() + ":2379")
+        .send("POST", "/v3/maintenance/" + method, body)
+        .body();
   }
 
   /** The built-in store tells its role in its log, which also speaks for a dead machine. */
@@ -513,6 +609,15 @@ final class Installation {
     return store.children().findFirst().orElse(store.toHandle()).pid();
   }
 
+  /** The agent, the store's server, and the leash if one runs on this machine. */
+  Set<Long> pidsWithoutPostgres(NodeSpec node) {
+    Set<Long> pids = new HashSet<>(List.of(agentPid(node), storePid(node)));
+    places.get(node).processes().stream()
+        .filter(process -> process.info().commandLine().orElse("").contains("leash"))
+        .forEach(process -> pids.add(process.pid()));
+    return pids;
+  }
+
   /** Starts a script on the clients' machine, where libpq finds the primary. */
   Process client(String script) throws IOException {
     Process process = spawn(clients, 0, "load", script);
@@ -545,8 +650,7 @@ final class Installation {
     ProcessBuilder builder = new ProcessBuilder(place.here(words)).directory(work.toFile());
     String path =
         "%s/bin:%s:%s:%s"
-            .formatted(
-                work, Launcher.find().getParent(), programs.directory(), System.getenv("PATH"));
+            .formatted(work, launcher.getParent(), programs.directory(), System.getenv("PATH"));
     Map<String, String> environment = builder.environment();
     environment.putAll(Map.of("PATH", path, "HOME", work.toString(), "NODE", place.name()));
     environment.put("ADDRESS", place.address());

@@ -2,7 +2,9 @@ package io.matriarch.system.faults;
 
 import io.matriarch.system.bench.Machine;
 import io.matriarch.system.bench.ProcessUse;
+import io.matriarch.system.bench.SharedMemory;
 import io.matriarch.system.cluster.EtcdProgram;
+import io.matriarch.system.cluster.Launcher;
 import io.matriarch.system.cluster.NodeSpec;
 import io.matriarch.system.cluster.PatroniProgram;
 import io.matriarch.system.cluster.ServerPrograms;
@@ -97,11 +99,17 @@ public final class LoadMain {
           PatroniProgram.require().version(), EtcdProgram.require().version());
     }
     options.numbers().forEach((option, number) -> figure(option.substring(2), number));
-    Installation cluster = new Installation(work, programs, options.ours());
+    Installation cluster =
+        new Installation(
+            work, programs, options.ours(), options.released().orElseGet(Launcher::find));
+    say("the set-up begins");
+    cluster.hurry(true);
     cluster.install(
         Math.max(1, options.number("--data-mb") / MB_PER_SCALE),
         options.number("--connections") + 100);
+    cluster.hurry(false);
     say("the cluster is set up");
+    figure("ttl", cluster.ttl());
     LoadMain bench = new LoadMain(options, cluster);
     if (options.flags().contains("--endurance")) {
       bench.endure();
@@ -116,14 +124,15 @@ public final class LoadMain {
     if (rows.remove("idle")) {
       attempt("idle", this::idle);
     }
-    if (!options.ours()) {
-      rows.remove("store-leader");
-    }
     beginLoad();
     int trials = options.number("--trials");
     for (String row : rows) {
+      if (row.equals("switchover")) {
+        // The agents run this code for the first time, so the trial is kept out of the median.
+        attempt("first-switchover", () -> trial("first-switchover", 0));
+      }
       int counted = 0;
-      for (int tried = 0; counted < trials && tried < 2 * trials + 1; tried++) {
+      for (int tried = 0; counted < trials && tried < 2 * trials + 3; tried++) {
         double phase = (double) counted / trials;
         counted += attempt(row, () -> trial(row, phase)) ? 1 : 0;
       }
@@ -142,6 +151,7 @@ public final class LoadMain {
     NodeSpec primary = cluster.awaitReady();
     Map<Long, String> names = new LinkedHashMap<>();
     for (NodeSpec node : cluster.nodes()) {
+      cluster.pidsWithoutPostgres(node).forEach(pid -> names.put(pid, "leash"));
       names.put(cluster.agentPid(node), node.equals(primary) ? "leader" : "replica");
       names.put(cluster.storePid(node), "store");
     }
@@ -150,11 +160,23 @@ public final class LoadMain {
       before.put(pid, ProcessUse.of(pid).cpu());
     }
     Wait.pause(window);
+    Map<Long, Double> cores = new LinkedHashMap<>();
     for (long pid : names.keySet()) {
       ProcessUse use = ProcessUse.of(pid);
-      long spent = use.cpu().minus(before.get(pid)).toMillis();
+      cores.put(pid, 100.0 * use.cpu().minus(before.get(pid)).toMillis() / window.toMillis());
       figure(names.get(pid) + "-memory", use.residentBytes() / (double) (1 << 20));
-      figure(names.get(pid) + "-core", 100.0 * spent / window.toMillis());
+      figure(names.get(pid) + "-core", cores.get(pid));
+    }
+    for (NodeSpec node : cluster.nodes()) {
+      Set<Long> pids = cluster.pidsWithoutPostgres(node);
+      String role = names.get(cluster.agentPid(node));
+      figure(role + "-node-memory", SharedMemory.residentBytes(pids) / (double) (1 << 20));
+      figure(
+          role + "-node-core",
+          pids.stream().mapToDouble(pid -> cores.getOrDefault(pid, 0.0)).sum());
+      figure(role + "-node-processes", pids.size());
+      Path maps = Path.of("/proc", Long.toString(cluster.agentPid(node)), "maps");
+      figure("class-archive", Files.readString(maps).contains("/matriarch.jsa") ? 1 : 0);
     }
     return true;
   }
@@ -174,32 +196,27 @@ public final class LoadMain {
    */
   private boolean trial(String row, double phase)
       throws IOException, InterruptedException, SQLException {
-    cluster.powerOn();
-    if (options.ours() && row.endsWith("crash")) {
-      // A primary that a failover has just made would recover in place.
-      cluster.switchOver(cluster.awaitStreaming(), cluster.awaitReplica("/sync"));
-    }
-    NodeSpec primary = cluster.awaitStreaming();
     boolean onStoreLeader = row.equals("store-leader");
     boolean dies = onStoreLeader || row.equals("machine");
-    writeWal(primary, options.number(row.equals("large-crash") ? "--large-wal-mb" : "--wal-mb"));
-    if (options.ours() && dies) {
-      boolean apart = Wait.within(PARTING, () -> !cluster.storeLeader().equals(primary));
-      say(
-          apart
-              ? "the store is led from another machine"
-              : "the primary's machine keeps the store");
-    }
-    NodeSpec victim = onStoreLeader ? cluster.storeLeader() : primary;
+    boolean planned = row.endsWith("switchover");
+    NodeSpec primary = awaitRest(row);
+    NodeSpec victim = onStoreLeader ? placeStoreLeader(primary, true) : primary;
     int connections = options.number("--connections");
     Process idle = cluster.client(IDLE.formatted(victim.address(), connections));
     try {
+      // Meanwhile the idle clients connect, and Matriarch moves the store's leader.
+      writeWal(primary, options.number(row.equals("large-crash") ? "--large-wal-mb" : "--wal-mb"));
+      if (!onStoreLeader) {
+        placeStoreLeader(primary, false);
+      }
       String sessions = "count(*) >= %d FROM pg_stat_activity WHERE application_name = '%s'";
       cluster.await(victim, sessions.formatted(connections, "idle"));
       cluster.await(primary, sessions.formatted(4, "load"));
       cluster.awaitArchived(primary);
       cluster.awaitReady();
-      if (!options.ours() && !row.equals("switchover")) {
+      cluster.hurry(false);
+      if (!options.ours() && !planned) {
+        Wait.until("a loop of Patroni", Installation.LONGEST, () -> cluster.wake(primary));
         Wait.pause(Duration.ofMillis((long) (phase * 1000 * Timing.DEFAULT.loopWait())));
       }
       String wal = cluster.sql(primary, WAL).get(0);
@@ -208,34 +225,71 @@ public final class LoadMain {
       if (!victim.equals(primary)) {
         cluster.switchOver(primary, victim);
       }
-      if (!cluster.awaitReady().equals(victim) || (onStoreLeader && !cluster.leadsStore(victim))) {
+      if (!cluster.awaitReady().equals(victim) || cluster.leadsStore(victim) != onStoreLeader) {
         say(row + ": does not count, because a leader has moved before the fault");
         return false;
       }
-      boolean led = cluster.leadsStore(victim);
       say("%s: on %s, with %s MB of WAL".formatted(row, victim.name(), wal));
       long begun = System.nanoTime();
-      strike(dies ? "machine" : row, victim, "/sync", STEADY);
+      strike(dies ? "machine" : planned ? "switchover" : "crash", victim, "/sync", STEADY);
       if (!dies) {
         cluster.slowArchive(false);
         cluster.awaitStreaming();
-      } else if (options.ours()) {
-        led = cluster.leadsStore(victim);
       }
       Gaps gaps = gapsSince(begun);
       figure(row + "-lost", countLost());
-      if (onStoreLeader && !led) {
+      if (dies && options.ours() && cluster.leadsStore(victim) != onStoreLeader) {
         say(row + ": does not count, because the store's leader had just moved");
         return false;
       }
       figure(row, gaps.longest());
       figure(row + "-further", gaps.further());
-      figure(row + "-led", led ? 1 : 0);
+      figure(row + "-promoted", cluster.primary().equals(victim) ? 0 : 1);
       return true;
     } finally {
       idle.destroyForcibly();
       cluster.slowArchive(false);
     }
+  }
+
+  /**
+   * Repairs what the last trial has left, sets the cluster up for the row, and returns the primary.
+   */
+  private NodeSpec awaitRest(String row) throws IOException, InterruptedException, SQLException {
+    say(row + ": a trial begins");
+    cluster.hurry(true);
+    cluster.powerOn();
+    if (options.ours() && row.endsWith("crash")) {
+      // A primary that a failover has just made would recover in place.
+      cluster.switchOver(cluster.awaitStreaming(), cluster.awaitReplica("/sync"));
+    }
+    NodeSpec primary = cluster.awaitStreaming();
+    if (!options.ours()) {
+      String patch =
+          "{\"primary_start_timeout\": %s}".formatted(row.equals("crash-failover") ? "0" : "null");
+      Wait.until(patch, Installation.LONGEST, () -> cluster.configure(primary, patch));
+    }
+    say("all replicas stream");
+    return primary;
+  }
+
+  /**
+   * Returns the machine for the fault, which runs the store's leader only if {@code together}.
+   * Matriarch keeps that leader away from the primary, so the two share a machine only for some
+   * seconds after a switchover to it. etcd's leader stays wherever it is put.
+   */
+  private NodeSpec placeStoreLeader(NodeSpec primary, boolean together)
+      throws IOException, InterruptedException {
+    if (options.ours()) {
+      if (!Wait.within(PARTING, () -> !cluster.storeLeader().equals(primary))) {
+        say("the store's leader stays on the primary's machine");
+      }
+      return together ? cluster.storeLeader() : primary;
+    }
+    if (cluster.storeLeader().equals(primary) != together) {
+      cluster.moveEtcdLeader(together ? primary : cluster.awaitReplica("/replica"));
+    }
+    return primary;
   }
 
   /** The pages of the last trial are dropped first, so the checkpoint has little to write. */

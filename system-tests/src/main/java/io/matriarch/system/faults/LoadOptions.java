@@ -1,10 +1,12 @@
 package io.matriarch.system.faults;
 
 import io.matriarch.system.cluster.TrialException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -12,11 +14,23 @@ import java.util.TreeMap;
  *
  * @param flags the options without a value
  * @param rows those of the table that are measured
+ * @param released the launcher of a released version, which then runs instead of this build's
  */
-record LoadOptions(List<String> flags, List<String> rows, Map<String, Integer> numbers) {
+record LoadOptions(
+    List<String> flags, List<String> rows, Map<String, Integer> numbers, Optional<Path> released) {
   /** The large WAL comes last, because each later rewind would copy it. */
   private static final List<String> ROWS =
-      List.of("idle", "switchover", "machine", "store-leader", "crash", "large-crash");
+      List.of(
+          "idle",
+          "switchover",
+          "machine",
+          "store-leader",
+          "crash",
+          "crash-failover",
+          "large-crash");
+
+  private static final List<String> ROWS_OF_RELEASED =
+      List.of("idle", "switchover", "machine", "crash");
 
   private static final List<String> FLAGS = List.of("--patroni", "--endurance", "--namespaces");
 
@@ -41,6 +55,7 @@ record LoadOptions(List<String> flags, List<String> rows, Map<String, Integer> n
     List<String> flags = new ArrayList<>();
     List<String> rows = ROWS;
     Map<String, Integer> numbers = new TreeMap<>(DEFAULTS);
+    Optional<Path> released = Optional.empty();
     for (Iterator<String> words = arguments.iterator(); words.hasNext(); ) {
       String word = words.next();
       if (FLAGS.contains(word)) {
@@ -52,6 +67,9 @@ record LoadOptions(List<String> flags, List<String> rows, Map<String, Integer> n
         List<String> named = List.of(value.split(",", -1));
         require(ROWS.containsAll(named), word, value, "some of " + String.join(",", ROWS));
         rows = ROWS.stream().filter(named::contains).toList();
+      } else if (word.equals("--released")) {
+        require(value.startsWith("/"), word, value, "the absolute path of its bin/matriarch");
+        released = Optional.of(Path.of(value));
       } else {
         require(
             numbers.containsKey(word),
@@ -62,7 +80,13 @@ record LoadOptions(List<String> flags, List<String> rows, Map<String, Integer> n
         numbers.put(word, Integer.valueOf(value));
       }
     }
-    return new LoadOptions(flags, rows, numbers);
+    rows = new ArrayList<>(rows);
+    if (released.isPresent()) {
+      rows.retainAll(ROWS_OF_RELEASED);
+    } else if (!flags.contains("--patroni")) {
+      rows.remove("crash-failover"); // Matriarch already fails over in the row "crash".
+    }
+    return new LoadOptions(flags, rows, numbers, released);
   }
 
   private static void require(boolean right, String place, String value, String remedy) {

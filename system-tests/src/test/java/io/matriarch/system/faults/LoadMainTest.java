@@ -25,6 +25,14 @@ class LoadMainTest {
   }
 
   @Test
+  void eachProductGetsItsRows() {
+    assertThat(parse("--patroni").rows()).contains("store-leader", "crash-failover");
+    assertThat(parse().rows()).contains("store-leader").doesNotContain("crash-failover");
+    assertThat(parse("--released", "/old/bin/matriarch").rows())
+        .containsExactly("idle", "switchover", "machine", "crash");
+  }
+
+  @Test
   void nonsenseIsRefusedWithTheRemedy() {
     assertThatThrownBy(() -> parse("--rows", "kill")).hasMessageContaining("write some of idle,");
     assertThatThrownBy(() -> parse("--trials")).hasMessageContaining("write a number");
