@@ -30,6 +30,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -58,6 +59,59 @@ class CriticalPathTest {
     assertThat(runs).allMatch(run -> run.committed, "commits without a further call");
     assertThat(median(runs, run -> run.storeCalls)).isBetween(1, storeCalls);
     assertThat(median(runs, run -> run.surveys)).isLessThanOrEqualTo(surveys);
+  }
+
+  /**
+   * The first switchover names no candidate, so both replicas survey the members while the former
+   * primary is stopped. The replica that loses this election is the candidate of the second one.
+   */
+  @Test
+  void anOldSurveyDoesNotMakeTheNextCandidateChangeItsSetting() {
+    List<PlannedFault> faults =
+        List.of(Calm.ofLeader(Fault.SWITCHOVER, 0, 1), Calm.ofLeader(Fault.SWITCHOVER, 40, 20));
+    List<Integer> changes = new ArrayList<>();
+    for (long seed = 1; seed <= 5; seed++) {
+      SettingChanges machine = new SettingChanges();
+      Swarm swarm = Calm.fast(3, Replication.QUORUM, false, 0, faults);
+      assertThat(SeedRun.of(seed, swarm, machine).violation()).isEmpty();
+      changes.addAll(machine.ofWinnersWithOldSilence);
+    }
+    assertThat(changes).isNotEmpty().containsOnly(0);
+  }
+
+  /** Counts each replica's changes of its setting between the release and its promotion. */
+  private static final class SettingChanges extends HaMachine {
+    final List<Integer> ofWinnersWithOldSilence = new ArrayList<>();
+    private final Map<NodeName, Integer> changes = new HashMap<>();
+    private final Map<NodeName, Boolean> oldSilence = new HashMap<>();
+
+    SettingChanges() {
+      super(HaPolicy.standard(), new LeaseManager());
+    }
+
+    @Override
+    public Step step(NodeState before, Occurrence occurrence) {
+      Step step = super.step(before, occurrence);
+      Situation s = new Situation(step.next(), step.next().now());
+      if (s.otherLeader().isPresent()) {
+        changes.put(s.self(), 0);
+        oldSilence.put(
+            s.self(), s.survey().answers().values().stream().anyMatch(it -> !it.reachable()));
+        return step;
+      }
+      for (Effect effect : step.effects()) {
+        if (effect instanceof ResourceEffect.WaitFor) {
+          changes.merge(s.self(), 1, Integer::sum);
+        } else if (isPromotion(effect) && oldSilence.getOrDefault(s.self(), false)) {
+          ofWinnersWithOldSilence.add(changes.get(s.self()));
+        }
+      }
+      return step;
+    }
+  }
+
+  private static boolean isPromotion(Effect effect) {
+    return effect instanceof TaskEffect.Start start && start.spec() instanceof TaskSpec.Promote;
   }
 
   private static int median(
@@ -108,8 +162,7 @@ class CriticalPathTest {
         storeCalls.merge(node, 1, Integer::sum);
       } else if (effect instanceof PeerEffect) {
         surveys.merge(node, 1, Integer::sum);
-      } else if (effect instanceof TaskEffect.Start start
-          && start.spec() instanceof TaskSpec.Promote) {
+      } else if (isPromotion(effect)) {
         winner = node;
       }
     }

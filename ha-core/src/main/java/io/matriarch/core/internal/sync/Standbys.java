@@ -399,12 +399,18 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
         || member.replicationState().equals(Optional.of("streaming"));
   }
 
-  /** Whether the member runs as a replica and has not failed to answer the last survey. */
+  /**
+   * Whether the member runs as a replica and has not failed to answer the last survey. While
+   * another member leads, that survey belongs to a past election, and its silence is ignored. The
+   * next election discards the survey, so a setting that relied on it would have to be changed
+   * while nobody can write.
+   */
   private static boolean isThere(Situation s, MemberRecord member) {
     SurveyState survey = s.survey();
     PeerStatus answer = survey.answers().get(member.name());
     boolean silent =
-        survey.id() != 0
+        s.otherLeader().isEmpty()
+            && survey.id() != 0
             && !survey.running()
             && survey.asked().contains(member.name())
             && (answer == null || !answer.reachable());
