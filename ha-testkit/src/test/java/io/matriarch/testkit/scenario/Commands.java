@@ -116,8 +116,8 @@ final class Commands {
   }
 
   /**
-   * {@code peer-lease free|bound|suspended|forfeited}, {@code spent TERM} and {@code
-   * successors-gone}.
+   * {@code peer-lease free|bound|suspended|forfeited}, {@code spent TERM}, {@code successors-gone}
+   * and {@code ready MEMBER}.
    */
   private static SuspensionEvent suspension(Words words) {
     boolean forfeited = words.has("forfeited");
@@ -127,7 +127,8 @@ final class Commands {
             forfeited || words.has("suspended"),
             forfeited,
             words.after("spent").map(term -> new Term(Long.parseLong(term))),
-            words.has("successors-gone")));
+            words.has("successors-gone"),
+            words.after("ready").map(NodeName::of).stream().toList()));
   }
 
   private static LeaderBeacon status(Words words) {

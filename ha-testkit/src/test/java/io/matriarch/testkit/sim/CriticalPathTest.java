@@ -15,14 +15,19 @@ import io.matriarch.core.internal.machine.LeaseManager;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.policy.rules.HaPolicy;
+import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.testkit.sim.fault.Fault;
 import io.matriarch.testkit.sim.fault.PlannedFault;
 import io.matriarch.testkit.sim.fault.Replication;
 import io.matriarch.testkit.sim.fault.Swarm;
+import io.matriarch.testkit.sim.run.RunResult;
 import io.matriarch.testkit.sim.run.SeedRun;
+import io.matriarch.testkit.sim.run.StartupScenario;
+import io.matriarch.testkit.sim.shrink.SimCase;
 import io.matriarch.testkit.store.StoreFlavour;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,9 +38,13 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Counts hold the speed of a synchronous switchover and of a fast failover, since times cannot. */
 class CriticalPathTest {
+  private static final int STANDBY = PlannedFault.afterLeader(1);
+  private static final double CRASH_AT = 10;
+
   /**
    * The counts are the medians of five runs, from the read that shows no leader to the promotion.
    * The calls are the claim, the document and one read; after a take-over, another read runs beside
@@ -104,6 +113,76 @@ class CriticalPathTest {
           changes.merge(s.self(), 1, Integer::sum);
         } else if (isPromotion(effect) && oldSilence.getOrDefault(s.self(), false)) {
           ofWinnersWithOldSilence.add(changes.get(s.self()));
+        }
+      }
+      return step;
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2, SYNC", "3, SYNC", "3, QUORUM"})
+  void noSurveyPrecedesTheReleaseAfterACrash(int nodes, Replication mode) {
+    assertThat(slowCrashes(nodes, mode, List.of()))
+        .allSatisfy(
+            crash -> {
+              assertThat(crash.released).isTrue();
+              assertThat(crash.surveys).isZero();
+            });
+  }
+
+  /**
+   * The fault hits the only standby between the last routine heartbeat and the crash. A leader that
+   * released the lock in vain would not claim it again for 20 s.
+   */
+  @ParameterizedTest
+  @EnumSource(names = {"NODE_CRASH", "AGENT_CRASH", "SERVER_CRASH", "CUT_OFF", "NOFAILOVER"})
+  void writesResumeSoonIfTheStandbyFailsJustBeforeTheCrash(Fault fault) {
+    PlannedFault trouble = Calm.of(STANDBY, fault, CRASH_AT - 0.01, 40);
+    assertThat(slowCrashes(2, Replication.SYNC, List.of(trouble)))
+        .allSatisfy(crash -> assertThat(crash.outage).isLessThan(15));
+  }
+
+  /** Returns those of six runs in which the crashed primary expects a slow recovery. */
+  private static List<Crash> slowCrashes(int nodes, Replication mode, List<PlannedFault> before) {
+    List<PlannedFault> faults = new ArrayList<>(before);
+    faults.add(Calm.ofLeader(Fault.SERVER_CRASH, CRASH_AT, 30));
+    List<Crash> crashes = new ArrayList<>();
+    for (long seed = 1; seed <= 6; seed++) {
+      Crash crash = new Crash();
+      RunResult run =
+          new SimCase(seed, StartupScenario.SMOOTH, Calm.fast(nodes, mode, true, 0, faults))
+              .run(crash);
+      assertThat(run.violation()).isEmpty();
+      crash.outage = Outages.afterLastFault(run);
+      if (crash.slow) {
+        crashes.add(crash);
+      }
+    }
+    assertThat(crashes).isNotEmpty();
+    return crashes;
+  }
+
+  /** Counts the surveys of a crashed leader until it releases the lock. */
+  private static final class Crash extends HaMachine {
+    boolean slow;
+    boolean released;
+    int surveys;
+    double outage;
+
+    Crash() {
+      super(HaPolicy.standard(), new LeaseManager());
+    }
+
+    @Override
+    public Step step(NodeState before, Occurrence occurrence) {
+      Step step = super.step(before, occurrence);
+      if (!released
+          && before.lease() instanceof LeaseState.Held
+          && step.next().resource().report().flatMap(ResourceReport::longRecovery).orElse(false)) {
+        slow = true;
+        for (Effect effect : step.effects()) {
+          surveys += effect instanceof PeerEffect.Survey ? 1 : 0;
+          released |= effect instanceof LeaseEffect.Release;
         }
       }
       return step;

@@ -41,6 +41,7 @@ final class Heartbeats {
     Optional<String> objection = Optional.empty();
     String unfit = "";
     boolean barred;
+    MonoTime readyAt = MonoTime.MIN;
     List<String> unreached = List.of();
     private String lastText = "";
     private Optional<PeerMessage> lastAnswer = Optional.empty();
@@ -191,6 +192,7 @@ final class Heartbeats {
       peer.unfit = "";
     }
     peer.barred = answer.get().barred();
+    peer.readyAt = answer.get().ready() ? send.sentAt() : MonoTime.MIN;
     peer.unreached = answer.get().unreached();
     boolean known = proven.remove(name) && isSuccessor(now, times);
     if (known || !now.isBefore(peer.answeredAt.plus(times.margin()))) {
@@ -244,6 +246,14 @@ final class Heartbeats {
                     && now.isBefore(entry.getValue().answeredAt.plus(times.margin())))
         .filter(entry -> entry.getValue().unfit.isEmpty())
         .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  /** Returns the members that are ready to be promoted, by a heartbeat sent at or after then. */
+  List<NodeName> readySince(MonoTime then) {
+    return peers.values().stream()
+        .filter(peer -> peer.readyAt.hasReached(then) && peer.unfit.isEmpty() && !peer.barred)
+        .map(peer -> peer.member.name())
         .toList();
   }
 

@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.peerlease;
 
+import io.matriarch.core.internal.election.CrashedPrimary;
 import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.peerlease.PeerMessage.Kind;
@@ -79,6 +80,8 @@ final class PeerLeaseLeader {
   private boolean claiming;
 
   private boolean successorsGone;
+  private Optional<MonoTime> crashedAt = Optional.empty();
+  private List<NodeName> readyMembers = List.of();
   private Optional<Term> spentTerm = Optional.empty();
   private String reason = "";
   private MonoTime notBefore = MonoTime.MIN;
@@ -162,7 +165,8 @@ final class PeerLeaseLeader {
         suspended,
         phase == Phase.FORFEITED,
         spentTerm,
-        successorsGone);
+        successorsGone,
+        readyMembers);
   }
 
   /** Returns the instant of the last order that the suspender has confirmed. */
@@ -172,10 +176,13 @@ final class PeerLeaseLeader {
 
   /**
    * Returns the voters while the peer lease is healthy, so that heartbeats only postpone the
-   * suspension. Otherwise the list is empty.
+   * suspension. Otherwise the list is empty, as it is while a crashed leader waits for a ready
+   * standby.
    */
   List<NodeName> steadyVoters() {
-    return phase == Phase.BOUND && !suspended && failedOrders == 0 ? voters : List.of();
+    return phase == Phase.BOUND && !suspended && failedOrders == 0 && crashedAt.isEmpty()
+        ? voters
+        : List.of();
   }
 
   void probed(PeerLeaseEffect.Probe probe, Suspender.Probe found) {
@@ -184,6 +191,7 @@ final class PeerLeaseLeader {
 
   void step(Situation s) {
     noteTerm(s);
+    noteCrash(s);
     if (phase == Phase.FREE) {
       prepare(s);
     }
@@ -197,6 +205,7 @@ final class PeerLeaseLeader {
     order(s);
     write(s);
     successorsGone = successors.step(s, times);
+    readyMembers = crashedAt.map(heartbeats::readySince).orElse(List.of());
     boolean before = suspended;
     suspended = s.reached(confirmed);
     if (suspended && !before && !voters.isEmpty()) {
@@ -225,6 +234,15 @@ final class PeerLeaseLeader {
             .filter(any -> !ResourceFacts.mayBeWritable(s.state()));
     succeeding = last.isPresent();
     last.ifPresent(lease -> heartbeats.succeed(lease, s, times));
+  }
+
+  /** Sends a heartbeat at once after a crash, because its answers can replace a survey. */
+  private void noteCrash(Situation s) {
+    Optional<MonoTime> crash = CrashedPrimary.unsurveyedCrash(s);
+    if (crash.isPresent() && !crash.equals(crashedAt)) {
+      heartbeats.hurry();
+    }
+    crashedAt = crash;
   }
 
   private void troubled(Situation s) {

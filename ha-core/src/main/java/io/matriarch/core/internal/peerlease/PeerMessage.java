@@ -21,6 +21,8 @@ import java.util.TreeMap;
  * @param unfit in an answer, why the voter would be useless in an election; otherwise empty
  * @param barred in an answer, whether the voter can vote but could not lead
  * @param unreached in an answer, the replicas that do not answer the voter
+ * @param ready in an answer, whether the voter knows of nothing that would delay its promotion.
+ *     Earlier Matriarch versions do not send this field, and never count as ready.
  */
 public record PeerMessage(
     Kind kind,
@@ -30,7 +32,8 @@ public record PeerMessage(
     Names names,
     String unfit,
     boolean barred,
-    List<String> unreached) {
+    List<String> unreached,
+    boolean ready) {
 
   /**
    * The cluster, sender and addressee of a message. They reveal that a published address leads to
@@ -65,7 +68,7 @@ public record PeerMessage(
   /** Creates a message that reports no obstacle to a take-over by its sender. */
   public PeerMessage(
       Kind kind, String lease, long session, Duration length, Names names, String unfit) {
-    this(kind, lease, session, length, names, unfit, false, List.of());
+    this(kind, lease, session, length, names, unfit, false, List.of(), false);
   }
 
   static PeerMessage question(
@@ -93,7 +96,7 @@ public record PeerMessage(
   }
 
   public String text() {
-    return Json.compact(
+    Map<String, Object> fields =
         new TreeMap<>(
             Map.of(
                 "kind",
@@ -115,7 +118,9 @@ public record PeerMessage(
                 "barred",
                 barred,
                 "unreached",
-                unreached)));
+                unreached));
+    fields.put("ready", ready);
+    return Json.compact(fields);
   }
 
   /** Parses a message, and returns empty if the text is not a valid message. */
@@ -137,7 +142,8 @@ public record PeerMessage(
                   Boolean.TRUE.equals(fields.get("barred")),
                   fields.get("unreached") instanceof List<?> all
                       ? all.stream().map(String::valueOf).toList()
-                      : List.of()))
+                      : List.of(),
+                  Boolean.TRUE.equals(fields.get("ready"))))
           : Optional.empty();
     } catch (IllegalArgumentException unknown) {
       return Optional.empty();

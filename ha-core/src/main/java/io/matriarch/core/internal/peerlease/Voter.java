@@ -1,5 +1,6 @@
 package io.matriarch.core.internal.peerlease;
 
+import io.matriarch.core.internal.election.CrashedPrimary;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.peerlease.PeerMessage.Kind;
 import io.matriarch.core.internal.peerlease.PeerMessage.Names;
@@ -70,7 +71,8 @@ final class Voter {
         !capable
             || node.watchdog().doubtful()
             || node.resource().report().filter(ResourceReport::spoiled).isPresent(),
-        unreached);
+        unreached,
+        CrashedPrimary.isReadyToSucceed(new Situation(node, now)));
   }
 
   private static String unfit(NodeState node, Kind asked, MonoTime now) {

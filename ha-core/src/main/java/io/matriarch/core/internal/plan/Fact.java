@@ -233,6 +233,10 @@ public enum Fact {
   SUCCESSOR_HAS_ALL,
   /** This node has just handed over, and its successor can accept writes without it. */
   SUCCESSOR_AWAITED,
+  /** The primary has just crashed, and a heartbeat since then shows that a standby is ready. */
+  SUCCESSOR_READY,
+  /** The primary has just crashed, and the answers to that heartbeat may still arrive. */
+  HEARTBEAT_AWAITED,
 
   // Elections without data.
 

@@ -1,6 +1,7 @@
 package io.matriarch.core.internal.policy;
 
 import io.matriarch.core.internal.election.Candidacy;
+import io.matriarch.core.internal.election.CrashedPrimary;
 import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Fetching;
 import io.matriarch.core.internal.election.FormerPrimary;
@@ -42,6 +43,8 @@ public final class ElectionFacts implements FactFinder {
             done && (Hangs.hung(s) ? Hangs.hasSuccessor(s) : OtherCandidates.anyCouldLead(s)))
         .with(Fact.SUCCESSOR_HAS_ALL, (done || survey.running()) && OtherCandidates.anyHasAll(s))
         .with(Fact.SUCCESSOR_AWAITED, FormerPrimary.awaitsSuccessor(s))
+        .with(Fact.SUCCESSOR_READY, CrashedPrimary.hasReadySuccessor(s))
+        .with(Fact.HEARTBEAT_AWAITED, CrashedPrimary.awaitsHeartbeat(s))
         .toSet();
   }
 

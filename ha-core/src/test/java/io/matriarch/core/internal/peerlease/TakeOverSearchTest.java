@@ -129,7 +129,8 @@ class TakeOverSearchTest {
                 PeerMessage.Names.NONE,
                 answer.unfit,
                 answer.barred,
-                List.of()))
+                List.of(),
+                false))
         .filter(any -> answer != Answer.SILENT);
   }
 

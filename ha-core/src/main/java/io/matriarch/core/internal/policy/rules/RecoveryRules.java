@@ -64,6 +64,12 @@ final class RecoveryRules {
           row("500.20", "It was given time to start, and somebody else could lead")
               .when(Fact.LEASE_HELD, Fact.START_GIVEN_UP, Fact.FAILOVER_FEASIBLE)
               .then(s -> Plan.hold(RELEASE, "released leader key: " + CrashedPrimary.why(s))),
+          row("500.22", "It has crashed, and a standby has answered a heartbeat as ready")
+              .when(Fact.LEASE_HELD, Fact.START_GIVEN_UP, Fact.SUCCESSOR_READY)
+              .then(s -> Plan.hold(RELEASE, "released leader key: " + CrashedPrimary.why(s))),
+          row("500.23", "It has crashed, and the answer to a heartbeat is quicker than a survey")
+              .when(Fact.LEASE_HELD, Fact.START_GIVEN_UP, Fact.HEARTBEAT_AWAITED)
+              .then(s -> Plan.hold(KEEP, CrashedPrimary.why(s) + ": looking for a candidate")),
           row("500.25", "It was given time to start: could somebody else lead?")
               .when(Fact.LEASE_HELD, Fact.START_GIVEN_UP)
               .unless(Fact.SURVEY_DONE, Fact.SURVEY_RUNNING)

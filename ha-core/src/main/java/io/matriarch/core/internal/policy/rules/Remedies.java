@@ -23,7 +23,7 @@ public final class Remedies {
       400 500.72 500.73 500.74 500.75 600.24 | Start the last primary, or wait for the member that creates the cluster; matriarchctl list shows it.
       400.20 400.55 560 730 | Fix the cause. The agent then retries the clone, and matriarchctl why shows its progress.
       500 555 600.27 600.45 | Read the server's log on MEMBER, and remove the cause. If another member leads, run matriarchctl reinit CLUSTER MEMBER.
-      500.20 500.25 500.27 500.30 500.35 700 | Read the server's log on MEMBER, and remove the cause, or run matriarchctl failover CLUSTER.
+      500.20 500.22 500.23 500.25 500.27 500.30 500.35 700 | Read the server's log on MEMBER, and remove the cause, or run matriarchctl failover CLUSTER.
       500.45 500.60 500.65 800.15 800.35 800.40 | Fix the cause, or discard the data of MEMBER with matriarchctl reinit CLUSTER MEMBER.
       500.50 800 900.50 900.55 | Check the passwords of MEMBER, and the leader's pg_hba and address, then run matriarchctl reload CLUSTER. If the leader has removed the WAL, run matriarchctl reinit CLUSTER MEMBER.
       500.55 800.30 | Run CHECKPOINT on the primary.
