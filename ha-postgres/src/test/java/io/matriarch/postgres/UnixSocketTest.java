@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.resource.ResourceReport.RunPhase;
 import io.matriarch.core.resource.StopMode;
+import io.matriarch.postgres.control.PostmasterFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -87,6 +90,26 @@ class UnixSocketTest {
 
     a.bootstrap();
 
+    assertThat(a.look().running()).isEqualTo(RunPhase.RUNNING);
+  }
+
+  @Test
+  void tcpIsUsedIfThePathIsTooLongForJavaOrTheFileIsGone() throws Exception {
+    TestNode a = throughSocket("a", "host all postgres 127.0.0.1/32 scram-sha-256").primary();
+    String name = ".s.PGSQL." + PostmasterFile.read(a.dataDir).orElseThrow().port();
+    Files.delete(Path.of("/tmp", name));
+    a.adopt();
+    assertThat(a.look().running()).isEqualTo(RunPhase.RUNNING);
+
+    // With the two slashes, the socket's path has 107 bytes.
+    Path folder = a.dataDir.resolve("s".repeat(105 - (a.dataDir + name).length()));
+    a.stop(StopMode.FAST);
+    Files.createDirectory(folder);
+    Files.setOwner(folder, Files.getOwner(a.dataDir));
+    Map<String, String> there = Map.of("unix_socket_directories", folder.toString());
+    a.with(c -> c.useUnixSocket(true).parameters(TestNode.parameters(there)));
+    a.startAsPrimary();
+    assertThat(folder.resolve(name)).exists();
     assertThat(a.look().running()).isEqualTo(RunPhase.RUNNING);
   }
 

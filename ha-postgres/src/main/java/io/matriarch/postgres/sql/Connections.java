@@ -7,6 +7,7 @@ import io.matriarch.postgres.control.PostmasterFile;
 import io.matriarch.postgres.parameters.SessionSettings;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -32,6 +33,9 @@ public final class Connections {
   private static final Duration LONGEST_STATEMENT = Duration.ofSeconds(2);
   private static final String UNKNOWN_PARAMETER = "42704";
   private static final String CANNOT_CONNECT_NOW = "57P03";
+
+  /** In bytes. PostgreSQL accepts a path that is one byte longer than Java does. */
+  private static final int LONGEST_SOCKET = 106;
 
   /** The driver's words for libpq's; it knows nothing of revocation lists. */
   private static final Map<String, String> SECURITY =
@@ -110,8 +114,16 @@ public final class Connections {
     return connect(localHost(), localPort(), properties);
   }
 
+  /** Empty if TCP must be used. An abstract socket has no file, and a file may get deleted. */
   private Optional<Path> socket(boolean wanted) {
-    return wanted ? running.get().flatMap(PostmasterFile::socket) : Optional.empty();
+    if (!wanted) {
+      return Optional.empty();
+    }
+    return running
+        .get()
+        .flatMap(PostmasterFile::socket)
+        .filter(path -> path.toString().getBytes(StandardCharsets.UTF_8).length <= LONGEST_SOCKET)
+        .filter(Files::exists);
   }
 
   /** Nothing has to be encrypted there, and the server would refuse it. */
