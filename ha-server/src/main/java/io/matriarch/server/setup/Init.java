@@ -266,7 +266,7 @@ final class Init implements Callable<Integer> {
       String replicator = adopted ? ADOPTED_REPLICATOR : "replicator";
       List<String> lacking = nodeRules(superuser, replicator);
       if (!superuser.equals(Disk.OWNER.name())) {
-        lacking.add(socketRule(superuser));
+        lacking.add(AgentSocket.passwordRule(superuser));
       }
       lacking.removeAll(rules);
       lacking.forEach(rule -> Console.say("pg_hba gets a new line for the nodes: " + rule));
@@ -281,6 +281,7 @@ final class Init implements Callable<Integer> {
       options.addDatabase(document, store, data, run.programs, logins(superuser, replicator));
       document.put("bootstrap", bootstrap(dynamic));
       run.finish(dynamic, below(document, "postgresql"), force);
+      options.preferSocket(document, Section.ofYaml(dynamic));
       found(name, store);
       options.write(document, run.note());
     }
@@ -303,11 +304,6 @@ final class Init implements Callable<Integer> {
         List.of(
             "hostssl replication " + replicator + " all scram-sha-256",
             "hostssl all " + superuser + " all scram-sha-256"));
-  }
-
-  /** pgBackRest uses the socket, where peer admits only the role of the system's user. */
-  private static String socketRule(String superuser) {
-    return "local all " + superuser + " scram-sha-256";
   }
 
   private static Map<String, Object> bootstrap(Map<String, Object> dynamic) {
@@ -339,7 +335,7 @@ final class Init implements Callable<Integer> {
       Adoption server =
           new Adoption(options.pgPort, options.binDir, List.of(superuser, replicator));
       options.addDatabase(document, store, server.data(), server.programs(), model);
-      rules.add(socketRule(superuser));
+      rules.add(AgentSocket.passwordRule(superuser));
       rules.addAll(server.rules());
       server.keepSettings(below(document, "postgresql"), dynamic, store.listen().host());
       applySettingsAndTiming(dynamic);
@@ -357,9 +353,9 @@ final class Init implements Callable<Integer> {
           Programs.postgres(options.binDir, OptionalInt.empty()),
           model);
       if (!superuser.equals(Disk.OWNER.name())) {
-        rules.add(socketRule(superuser));
+        rules.add(AgentSocket.passwordRule(superuser));
       }
-      rules.add("local all all peer");
+      rules.add(AgentSocket.PEER_RULE);
       // With samenet, a primary in another subnet would refuse the clients of this one.
       subnets().forEach(subnet -> rules.add("hostssl all all " + subnet + " scram-sha-256"));
       rules.add("host all all 127.0.0.1/32 scram-sha-256");
@@ -374,6 +370,7 @@ final class Init implements Callable<Integer> {
       }
       document.put("bootstrap", bootstrap(dynamic));
     }
+    options.preferSocket(document, Section.ofYaml(dynamic));
     return document;
   }
 

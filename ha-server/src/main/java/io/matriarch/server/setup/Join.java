@@ -171,6 +171,10 @@ final class Join implements Callable<Integer> {
           Programs.postgres(
               options.binDir, OptionalInt.of((int) cluster.integer("major", "").orElseThrow()));
       options.addDatabase(document, store, options.database(name), programs, cluster);
+      // Agents that all connect in the same way accept the same changes of pg_hba.
+      if (cluster.section("postgresql").flag(AgentSocket.KEY).orElse(false)) {
+        options.preferSocket(document, dynamic(cluster));
+      }
       OwnStore.shareNames(cluster, below(document, OwnStore.SECTION));
       Sizes sizes = Sizes.of(options.machine, options.database(name));
       if (remote) {
@@ -195,11 +199,7 @@ final class Join implements Callable<Integer> {
   /** Gives a small machine sizes of its own, and takes none over from a contact that has such. */
   static void fit(Map<String, Object> local, Section cluster, Sizes sizes) {
     Map<String, Object> inForce =
-        new HashMap<>(
-            Section.ofJson((String) cluster.all().getOrDefault("config", "{}"))
-                .section("postgresql")
-                .section("parameters")
-                .all());
+        new HashMap<>(dynamic(cluster).section("postgresql").section("parameters").all());
     sizes.parameters().keySet().stream().filter(inForce::containsKey).forEach(local::remove);
     inForce.putAll(local);
     Map<String, Object> own = sizes.below(inForce);
@@ -209,6 +209,10 @@ final class Join implements Callable<Integer> {
           sizes.describe(own)
               + ". The cluster's values are too large here, so this node's configuration file overrides them.");
     }
+  }
+
+  private static Section dynamic(Section cluster) {
+    return Section.ofJson((String) cluster.all().getOrDefault("config", "{}"));
   }
 
   private void requireSame(LocalNode node) {

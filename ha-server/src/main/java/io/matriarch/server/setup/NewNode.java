@@ -363,6 +363,17 @@ final class NewNode {
     all.put("postgresql", server);
   }
 
+  /** Lets the agent use the Unix socket, if this dynamic configuration admits it there. */
+  void preferSocket(Map<String, Object> document, Section dynamic) {
+    // Only the systemd unit runs the agent as another user than this command.
+    boolean root = Disk.OWNER.isOther() && (noStart || !machine.usesSystemd());
+    Map<String, Object> server = below(document, "postgresql");
+    if (AgentSocket.admits(
+        Section.ofYaml(server), dynamic.section("postgresql"), root ? "root" : Disk.OWNER.name())) {
+      server.put(AgentSocket.KEY, true);
+    }
+  }
+
   void write(Map<String, Object> document) throws IOException {
     write(document, "");
   }

@@ -110,7 +110,8 @@ class AdoptionEndToEnd {
             "--store-port=" + BuiltInStore.freePorts(4)));
     assertThat(home.resolve("matriarch.yml"))
         .content()
-        .contains("wal_log_hints: 'on'", "full_page_writes: 'on'", "shared_buffers: 128MB");
+        .contains("wal_log_hints: 'on'", "full_page_writes: 'on'", "shared_buffers: 128MB")
+        .contains("use_unix_socket: true", "local all matriarch scram-sha-256");
 
     Files.writeString(settings, "# as the agent writes it\n");
     run(login, List.of("reset", "--force", "--cluster-is-gone", "--dir=" + home));
