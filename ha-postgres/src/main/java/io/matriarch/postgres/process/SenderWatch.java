@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -16,7 +17,7 @@ public final class SenderWatch implements AutoCloseable {
   private static final long PERIOD_MILLIS = 200;
 
   private final Runnable hint;
-  private final StallProbe stalls;
+  private final Stalls stalls;
   private long server;
   private boolean probing;
   private int periods;
@@ -25,7 +26,16 @@ public final class SenderWatch implements AutoCloseable {
   private Thread watcher;
   private boolean closed;
 
+  /** See {@link StallProbe#findsStall}. */
+  interface Stalls {
+    boolean found(Map<Long, Optional<String>> sleeps) throws SQLException;
+  }
+
   public SenderWatch(Runnable hint, StallProbe stalls) {
+    this(hint, stalls::findsStall);
+  }
+
+  SenderWatch(Runnable hint, Stalls stalls) {
     this.stalls = stalls;
     this.hint = hint;
   }
@@ -52,7 +62,8 @@ public final class SenderWatch implements AutoCloseable {
   private void run() {
     try {
       while (goOn()) {
-        if (isNews() || findsStall()) {
+        Map<Long, Optional<String>> sleeps = new HashMap<>();
+        if (isNews(sleeps) || findsStall(sleeps)) {
           hint.run();
         }
       }
@@ -64,15 +75,23 @@ public final class SenderWatch implements AutoCloseable {
   @SuppressWarnings("WaitNotInLoop") // a look too early does no harm
   private synchronized boolean goOn() throws InterruptedException {
     wait(PERIOD_MILLIS);
-    if (server == 0 || !ServerProcesses.isAlive(server)) {
+    // The senders end with their postmaster.
+    if (server == 0 || (streaming.isEmpty() && !ServerProcesses.isAlive(server))) {
       watcher = null;
       looks.clear();
     }
     return watcher != null;
   }
 
-  private synchronized boolean isNews() {
-    boolean news = streaming.removeIf(sender -> !ServerProcesses.isAlive(sender));
+  /** Also puts the {@linkplain ServerProcesses#sleep sleep} of each sender into the map. */
+  private synchronized boolean isNews(Map<Long, Optional<String>> sleeps) {
+    for (long sender : streaming) {
+      Optional<String> sleep = ServerProcesses.sleep(sender);
+      if (!sleep.orElse("").isEmpty() || ServerProcesses.isAlive(sender)) {
+        sleeps.put(sender, sleep);
+      }
+    }
+    boolean news = streaming.retainAll(sleeps.keySet());
     // With a second stream, commits do not depend on a newcomer.
     if (streaming.size() > 1 && ++periods % 5 != 0) {
       return news;
@@ -88,13 +107,14 @@ public final class SenderWatch implements AutoCloseable {
     return news;
   }
 
-  private boolean findsStall() {
-    Set<Long> senders;
+  private boolean findsStall(Map<Long, Optional<String>> sleeps) {
     synchronized (this) {
-      senders = probing ? Set.copyOf(streaming) : Set.of();
+      if (!probing) {
+        return false;
+      }
     }
     try {
-      return !senders.isEmpty() && stalls.findsStall(senders);
+      return !sleeps.isEmpty() && stalls.found(sleeps);
     } catch (SQLException stoppingOrBusy) {
       // The next look that reaches the server begins the probes again.
       synchronized (this) {

@@ -188,11 +188,12 @@ final class ServerProcesses {
    */
   static Optional<String> sleep(long pid) {
     try {
-      String status =
-          Files.readAllLines(PROC.resolve(pid + "/status")).stream()
-              .filter(line -> line.startsWith("State:") || line.contains("ctxt_switches:"))
-              .collect(Collectors.joining());
-      return Optional.of(status).filter(text -> text.startsWith("State:\tS"));
+      String status = Files.readString(PROC.resolve(pid + "/status"), StandardCharsets.ISO_8859_1);
+      // The counts of context switches are at the end of the file.
+      int counts = status.lastIndexOf("\nvoluntary_ctxt_switches:");
+      return status.contains("\nState:\tS")
+          ? Optional.of(counts < 0 ? "asleep" : status.substring(counts))
+          : Optional.empty();
     } catch (IOException goneOrNoProc) {
       return Optional.of("");
     }

@@ -8,7 +8,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Notices that a synchronous standby stays behind at one LSN. An idle server is not asked: new WAL
@@ -31,18 +30,21 @@ public final class StallProbe {
   private final AdminConnection admin;
   private final Ticker ticker;
   private final Map<String, Integer> timesSeen = new HashMap<>();
-  private List<Optional<String>> sleeps = List.of();
+  private Map<Long, Optional<String>> lastSleeps = Map.of();
 
   public StallProbe(AdminConnection admin, Ticker ticker) {
     this.admin = admin;
     this.ticker = ticker;
   }
 
-  /** True at the second, third, fifth, ninth, … probe that finds a standby behind at one LSN. */
-  boolean findsStall(Set<Long> senders) throws SQLException {
-    List<Optional<String>> before = sleeps;
-    sleeps = senders.stream().sorted().map(ServerProcesses::sleep).toList();
-    boolean slept = sleeps.equals(before) && !sleeps.contains(Optional.of(""));
+  /**
+   * True at the second, third, fifth, ninth, … probe that finds a standby behind at one LSN.
+   *
+   * @param sleeps the present {@linkplain ServerProcesses#sleep sleep} of each walsender
+   */
+  boolean findsStall(Map<Long, Optional<String>> sleeps) throws SQLException {
+    boolean slept = sleeps.equals(lastSleeps) && !sleeps.containsValue(Optional.of(""));
+    lastSleeps = sleeps;
     if (slept && timesSeen.values().stream().allMatch(times -> times > KNOWN_AFTER)) {
       return false;
     }
