@@ -160,7 +160,7 @@ public interface HaNode extends AutoCloseable {
    * part.
    *
    * @param message as it was sent
-   * @return the answer, a JSON object; completed on a thread of the node's
+   * @return the answer, a JSON object; already complete, or completed on a thread of the node's
    */
   default CompletionStage<String> answerPeerLease(String message) {
     return NodeRuntime.noPartInFastFailover();

@@ -97,6 +97,26 @@ class FastFailoverTest {
     }
   }
 
+  @Test
+  void anIdleNodeAnswersHeartbeatsWithoutAnotherThread() {
+    String heartbeat =
+        "{\"kind\":\"HEARTBEAT\",\"lease\":\"link\",\"session\":\"0\",\"length_ms\":1000}";
+    try (TestCluster cluster = new TestCluster()) {
+      HaNode node = cluster.nodes.get(add(cluster, "a"));
+      await().atMost(PATIENCE).until(() -> cluster.primary().isPresent());
+      AtomicInteger inARow = new AtomicInteger();
+
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .pollInterval(Duration.ofMillis(20))
+          .until(
+              () -> {
+                boolean done = node.answerPeerLease(heartbeat).toCompletableFuture().isDone();
+                return inARow.updateAndGet(count -> done ? count + 1 : 0) == 20;
+              });
+    }
+  }
+
   /** No process leaves an order behind before it has. */
   private static boolean hasWrittenItsDocument(TestCluster cluster, String name) {
     return cluster

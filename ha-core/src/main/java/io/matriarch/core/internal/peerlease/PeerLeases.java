@@ -17,7 +17,7 @@ import java.util.Optional;
  * Runs one node's part in fast failover, both as the leader and as a voter.
  *
  * <p>The runtime calls {@link #step} after each step of the node, after each result, and at the
- * wake-up time that the previous call returned. All calls run on the node's thread. If the {@link
+ * wake-up time that the previous call returned. No two calls run at the same time. If the {@link
  * Suspension} has changed, the runtime must deliver it as the node's very next event.
  */
 public final class PeerLeases {
@@ -123,6 +123,17 @@ public final class PeerLeases {
         .filter(times -> now.hasReached(voter.grantedUntil().minus(times.length())))
         .filter(times -> now.isBefore(voter.grantedUntil().plus(times.retry())))
         .isPresent();
+  }
+
+  /**
+   * Whether a step must follow the answer to this heartbeat. Must be asked before {@link #answer}.
+   * A heartbeat that comes in time only postpones this voter's deadlines, so the wake-up time of
+   * the last step is early enough.
+   */
+  public boolean needsStepAfter(PeerMessage heartbeat, MonoTime now) {
+    return !voter.times().equals(Optional.of(new PeerLeaseTimes(heartbeat.length())))
+        || now.hasReached(voter.grantedUntil().minus(heartbeat.length()))
+        || links.isDue(now);
   }
 
   /** Answers another member's message. */

@@ -37,7 +37,7 @@ final class VoterLinks {
    * regular steps.
    */
   void step(Situation s, PeerLeaseTimes times) {
-    if (s.now().isBefore(sendAt) || s.otherLeader().isEmpty()) {
+    if (!isDue(s.now()) || s.otherLeader().isEmpty()) {
       return;
     }
     sendAt = s.now().plus(times.length());
@@ -53,6 +53,10 @@ final class VoterLinks {
             effects.add(new PeerLeaseEffect.Send(member, question, s.now(), times.length()));
           }
         });
+  }
+
+  boolean isDue(MonoTime now) {
+    return now.hasReached(sendAt);
   }
 
   void answered(PeerLeaseEffect.Send send, PeerMessage answer) {

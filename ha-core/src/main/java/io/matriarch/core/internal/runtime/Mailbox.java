@@ -50,6 +50,23 @@ final class Mailbox {
     }
   }
 
+  /**
+   * Does short work on the calling thread, as if it were a turn. Never waits.
+   *
+   * @return false if the work was not done, because a turn is due or running, or there are none
+   */
+  boolean tryBetweenTurns(Runnable work) {
+    if (!state.compareAndSet(State.IDLE, State.RUNNING)) {
+      return false;
+    }
+    try {
+      work.run();
+    } finally {
+      ended(false);
+    }
+    return true;
+  }
+
   /** No further turn begins; one that runs now goes on to its end. */
   void close() {
     state.set(State.CLOSED);
@@ -82,6 +99,10 @@ final class Mailbox {
       idle();
       throw noMemory;
     }
+    ended(more);
+  }
+
+  private void ended(boolean more) {
     State after =
         state.updateAndGet(
             s ->

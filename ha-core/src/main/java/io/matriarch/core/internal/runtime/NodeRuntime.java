@@ -191,8 +191,7 @@ public final class NodeRuntime implements HaNode {
     this.peerLeases =
         election.isPresent()
             ? Optional.empty()
-            : Optional.of(
-                new PeerLeaseRunner(plugins, queue, permits, mailbox::wake, threads, counters));
+            : Optional.of(new PeerLeaseRunner(plugins, queue, permits, mailbox, threads, counters));
     this.notifier = listener.map(told -> new Notifier(told, threads.callbacks(), ticker, counters));
     this.requests = new NodeRequests(queue, threads.answers());
     this.state =

@@ -39,7 +39,7 @@ final class PeerLeaseRunner implements AutoCloseable {
   private final Ticker ticker;
   private final EventQueue queue;
   private final PermitBoard permits;
-  private final Runnable wake;
+  private final Mailbox mailbox;
   private final PeerLeases leases;
   private final Queue<Runnable> inbox = new LinkedBlockingQueue<>();
   private final PendingReplies<String> replies;
@@ -49,7 +49,7 @@ final class PeerLeaseRunner implements AutoCloseable {
   private final FastFailoverLog availability = new FastFailoverLog();
   private MonoTime wakeAt = MonoTime.MAX;
 
-  /** As of this turn; questions are answered only within one. */
+  /** As of the latest turn; questions are answered only within a turn or between two. */
   private Optional<NodeState> node = Optional.empty();
 
   private volatile boolean closed;
@@ -67,14 +67,14 @@ final class PeerLeaseRunner implements AutoCloseable {
       Plugins plugins,
       EventQueue queue,
       PermitBoard permits,
-      Runnable wake,
+      Mailbox mailbox,
       NodeThreads threads,
       Counters counters) {
     this.plugins = plugins;
     this.ticker = plugins.ticker();
     this.queue = queue;
     this.permits = permits;
-    this.wake = wake;
+    this.mailbox = mailbox;
     this.leases =
         new PeerLeases(
             ThreadLocalRandom.current().nextLong(),
@@ -173,6 +173,11 @@ final class PeerLeaseRunner implements AutoCloseable {
       return CompletableFuture.failedStage(
           new IllegalArgumentException("this is no message of fast failover"));
     }
+    CompletableFuture<String> atOnce = new CompletableFuture<>();
+    if (question.get().kind() == PeerMessage.Kind.HEARTBEAT
+        && mailbox.tryBetweenTurns(() -> atOnce.complete(answerHeartbeat(question.get())))) {
+      return atOnce;
+    }
     PendingReplies.Open<String> open = replies.open();
     if (closed || inbox.size() >= MOST_WAITING) {
       replies.forget(open.id());
@@ -186,10 +191,19 @@ final class PeerLeaseRunner implements AutoCloseable {
     return open.reply();
   }
 
+  /** Runs on the caller's thread, because waking other threads costs more than the answer. */
+  private String answerHeartbeat(PeerMessage heartbeat) {
+    MonoTime now = ticker.now();
+    if (leases.needsStepAfter(heartbeat, now)) {
+      mailbox.wake();
+    }
+    return leases.answer(heartbeat, node.orElseThrow(), now).text();
+  }
+
   private void post(Runnable result) {
     inbox.add(result);
     if (!(result instanceof Unhurried)) {
-      wake.run();
+      mailbox.wake();
     }
   }
 
@@ -217,7 +231,7 @@ final class PeerLeaseRunner implements AutoCloseable {
     inbox.add(() -> leases.answered(send, text, now));
     boolean repeated = text.filter(it -> it.equals(lastAnswers.put(member, it))).isPresent();
     if (text.isPresent() && round.isCompletedBy(member) || !repeated || !round.mayWait(now)) {
-      wake.run();
+      mailbox.wake();
     }
   }
 

@@ -27,6 +27,30 @@ class MailboxTest {
     loops.shutdownNow();
   }
 
+  @Test
+  void workBetweenTurnsMeetsNoTurnAndLosesNoWakeUp() {
+    List<Runnable> due = new ArrayList<>();
+    Mailbox mailbox = new Mailbox(due::add, () -> false);
+    assertThat(mailbox.tryBetweenTurns(() -> {})).as("before the first turn").isFalse();
+    mailbox.open();
+    assertThat(mailbox.tryBetweenTurns(() -> {})).as("while a turn is due").isFalse();
+    due.remove(0).run();
+
+    assertThat(mailbox.tryBetweenTurns(() -> {})).isTrue();
+    assertThat(due).isEmpty();
+    mailbox.tryBetweenTurns(
+        () -> {
+          mailbox.wake();
+          assertThat(due).isEmpty();
+          assertThat(mailbox.tryBetweenTurns(() -> {})).isFalse();
+        });
+    assertThat(due).hasSize(1);
+
+    due.remove(0).run();
+    mailbox.close();
+    assertThat(mailbox.tryBetweenTurns(() -> {})).isFalse();
+  }
+
   /** Takes at most three things in a turn, and notes whether two turns ever met. */
   private final class Node {
     private final AtomicInteger waiting = new AtomicInteger();
