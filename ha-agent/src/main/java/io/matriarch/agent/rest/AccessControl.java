@@ -53,6 +53,11 @@ final class AccessControl {
     return page ? refusal.map(any -> Answer.text(403, "wrong user name or password")) : refusal;
   }
 
+  /** Whether {@link #refusal} may look up host names for a message of fast failover. */
+  boolean mayBlock() {
+    return !section.allowlist().isEmpty();
+  }
+
   private boolean isAllowed(Request request, Route.Guard guard) {
     return guard == Route.Guard.FAILSAFE
         ? allowlist.allowsWithoutMembers(request.client())

@@ -108,6 +108,10 @@ final class ExchangeHandler implements HttpHandler {
       answer(pending, threads.quick());
       return;
     }
+    if (isPeerLease(exchange) && !rules.access().mayBlock() && hasArrived(exchange)) {
+      answer(pending, threads.peerLease());
+      return;
+    }
     Executor pool = isPeerLease(exchange) ? threads.peerLease() : threads.changing();
     try {
       pool.execute(() -> answer(pending, pool));
@@ -119,6 +123,15 @@ final class ExchangeHandler implements HttpHandler {
   /** These come five times a second: they keep their connection and are not logged. */
   private static boolean isPeerLease(HttpExchange exchange) {
     return PeerLeaseRoute.PATH.equals(exchange.getRequestURI().getRawPath());
+  }
+
+  /** Whether the request's body can be read without waiting for the client. */
+  private static boolean hasArrived(HttpExchange exchange) {
+    try {
+      return exchange.getRequestBody().available() >= Request.length(exchange);
+    } catch (IOException clientIsGone) {
+      return false;
+    }
   }
 
   /** Waits for a moment: the answer before may be on its way. */

@@ -1,6 +1,7 @@
 package io.matriarch.agent.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import io.matriarch.agent.config.BasicCredentials;
@@ -18,10 +19,14 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -119,6 +124,33 @@ class PeerLeaseRouteTest {
 
     assertThat(send(port, MESSAGE, LONG).get()).contains(MESSAGE);
     assertThat(stuck).isNotDone();
+  }
+
+  @Test
+  void changesThreadsOnlyIfItsBodyHasNotArrived() throws Exception {
+    int port = serve(new Sections().build());
+    BlockingQueue<String> threads = new LinkedBlockingQueue<>();
+    node.peerLease =
+        text -> {
+          threads.add(Thread.currentThread().getName());
+          return CompletableFuture.completedStage(text);
+        };
+    Socket slow = new Socket(HERE, port);
+    opened.add(slow);
+    write(slow, "POST /ha/peer-lease HTTP/1.1\r\nContent-Length: 2\r\n\r\n");
+
+    assertThat(send(port, MESSAGE, LONG).get()).contains(MESSAGE);
+    assertThat(threads.remove()).matches("rest-\\d+");
+
+    await().atMost(LONG).until(PeerLeaseRouteTest::waitsForABody);
+    write(slow, "{}");
+    assertThat(threads.poll(LONG.toSeconds(), TimeUnit.SECONDS)).startsWith("rest-peer-lease-");
+  }
+
+  private static boolean waitsForABody() {
+    return Thread.getAllStackTraces().values().stream()
+        .flatMap(Arrays::stream)
+        .anyMatch(frame -> frame.getMethodName().equals("textOfAtMost"));
   }
 
   @Test
