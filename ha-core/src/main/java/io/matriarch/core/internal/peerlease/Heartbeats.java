@@ -7,7 +7,7 @@ import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.wire.PeerLeaseCodec.PeerLease;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,7 +17,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/** Sends the leader's heartbeats to the other members, and tracks the grants that they return. */
+/**
+ * Sends the leader's heartbeats to the other members, and tracks the grants that they return. The
+ * methods that every step calls use loops, because streams cost an idle leader much more time.
+ */
 final class Heartbeats {
   private final List<PeerLeaseEffect> effects;
   private final SortedMap<NodeName, Peer> peers = new TreeMap<>();
@@ -224,29 +227,30 @@ final class Heartbeats {
    * take-over is possible. {@link MonoTime#MAX} means that enough voters have given a waiver.
    */
   MonoTime grantedUntil(List<NodeName> voters) {
-    return voters.stream()
-        .map(name -> peers.get(name).grantedUntil)
-        .sorted(Comparator.reverseOrder())
-        .skip(PeerLeases.grantsNeeded(voters.size()) - 1L)
-        .findFirst()
-        .orElse(MonoTime.MIN);
+    MonoTime[] grants = new MonoTime[voters.size()];
+    for (int i = 0; i < grants.length; i++) {
+      grants[i] = peers.get(voters.get(i)).grantedUntil;
+    }
+    Arrays.sort(grants);
+    return voters.isEmpty()
+        ? MonoTime.MIN
+        : grants[grants.length - PeerLeases.grantsNeeded(grants.length)];
   }
 
   /**
    * Returns the members that have passed the probation, still answer in time, and are fit to vote.
    */
   List<NodeName> steady(MonoTime now, PeerLeaseTimes times) {
-    return peers.entrySet().stream()
-        .filter(
-            entry ->
-                entry
-                        .getValue()
-                        .answeredAt
-                        .hasReached(entry.getValue().steadySince.plus(times.probation()))
-                    && now.isBefore(entry.getValue().answeredAt.plus(times.margin())))
-        .filter(entry -> entry.getValue().unfit.isEmpty())
-        .map(Map.Entry::getKey)
-        .toList();
+    List<NodeName> steady = new ArrayList<>();
+    for (Map.Entry<NodeName, Peer> entry : peers.entrySet()) {
+      Peer peer = entry.getValue();
+      if (peer.answeredAt.hasReached(peer.steadySince.plus(times.probation()))
+          && now.isBefore(peer.answeredAt.plus(times.margin()))
+          && peer.unfit.isEmpty()) {
+        steady.add(entry.getKey());
+      }
+    }
+    return steady;
   }
 
   /** Returns the members that are ready to be promoted, by a heartbeat sent at or after then. */
@@ -279,9 +283,12 @@ final class Heartbeats {
    * with one that excludes this voter.
    */
   Optional<NodeName> silent(List<NodeName> voters, MonoTime now, PeerLeaseTimes times) {
-    return voters.stream()
-        .filter(name -> now.hasReached(peers.get(name).answeredAt.plus(times.grant())))
-        .findFirst();
+    for (NodeName name : voters) {
+      if (now.hasReached(peers.get(name).answeredAt.plus(times.grant()))) {
+        return Optional.of(name);
+      }
+    }
+    return Optional.empty();
   }
 
   /**
@@ -301,10 +308,12 @@ final class Heartbeats {
    * election.
    */
   Optional<String> unfit(Predicate<NodeName> among) {
-    return peers.entrySet().stream()
-        .filter(entry -> among.test(entry.getKey()) && !entry.getValue().unfit.isEmpty())
-        .map(entry -> entry.getKey() + " " + entry.getValue().unfit)
-        .findFirst();
+    for (Map.Entry<NodeName, Peer> entry : peers.entrySet()) {
+      if (!entry.getValue().unfit.isEmpty() && among.test(entry.getKey())) {
+        return Optional.of(entry.getKey() + " " + entry.getValue().unfit);
+      }
+    }
+    return Optional.empty();
   }
 
   /**
@@ -344,7 +353,12 @@ final class Heartbeats {
   }
 
   boolean anyRefused() {
-    return peers.values().stream().anyMatch(peer -> peer.refused);
+    for (Peer peer : peers.values()) {
+      if (peer.refused) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /**
@@ -352,8 +366,11 @@ final class Heartbeats {
    * the addressed agent might not follow the election's rules.
    */
   Optional<String> objection() {
-    return peers.values().stream()
-        .flatMap(peer -> peer.objection.map(why -> peer.member.name() + " " + why).stream())
-        .findFirst();
+    for (Peer peer : peers.values()) {
+      if (peer.objection.isPresent()) {
+        return Optional.of(peer.member.name() + " " + peer.objection.get());
+      }
+    }
+    return Optional.empty();
   }
 }

@@ -21,7 +21,8 @@ import io.matriarch.core.wire.PeerLeaseCodec.PeerLease;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.SortedSet;
+import java.util.TreeSet;
 
 /**
  * Runs the leader's side of the peer lease. The leader first collects grants. It then orders the
@@ -308,11 +309,9 @@ final class PeerLeaseLeader {
    * choices; a silent one is detected separately.
    */
   private List<NodeName> choose(Situation s) {
-    List<NodeName> all =
-        Stream.concat(voters.stream(), heartbeats.steady(s.now(), times).stream())
-            .distinct()
-            .sorted()
-            .toList();
+    SortedSet<NodeName> choices = new TreeSet<>(voters);
+    choices.addAll(heartbeats.steady(s.now(), times));
+    List<NodeName> all = List.copyOf(choices);
     List<NodeName> chosen = Voters.among(s, all);
     return chosen.equals(all) || heartbeats.noTakeOver(s, chosen).isEmpty() ? chosen : all;
   }
