@@ -28,6 +28,13 @@ public final class Driver implements AutoCloseable {
   private static final Duration AFTER_FAILURE = Duration.ofSeconds(5);
   private static final Duration IDLE_THREAD = Duration.ofSeconds(10);
 
+  /**
+   * A change of the status brings a turn no earlier than this long after the previous turn. The
+   * status changes dozens of times during a failover, and the turns would take processor time from
+   * it.
+   */
+  private static final Duration BETWEEN_STATUS_TURNS = Duration.ofMillis(500);
+
   /** One kind of operation. */
   public interface Driven {
     /** Decides, and hands blocking work to {@link #startJob}. Turns never overlap. */
@@ -48,9 +55,10 @@ public final class Driver implements AutoCloseable {
   private final Set<JobThread> jobs = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean woken = new AtomicBoolean();
   private volatile List<Driven> operations = List.of();
-  private volatile boolean awaitsStatus;
+  private volatile MonoTime statusTurnAt = MonoTime.MIN;
 
-  // Only the turns use these.
+  // Only the turns' thread uses these.
+  private boolean awaitsStatus;
   private Future<?> alarm = new CompletableFuture<>();
   private String lastFailure = "";
 
@@ -111,6 +119,7 @@ public final class Driver implements AutoCloseable {
 
   private void turn() {
     woken.set(false);
+    statusTurnAt = ticker.now().plus(BETWEEN_STATUS_TURNS);
     // Asked for before the operations read the status, so that no change is missed.
     Optional<CompletionStage<?>> change =
         awaitsStatus ? Optional.empty() : Optional.of(nextStatusChange.get());
@@ -127,8 +136,13 @@ public final class Driver implements AutoCloseable {
   }
 
   private void statusChanged() {
-    awaitsStatus = false;
-    wake();
+    turns.schedule(
+        () -> {
+          awaitsStatus = false;
+          wake();
+        },
+        statusTurnAt.since(ticker.now()).toNanos(),
+        TimeUnit.NANOSECONDS);
   }
 
   private Wait turnOf(Driven operation) {

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -60,6 +61,42 @@ class DriverTest {
       turns.take();
     }
     assertThat(changes.availablePermits()).isZero();
+  }
+
+  @Test
+  void aStatusThatChangesAllTheTimeBringsTwoTurnsASecond() throws InterruptedException {
+    MonoTime begun = ticker.now();
+    driver.start(
+        List.of(
+            () -> {
+              change(status);
+              return noted(new Wait(true, MonoTime.MAX));
+            }));
+    turns.take();
+    turns.take();
+    assertThat(turns.take().since(begun)).isGreaterThan(Duration.ofMillis(900));
+  }
+
+  @Test
+  void theLastOfManyChangesIsSeenAlsoIfOtherTurnsComeBetween() throws InterruptedException {
+    AtomicInteger version = new AtomicInteger();
+    BlockingQueue<Integer> seen = new LinkedBlockingQueue<>();
+    driver.start(
+        List.of(
+            () -> {
+              seen.add(version.get());
+              return new Wait(true, MonoTime.MAX);
+            }));
+    for (int i = 1; i <= 3; i++) {
+      version.set(i);
+      change(status);
+      if (i < 3) {
+        change(config);
+      }
+      while (seen.take() < i) {
+        // An earlier turn.
+      }
+    }
   }
 
   @Test
