@@ -75,6 +75,9 @@ final class BackedUpCluster {
   /** Further top-level lines of each node's configuration file. */
   String topLevel = "";
 
+  /** Further environment variables of each agent. */
+  Map<String, String> agentEnvironment = Map.of();
+
   private final RunningCluster running;
   private final DataOwner owner = DataOwner.ofThisProcess();
   private final long begun = System.nanoTime();
@@ -245,7 +248,7 @@ final class BackedUpCluster {
   }
 
   void start(DemoNode node) {
-    start(node, Map.of());
+    start(node, agentEnvironment);
   }
 
   void start(DemoNode node, Map<String, String> more) {
