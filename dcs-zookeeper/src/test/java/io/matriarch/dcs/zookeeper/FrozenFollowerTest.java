@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.matriarch.core.model.Call;
+import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.store.LeaseResult;
@@ -60,6 +61,33 @@ class FrozenFollowerTest {
     } finally {
       ensemble.thaw(follower);
       store.close();
+    }
+  }
+
+  /** Only syncs, which bypass the quorum, have proved the session alive while it waited. */
+  @Test
+  void the_guarantee_holds_for_a_claim_in_a_prepared_session() throws Exception {
+    int follower = followers.get(0);
+    ZooKeeperConnection connection =
+        new ZooKeeperConnection(
+            Given.section(List.of(ensemble.address(follower)), Ensemble.TICK), Given.TICKER);
+    try {
+      ZooKeeperStore store = connection.store(new ClusterId("service", "prepared"));
+      store.announce(Given.member("a", 1), call());
+      store.expectClaim(TTL);
+      ZooKeeperSession prepared = connection.leases().sessions().get(0);
+      MonoTime outlived = Given.TICKER.now().plus(TTL);
+      await().until(() -> Given.TICKER.now().hasReached(outlived));
+
+      LeaseResult.Held lease = held(store.acquire(claim("a"), call(TTL, TTL)));
+      ensemble.freeze(follower);
+
+      assertThat(lease.token().handle()).isEqualTo(Long.toHexString(prepared.id()));
+      assertThat(awaitGone("/service/prepared/leader"))
+          .isGreaterThan(lease.countedFrom().plus(lease.guarantee()));
+    } finally {
+      ensemble.thaw(follower);
+      connection.endSessions();
     }
   }
 
