@@ -47,6 +47,13 @@ ensure_released() {
   export MATRIARCH_RELEASED
 }
 
+# build_released_package COMMIT FOLDER: adds that version's .deb to the folder, as matriarch.deb.
+build_released_package() {
+  local source=$2/source
+  rm -rf "$source" && mkdir "$source" && git archive "$1" | tar -x -C "$source" || return 1
+  "$source/deploy/deb/build" && mv "$source"/target/matriarch_*.deb "$2/matriarch.deb" && rm -rf "$source"
+}
+
 # The program that compares jars, with its libraries.
 fetch_japicmp() {
   local new=$cache/japicmp-$japicmp.new

@@ -97,6 +97,7 @@ each major version of PostgreSQL: ./verify --long versions
 a year's operations: ./verify --long year
 the applications' page, and what clients notice: ./verify --long applications
 the guide with etcd, and an adopted server: ./verify --long install
+an upgrade from the released package: ./verify --long upgrade
 the install guide and the built-in store's life: ./verify --long own-store
 TEXT
 }
@@ -236,6 +237,18 @@ part_install() {
   has_machines "the guide with etcd and an adopted server" || return 0
   timed "the guide with etcd" try_install
   timed "an adopted server" try_own_store adopt
+}
+
+part_upgrade() {
+  local what="an upgrade from the package of the newest released version" released=("${released[@]: -1}") folder
+  has_machines "$what" || return 0
+  in_this_clone "${released[0]}" || { note skipped "$what: not in this clone" && return 0; }
+  ready_for_applications
+  ensure_released "$logs/released.log"
+  folder=$(released_folder "${released[0]}")
+  [ -e "$folder/matriarch.deb" ] || quietly "$logs/released-package.log" "Building the package of ${released[0]}, once" \
+    build_released_package "${released[0]}" "$folder" || die "the released version has no package; see $logs/released-package.log"
+  RELEASED=$folder step "$what; see $logs/upgrade.log" quietly "$logs/upgrade.log" "Upgrading the package" system-tests/install/upgrade || true
 }
 
 part_year() {
