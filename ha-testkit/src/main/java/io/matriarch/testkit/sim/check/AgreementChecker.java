@@ -3,6 +3,7 @@ package io.matriarch.testkit.sim.check;
 import io.matriarch.core.api.FailsafeAnswer;
 import io.matriarch.core.internal.effect.LeaseEffect;
 import io.matriarch.core.internal.effect.NodeEffect;
+import io.matriarch.core.internal.event.CommandEvent;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.state.FailsafeState;
@@ -12,6 +13,7 @@ import io.matriarch.testkit.sim.node.Agent;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.store.HeldLease;
 import io.matriarch.testkit.store.StoreImage;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,14 +56,14 @@ public final class AgreementChecker implements Checker {
     if (claimed.validAt(now) && claims(claimed).isAfter(agreedUntil.get(node.index()))) {
       findings.violated(Invariant.S10, node + " counts on more than the others agreed to");
     }
-    promises(node, step, now);
+    promises(node, event, step, now);
   }
 
   private static MonoTime claims(FailsafeState claimed) {
     return claimed.times().map(LeaseTimes::validUntil).orElse(MonoTime.MIN);
   }
 
-  private void promises(SimNode node, Step step, MonoTime now) {
+  private void promises(SimNode node, Event event, Step step, MonoTime now) {
     boolean claims = Orders.include(step, LeaseEffect.Acquire.class);
     if (claims && now.isBefore(promisedUntil.getOrDefault(node.index(), MonoTime.MIN))) {
       findings.violated(
@@ -71,7 +73,10 @@ public final class AgreementChecker implements Checker {
     }
     for (NodeEffect.ReplyFailsafe reply : Orders.of(step, NodeEffect.ReplyFailsafe.class)) {
       if (reply.answer() instanceof FailsafeAnswer.Accepted) {
-        MonoTime end = now.plus(step.next().config().timing().ttl());
+        // A leader that is cut off may ask for a ttl that has since been changed in the store.
+        Optional<Duration> asked =
+            event instanceof CommandEvent.FailsafePing ping ? ping.ttl() : Optional.empty();
+        MonoTime end = now.plus(asked.orElse(step.next().config().timing().ttl()));
         promisedUntil.merge(node.index(), end, MonoTime::later);
       }
     }

@@ -4,6 +4,7 @@ import io.matriarch.core.internal.effect.PeerEffect;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.event.PeerEvent;
 import io.matriarch.core.internal.machine.Step;
+import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import java.time.Duration;
@@ -26,7 +27,7 @@ final class AgreementWatch {
     Duration ttl = step.next().config().timing().ttl();
     MonoTime end = agreed ? ifAllAgree : MonoTime.MIN;
     for (PeerEffect.AskFailsafe asked : Orders.of(step, PeerEffect.AskFailsafe.class)) {
-      begin(asked, ClusterFacts.permitEnd(now, ttl));
+      begin(asked, ClusterFacts.permitEnd(now, LeaseTimes.shorter(ttl, asked.ping().ttl())));
     }
     return alone(step) ? MonoTime.later(end, ClusterFacts.permitEnd(now, ttl)) : end;
   }
