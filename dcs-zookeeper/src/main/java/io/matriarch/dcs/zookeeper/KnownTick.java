@@ -19,6 +19,7 @@ import org.slf4j.LoggerFactory;
 final class KnownTick {
   private static final Logger LOG = LoggerFactory.getLogger(KnownTick.class);
   private static final Duration TIMEOUT = Duration.ofMillis(500);
+  private static final Duration LONG_TIMEOUT = Duration.ofSeconds(3);
 
   private final ServerTicks said;
   private final AtomicBoolean started = new AtomicBoolean();
@@ -58,13 +59,24 @@ final class KnownTick {
    * next call.
    */
   void askEach(ServerList servers) {
-    List<InetSocketAddress> unknown = servers.all().stream().filter(asked::add).toList();
-    if (unknown.isEmpty()) {
+    askInBackground(servers.dialer(), servers.all().stream().filter(asked::add).toList(), TIMEOUT);
+  }
+
+  /**
+   * Asks all servers in a thread of its own, because a server may have been restarted with a longer
+   * tick since its last answer. A busy server gets more time than in {@link #askEach}.
+   */
+  void askAgain(ServerList servers) {
+    askInBackground(servers.dialer(), servers.all(), LONG_TIMEOUT);
+  }
+
+  private void askInBackground(Dialer dialer, List<InetSocketAddress> servers, Duration timeout) {
+    if (servers.isEmpty()) {
       return;
     }
     Thread thread =
         new Thread(
-            () -> unknown.forEach(server -> ask(servers.dialer(), server, TIMEOUT)),
+            () -> servers.forEach(server -> ask(dialer, server, timeout)),
             "matriarch-zookeeper-tick");
     thread.setDaemon(true);
     thread.start();

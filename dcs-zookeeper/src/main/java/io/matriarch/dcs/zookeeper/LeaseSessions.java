@@ -26,6 +26,9 @@ import org.slf4j.LoggerFactory;
 final class LeaseSessions {
   private static final Logger LOG = LoggerFactory.getLogger(LeaseSessions.class);
 
+  /** The promotion that follows a claim is normally over after this time. */
+  private static final Duration TICK_CHECK_DELAY = Duration.ofSeconds(5);
+
   private final ServerList servers;
   private final KnownTick tick;
   private final Ticker ticker;
@@ -83,7 +86,7 @@ final class LeaseSessions {
     if (closed) {
       throw new StoreUnavailableException("the zookeeper store has been closed", null);
     }
-    ready.ifPresent(open::add);
+    ready.ifPresent(this::use);
     open.removeIf(LeaseSession::hasEnded);
     for (LeaseSession session : open) {
       Optional<Holding> mine = session.enter(path, ttl);
@@ -93,7 +96,7 @@ final class LeaseSessions {
       }
     }
     LeaseSession session = begin(ttl);
-    open.add(session);
+    use(session);
     Holding mine = session.enter(path, ttl).orElseThrow();
     endWhenSilent(mine);
     return mine;
@@ -149,6 +152,19 @@ final class LeaseSessions {
     } catch (IOException e) {
       throw new StoreUnavailableException("no zookeeper client could be opened", e);
     }
+  }
+
+  /** Checks the servers' tick only later, so that those connections do not delay a promotion. */
+  private void use(LeaseSession session) {
+    open.add(session);
+    timer.schedule(
+        () -> {
+          if (!session.hasEnded()) {
+            tick.askAgain(servers);
+          }
+        },
+        TICK_CHECK_DELAY.toNanos(),
+        TimeUnit.NANOSECONDS);
   }
 
   private void endWhenSilent(Holding mine) {
