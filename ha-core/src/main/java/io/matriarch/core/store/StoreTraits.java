@@ -7,7 +7,9 @@ import java.time.Duration;
  *
  * @param name short name for logs, e.g. {@code zookeeper}
  * @param expiry who decides that a lease has expired
- * @param longestRenewInterval renewals must come at least this often for the guarantee to hold
+ * @param longestRenewInterval renewals must come at least this often for the guarantee to hold. The
+ *     one exception is the store named {@code zookeeper}, whose guarantee also holds if a leader
+ *     with a ttl of 10 s or more renews only twelve times per ttl.
  * @param clientPings a member's record stays while its client is connected, however seldom it is
  *     announced; elsewhere each announcement makes it last for another ttl
  */
