@@ -114,6 +114,26 @@ class StopPreparationTest {
         .noneMatch(line -> line.contains("[" + idle.lastKey() + "]"));
   }
 
+  @Test
+  void anUrgentStopLeavesTheIdleSessionsToTheShutdown() throws Exception {
+    Map<Integer, Connection> idle = idleSessions();
+    awaitIdle();
+
+    a.resource.stop(
+        StopMode.GRACEFUL,
+        new TestTask() {
+          @Override
+          public boolean urgent() {
+            return true;
+          }
+        });
+
+    assertThat(endedBeforeTheShutdown()).isEmpty();
+    for (Connection connection : idle.values()) {
+      connection.close();
+    }
+  }
+
   /** Starts a primary, and returns 23 connections to it by their process IDs. */
   private NavigableMap<Integer, Connection> idleSessions() throws Exception {
     a = harness.node("a").primary();

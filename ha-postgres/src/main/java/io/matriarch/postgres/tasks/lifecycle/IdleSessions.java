@@ -51,7 +51,8 @@ final class IdleSessions {
   }
 
   /**
-   * Blocks until the sessions have ended. No batch begins after half of the task's remaining time.
+   * Blocks until the sessions have ended. No batch begins after half of the task's remaining time,
+   * or once the stop is urgent.
    *
    * @param clientsWait whether clients already hold their writes back for the stop. All sessions
    *     then end at once, which is the fastest way.
@@ -69,7 +70,7 @@ final class IdleSessions {
         return;
       }
       int size = clientsWait ? idle.size() : BATCH;
-      for (int from = 0; from < idle.size(); from += size) {
+      for (int from = 0; from < idle.size() && !task.urgent(); from += size) {
         task.checkCancelled();
         List<Long> batch = idle.subList(from, Math.min(from + size, idle.size()));
         if (!endBatch(batch) || instance.ticker().now().hasReached(limit)) {
