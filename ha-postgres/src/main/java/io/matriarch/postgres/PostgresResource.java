@@ -513,10 +513,11 @@ public final class PostgresResource
     upgradeMark.refuseIfHeld();
     instance.epochs().replacing(true);
     archive.rest();
-    gate.open();
+    gate.replacing(true);
     try {
       interruptible(task);
     } finally {
+      gate.replacing(false);
       instance.epochs().replacing(false);
       archive.update();
     }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.StopMode;
+import io.matriarch.core.resource.TaskStage;
 import io.matriarch.postgres.parameters.ConfigurationFiles;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -65,6 +66,19 @@ class ArchiveGateTest {
   }
 
   @Test
+  void aManualPromotionDuringAPauseSkipsTheTimelineNumbersOfTheArchive() throws Exception {
+    Files.writeString(archive.resolve("00000002.history"), "1\t0/1000000\ttrial\n");
+    b.resource.configure("{\"pause\": true, " + b.cluster.substring(1), false, TestNode.call());
+    await()
+        .atMost(Duration.ofSeconds(15))
+        .until(() -> b.look().streaming() && !Files.exists(marker(b)));
+
+    b.sql("SELECT pg_promote()");
+
+    assertThat(b.look().position().orElseThrow().epoch()).isEqualTo(3);
+  }
+
+  @Test
   void anAgentThatStopsLeavesTheGateOpen() throws Exception {
     b.resource.close();
 
@@ -98,6 +112,29 @@ class ArchiveGateTest {
     until(() -> b.look().streaming() && !Files.exists(marker(b)) && !Files.exists(givenUp()));
     leaveARowOnlyInTheArchive();
     until(() -> b.look() != null && "1".equals(b.ask(ROWS)));
+  }
+
+  /** The files of a mounted data directory move one by one, and none may vanish meanwhile. */
+  @Test
+  void aReplicaThatIsBeingReinitializedGetsNoMarker() throws Exception {
+    TestTask task =
+        new TestTask(Duration.ofMinutes(2)) {
+          @Override
+          public void stage(TaskStage stage) {
+            if (stages.isEmpty()) {
+              await()
+                  .during(Duration.ofSeconds(1))
+                  .until(() -> b.look().streaming() && !Files.exists(marker(b)));
+            }
+            super.stage(stage);
+          }
+        };
+
+    b.resource.rebuild(new FollowRequest(a.asSource(), b.cluster), task);
+
+    assertThat(task.stages).isNotEmpty();
+    b.startFollowing(a);
+    until(() -> b.look().streaming() && isClosedOnlyForTheStream());
   }
 
   @Test

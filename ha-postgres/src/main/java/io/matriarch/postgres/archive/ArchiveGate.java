@@ -57,6 +57,7 @@ public final class ArchiveGate implements AutoCloseable {
 
   private boolean streaming;
   private boolean promoting;
+  private boolean replacing;
   private boolean ended;
   private MonoTime movedAt = MonoTime.MIN;
   private Optional<RecoveryActivity> activity = Optional.empty();
@@ -187,6 +188,17 @@ public final class ArchiveGate implements AutoCloseable {
     open();
   }
 
+  /**
+   * Opens the gate for a task that replaces the data, and sets no marker for a stream until that
+   * task ends. The task moves or deletes each file that it has listed, and fails if one is gone.
+   */
+  public synchronized void replacing(boolean now) {
+    replacing = now;
+    if (now) {
+      open();
+    }
+  }
+
   /** Lets recovery ask the archive, until a look shows a stream. */
   public synchronized void open() {
     forgetStream();
@@ -263,9 +275,17 @@ public final class ArchiveGate implements AutoCloseable {
     }
   }
 
-  /** A standby cluster has no writes whose outage a closed gate could shorten. */
+  /**
+   * A standby cluster has no writes whose outage a closed gate could shorten. During a pause, an
+   * operator may promote the server manually, and PostgreSQL must then see the archive's timelines.
+   */
   private boolean closesForStream() {
-    return streaming && !promoting && instance.settings().standby().isEmpty() && restores();
+    return streaming
+        && !promoting
+        && !replacing
+        && instance.settings().standby().isEmpty()
+        && !instance.settings().slots().paused()
+        && restores();
   }
 
   private void run() {
