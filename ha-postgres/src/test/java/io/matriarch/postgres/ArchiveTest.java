@@ -96,6 +96,30 @@ class ArchiveTest {
     assertThat(c.ask("SELECT string_agg(slot_name, ',') FROM pg_replication_slots")).isEqualTo("b");
   }
 
+  /** PostgreSQL would mark such a segment only when a checkpoint is about to remove it. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aSegmentThatACrashHasLeftWithoutItsMarkIsArchived(boolean promoted) throws Exception {
+    a.retainFor("away");
+    archived(a);
+    Files.createFile(down);
+    String unmarked = segment(a);
+    a.resource.fence();
+    Files.delete(a.dataDir.resolve("pg_wal/archive_status/" + unmarked + ".ready"));
+    Files.delete(down);
+
+    if (promoted) {
+      startAlone(a);
+      a.promote();
+    } else {
+      a.startAsPrimary();
+    }
+    a.look();
+    segment(a);
+
+    until(() -> a.look() != null && Files.exists(archive.resolve(unmarked)));
+  }
+
   @Test
   void aGapIsReportedUntilThereIsABackupOrItIsDismissed() throws Exception {
     Files.createFile(down);

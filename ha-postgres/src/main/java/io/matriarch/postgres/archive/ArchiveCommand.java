@@ -144,6 +144,11 @@ public record ArchiveCommand(Instance instance, String text) {
     }
   }
 
+  /** Whether the file waits for the archiver or is archived, also while its mark is renamed. */
+  static boolean isMarked(Path file) {
+    return Files.exists(mark(file, READY)) || Files.exists(mark(file, ".done"));
+  }
+
   /** The archiver may have been first. */
   public static void markDone(Path file) throws IOException {
     move(file, READY, ".done");

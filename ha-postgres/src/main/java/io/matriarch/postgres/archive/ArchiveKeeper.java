@@ -38,6 +38,7 @@ public final class ArchiveKeeper implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveKeeper.class);
   private static final Duration ASKING = Duration.ofSeconds(2);
   private static final Duration BETWEEN_BRIDGES = Duration.ofSeconds(10);
+  private static final int RECENT_SEGMENTS = 64;
 
   /** {@code pg_basebackup} writes this without {@code --label}, so also for every clone. */
   private static final String LABEL_OF_A_CLONE = "LABEL: pg_basebackup base backup";
@@ -59,6 +60,7 @@ public final class ArchiveKeeper implements AutoCloseable {
   private volatile long leaderLsn;
   private volatile long servedTimeline;
   private MonoTime bridgeAt = MonoTime.MIN;
+  private String markedRun = "";
 
   public ArchiveKeeper(Instance instance) {
     this.instance = instance;
@@ -110,6 +112,10 @@ public final class ArchiveKeeper implements AutoCloseable {
         return Map.of();
       }
       takeOver();
+      if (!markedRun.equals(now.run())) {
+        markSkipped(now);
+        markedRun = now.run();
+      }
       if (servedTimeline != timeline) {
         background.run(() -> serveShortTimelines(now));
       }
@@ -139,6 +145,27 @@ public final class ArchiveKeeper implements AutoCloseable {
     } catch (IOException e) {
       LOG.warn("cannot tell how far WAL is archived: {}", Disk.reason(e));
       return Map.of();
+    }
+  }
+
+  /**
+   * A crash can come between the end of a segment and its mark for the archiver. PostgreSQL adds
+   * the mark only when it wants to remove the segment, and until then the archive has a gap.
+   */
+  private void markSkipped(Server primary) throws IOException {
+    long end = primary.segments().start(primary.end());
+    long from = Math.max(0, end - RECENT_SEGMENTS * primary.segments().bytes());
+    boolean followsMarked = false;
+    for (Segments.File file : primary.files(from, end)) {
+      Path path = primary.wal(file.name());
+      if (!Segments.isSegment(file.name()) || file.end() > end) {
+        continue;
+      }
+      if (ArchiveCommand.isMarked(path)) {
+        followsMarked = true;
+      } else if (followsMarked && Files.exists(path)) {
+        ArchiveCommand.markReady(instance, path);
+      }
     }
   }
 

@@ -19,6 +19,11 @@ record Server(Path dataDir, ServerStatus status, long timeline, long end) {
     return new Segments(status.systemId(), status.archiver().segmentBytes());
   }
 
+  /** Changes with each start and each promotion. */
+  String run() {
+    return status.startedAt() + " " + timeline;
+  }
+
   Lineage lineage() throws IOException {
     return new LocalHistory(dataDir)
         .lineage(timeline)
