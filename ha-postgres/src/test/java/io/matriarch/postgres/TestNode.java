@@ -237,9 +237,9 @@ final class TestNode {
   /** Returns when this replica has flushed all that the primary has. */
   void awaitWalOf(TestNode primary) throws SQLException {
     String lsn = primary.ask("SELECT pg_current_wal_flush_lsn()");
-    await()
-        .pollInterval(Duration.ofMillis(20))
-        .until(() -> "t".equals(ask("SELECT pg_last_wal_receive_lsn() >= '" + lsn + "'")));
+    // A new clone reports no received WAL until its stream brings something that it lacks.
+    String has = "SELECT greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) >= '%s'";
+    await().pollInterval(Duration.ofMillis(20)).until(() -> "t".equals(ask(has.formatted(lsn))));
   }
 
   void promote() throws Exception {
