@@ -173,14 +173,17 @@ public record ChangeFaults(
         .filter(why -> !known.equals(Optional.of(why)))
         .map(
             why ->
-                "%s%s: would lock out %s (%s); add a line that admits %s to %s"
+                "%s%s: would lock out %s (%s); add a line that admits %s to %s%s"
                     .formatted(
                         SECTION,
                         key,
                         who,
                         why,
                         client.role().user(),
-                        client.database().orElse("replication")));
+                        client.database().orElse("replication"),
+                        client.socket()
+                            ? " through the Unix socket, that is, of the type local"
+                            : ""));
   }
 
   private List<String> rules(EffectiveSettings settings, ServerRole role) {

@@ -92,7 +92,9 @@ public final class PromotionCause {
         .map(MemberRecord::state)
         .orElse(RunState.UNKNOWN)) {
       case CRASHED -> "its server crashed";
-      case STARTING, START_FAILED, RESTARTING, RESTART_FAILED -> "its server did not start in time";
+      // A crashed leader starts its server as soon as it has released the lock.
+      case STARTING -> "its server crashed, or did not start in time";
+      case START_FAILED, RESTARTING, RESTART_FAILED -> "its server did not start in time";
       case STOPPING, STOPPED -> "its server was stopped";
       default -> answers(s, former) ? "it lost the leader lock" : "it stopped answering";
     };
