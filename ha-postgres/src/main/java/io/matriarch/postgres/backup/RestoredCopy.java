@@ -705,7 +705,9 @@ public final class RestoredCopy {
       workers.end(instance.in(ASKING));
       allowNewTablespaces(true);
       removeSockets(file);
+      // PostgreSQL refuses to start if a lock file is empty, or if any process has its number.
       Files.deleteIfExists(data().resolve("postmaster.pid"));
+      Files.deleteIfExists(folder.resolve(".s.PGSQL." + PORT + ".lock"));
     } finally {
       if (interrupted) {
         Thread.currentThread().interrupt();

@@ -12,7 +12,12 @@ import io.matriarch.system.cluster.NodeRest;
 import io.matriarch.system.cluster.Wait;
 import io.matriarch.system.load.Acknowledged;
 import io.matriarch.system.load.Writer;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -242,6 +247,7 @@ class RestoreFaultsEndToEnd {
         assertThat(node.awaitExit(SOON)).isPresent();
       } else {
         herd.kill(node);
+        emptySocketLock(node);
       }
     }
     herd.note("killed " + victims + " at " + step + ", last seen " + run.phase());
@@ -252,6 +258,19 @@ class RestoreFaultsEndToEnd {
           "the return of " + node.name(),
           SOON,
           () -> node.rest().document("/ha/restore").orElseThrow().containsKey("run"));
+    }
+  }
+
+  /** Leaves the socket's lock file of the restored server as a power failure can. */
+  private void emptySocketLock(DemoNode node) {
+    String lock = node.spec().dataDirectory() + ".matriarch-restore/.s.PGSQL.50433.lock";
+    try {
+      Files.write(Path.of(lock), new byte[0], StandardOpenOption.TRUNCATE_EXISTING);
+      herd.note("emptied " + lock);
+    } catch (NoSuchFileException none) {
+      // No restored server ran on this node.
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
