@@ -165,7 +165,7 @@ Of $(outage_sum commits) acknowledged commits, $(outage_sum lost) were lost.
 - $(logged 'Patroni [0-9][0-9.]*') had an $(logged 'etcd [0-9][0-9.]*') server on each node, synchronous mode, failsafe mode, and TLS for PostgreSQL.
 - Each product ran with its own default timing: \`ttl\` was $(loaded matriarch ttl EXACT) for Matriarch and $(loaded patroni ttl EXACT) for Patroni, whose minimum is 20.
 - Both had $(size data-mb) MB of tables on a disk, pgbench at 50 transactions per second, and $(size connections) idle connections. Both archived with pgBackRest, and each of its calls was delayed by 300 ms.
-- Each fault came when $(size wal-mb) MB of WAL had been written since the last checkpoint, unless the row names another amount. The nodes shared a page cache, so crash recovery read nothing from the disk.
+- Each fault came when at least $(size wal-mb) MB of WAL had been written since the last checkpoint, unless the row names another amount. The nodes shared a page cache, so crash recovery read nothing from the disk.
 - The store's leader ran on another machine than the primary, except in the last row.
 - Patroni checks its server every 10 s. The unplanned faults of each row were spread evenly over that interval.
 
@@ -186,7 +186,7 @@ With \`primary_start_timeout: 0\`, Patroni promoted a standby in $(loaded patron
 With $(size large-wal-mb) MB of WAL, Matriarch promoted a standby in $(loaded matriarch large-crash-promoted 'SUM of COUNT') trials, and Patroni, again with its default setting, in $(loaded patroni large-crash-promoted 'SUM of COUNT').
 
 Matriarch's times for a dead machine require [\`fast_failover\`](replication.md#fast-failover), which Patroni does not have. Without that setting, Matriarch also waits for about \`ttl\`.
-Matriarch [moves the store's leader away from the primary](own-store.md#the-store-leader) within seconds, so in the last row its fault came just after a switchover to the machine of the store's leader. For Patroni, the benchmark moved etcd's leader to the primary's machine.
+Matriarch normally [moves the store's leader away from the primary](own-store.md#the-store-leader) within seconds, so in the last row its fault came just after a switchover to the machine of the store's leader. For Patroni, the benchmark moved etcd's leader to the primary's machine.
 
 The next table shows the same clusters during $(size idle-seconds) idle seconds before the load began. It measures the agent from the Maven build, which needs more memory than the packaged agent.
 
