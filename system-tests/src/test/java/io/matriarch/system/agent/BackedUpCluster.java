@@ -403,12 +403,25 @@ final class BackedUpCluster {
     return sql("SELECT now()");
   }
 
-  /**
-   * Runs {@code matriarchctl backup}, and returns its output. The schedule may start a backup at
-   * any moment after a failover or a restore, so the command is repeated while that backup refuses
-   * it.
-   */
+  /** The output of a {@code matriarchctl backup} that must succeed. */
   String backUp(String options) throws InterruptedException {
+    String said = orderBackup(options);
+    assertThat(said).doesNotContain(FAILED);
+    return said;
+  }
+
+  /** The output of a {@code matriarchctl backup} that must fail. */
+  String failedBackup(String options) throws InterruptedException {
+    String said = orderBackup(options);
+    assertThat(said).contains(FAILED);
+    return said;
+  }
+
+  /**
+   * The schedule may start a backup at any moment after a failover, a restore or a failed backup,
+   * so the command is repeated while that backup refuses it.
+   */
+  private String orderBackup(String options) throws InterruptedException {
     AtomicReference<String> said = new AtomicReference<>();
     Wait.until(
         "the end of the scheduled backup",
@@ -417,7 +430,6 @@ final class BackedUpCluster {
           said.set(run("matriarchctl backup " + options + " || echo " + FAILED));
           return !said.get().contains("a backup is running");
         });
-    assertThat(said.get()).doesNotContain(FAILED);
     return said.get();
   }
 

@@ -273,7 +273,7 @@ class BackupsEndToEnd {
     assertRefused("2027-01-31 12:00", "no time with a zone");
     Path away = Files.move(repository, herd.root.resolve("away"));
     assertRefused(time, "is missing");
-    herd.refused("matriarchctl backup");
+    herd.failedBackup("");
     assertThat(herd.refused("matriarchctl check")).contains("backup-failed");
     assertThat(leader.rest().send("GET", "/metrics", "").body())
         .containsPattern("patroni_backup_failed\\S+ 1");

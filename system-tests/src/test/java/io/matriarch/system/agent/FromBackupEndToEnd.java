@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -110,7 +111,7 @@ class FromBackupEndToEnd {
     first.ctl("edit-config", "--force", "-p", "work_mem=7MB");
     first.await(SETTINGS, "77000 150 7168");
     first.sql("CREATE TABLE orders AS SELECT 1 AS id");
-    first.ctl("backup");
+    first.backUp();
     assertThat(first.ctl("drill")).contains("replaying to");
     String between = first.sql("SELECT now()");
     first.sql("INSERT INTO orders VALUES (2)");
@@ -158,7 +159,7 @@ class FromBackupEndToEnd {
     DataOwner.ofThisProcess().create(root.resolve("far"));
     original.sql("CREATE TABLESPACE far LOCATION '" + root.resolve("far") + "'");
     copy.refuses("has tablespaces", "--as=copy", "--stanza=demo");
-    original.ctl("backup");
+    original.backUp();
     original.sql("CREATE TABLE newer TABLESPACE far AS SELECT 1");
     Path file = Path.of(original.sql("SELECT pg_relation_filepath('newer')"));
     copy.refuses("contains files", "--as=copy", "--stanza=demo");
@@ -186,7 +187,7 @@ class FromBackupEndToEnd {
     copy.await("SELECT pending_restart FROM pg_settings WHERE name = 'archive_mode'", "t");
     copy.ctl("restart", "demo", "copy", "--force");
     copy.await("SHOW archive_mode", "on");
-    assertThatThrownBy(() -> copy.ctl("backup")).hasMessageContaining("no archive_command");
+    assertThatThrownBy(copy::backUp).hasMessageContaining("no archive_command");
     copy.kill();
     assertThat(archivedHistories()).isEmpty();
   }
@@ -309,6 +310,29 @@ class FromBackupEndToEnd {
           .redirectErrorStream(true)
           .redirectOutput(output.toFile())
           .start();
+    }
+
+    /** The schedule may be taking or trying a backup of its own, which refuses this one. */
+    void backUp() throws IOException, InterruptedException {
+      AtomicReference<IOException> failure = new AtomicReference<>();
+      Wait.until(
+          "the end of the scheduled backup",
+          SOON,
+          () -> {
+            try {
+              ctl("backup");
+              return true;
+            } catch (IOException e) {
+              if (e.getMessage().contains("a backup is running")) {
+                return false;
+              }
+              failure.set(e);
+              return true;
+            }
+          });
+      if (failure.get() != null) {
+        throw failure.get();
+      }
     }
 
     void awaitBackups(int count) throws InterruptedException {

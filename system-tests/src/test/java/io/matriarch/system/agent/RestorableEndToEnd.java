@@ -79,7 +79,7 @@ class RestorableEndToEnd {
     herd.run("matriarchctl switchover --force");
     herd.sql("INSERT INTO t VALUES (3)");
     String time = "'" + herd.sql("SELECT now()") + "'";
-    assertThat(herd.refused("matriarchctl backup")).contains("lacks the cluster's backups");
+    assertThat(herd.failedBackup("")).contains("lacks the cluster's backups");
     assertThat(mount).isEmptyDirectory();
 
     Files.delete(mount);
@@ -123,7 +123,7 @@ class RestorableEndToEnd {
       page.writeBytes("damaged!");
     }
     for (int i = 0; i < 2; i++) {
-      assertThat(herd.refused("matriarchctl backup --full"))
+      assertThat(herd.failedBackup("--full"))
           .contains("wrong checksum", "Warning: invalid page checksum");
     }
     assertThat(herd.refused("matriarchctl check")).contains("backup-damaged");
