@@ -24,6 +24,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -171,7 +173,7 @@ class MonitoringEndToEnd {
     return Haproxy.before(cluster.nodes(), Neighbours.haproxy(), mixed.directory());
   }
 
-  /** How long after the promotion all new connections went to the new primary. */
+  /** How long after the promotion new connections reached the new primary. */
   private Duration switchOver(Haproxy haproxy) throws Exception {
     DemoNode from = cluster.awaitPrimary(SOON);
     DemoNode to =
@@ -180,17 +182,31 @@ class MonitoringEndToEnd {
         new FutureTask<>(
             () -> {
               Wait.until("the promotion", SOON, () -> to.rest().isOk("/primary"));
-              long promoted = System.nanoTime();
-              Wait.until(
-                  "connections to the new primary",
-                  SOON,
-                  () -> reached(haproxy.primaryPort(), 2).equals(Set.of(to.spec().sqlPort())));
-              return Duration.ofNanos(System.nanoTime() - promoted);
+              return timeToReach(haproxy, to);
             });
     new Thread(delay, "client").start();
     mixed.switchOver(from, to);
     routes(haproxy, to);
     return delay.get(SOON.toSeconds(), TimeUnit.SECONDS);
+  }
+
+  /**
+   * Starts a new client every 50 ms. A single client could not tell when HAProxy has followed: if
+   * the stopped server refuses its connection, HAProxy holds it for 500 ms before the next attempt.
+   */
+  private Duration timeToReach(Haproxy haproxy, DemoNode primary) throws Exception {
+    long begun = System.nanoTime();
+    CompletableFuture<Duration> first =
+        new CompletableFuture<Duration>().orTimeout(SOON.toSeconds(), TimeUnit.SECONDS);
+    Callable<Boolean> client =
+        () ->
+            reached(haproxy.primaryPort(), 2).equals(Set.of(primary.spec().sqlPort()))
+                && first.complete(Duration.ofNanos(System.nanoTime() - begun));
+    while (!first.isDone()) {
+      new Thread(new FutureTask<>(client), "client").start();
+      Wait.pause(Duration.ofMillis(50));
+    }
+    return first.get();
   }
 
   private Connection connect(int port) throws SQLException {
