@@ -252,9 +252,12 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
     return runs.change(view -> run(view).isPresent() ? UpgradeChange.finish(view) : none());
   }
 
-  public CommandResult abort() {
+  public CommandResult abort(List<NodeName> confirmedStopped) {
     return runs.change(
-        view -> run(view).isPresent() ? UpgradeChange.back(view, runs.markOfSpare(view)) : none());
+        view ->
+            run(view).isPresent()
+                ? UpgradeChange.back(view, runs.markOfSpare(view), confirmedStopped)
+                : none());
   }
 
   private CommandResult change(Function<UpgradeRun, UpgradeChange> decide) {

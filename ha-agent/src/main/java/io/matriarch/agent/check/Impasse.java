@@ -5,7 +5,6 @@ import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Signal;
-import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.wire.SyncCodec;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -30,7 +29,7 @@ record Impasse(Observations seen, Forecast forecast) {
       return seen.downWithoutStore() ? Optional.of(withoutStore()) : Optional.empty();
     }
     if (seen.standsStillForRestore()) {
-      return seen.upgrade().map(UpgradeRun::summary);
+      return seen.upgrade().map(run -> run.summary(seen.view().orElseThrow()));
     }
     if (hasBackups()
         && forecast.candidates().isEmpty()
@@ -47,7 +46,7 @@ record Impasse(Observations seen, Forecast forecast) {
     }
     return seen.upgrade()
         .filter(run -> run.phase().standsStill())
-        .map(UpgradeRun::summary)
+        .map(run -> run.summary(seen.view().orElseThrow()))
         .or(() -> Optional.of(withoutLeader(seen.view().orElseThrow())));
   }
 

@@ -180,11 +180,7 @@ public final class Backups {
     }
 
     private Map<String, Object> body(String action, boolean noWayBack, Set<NodeName> stopped) {
-      Map<String, Object> body = body(action, noWayBack);
-      if (!stopped.isEmpty()) {
-        body.put("confirm_stopped", stopped.stream().map(NodeName::value).sorted().toList());
-      }
-      return body;
+      return LongOperations.confirming(body(action, noWayBack), stopped);
     }
 
     private Map<String, Object> body(String action, boolean noWayBack) {
@@ -459,7 +455,20 @@ public final class Backups {
    * @return done once the request is stored
    */
   public Outcome abortRestore() {
-    return send(RESTORE, Map.of("action", "abort"));
+    return abortRestore(Set.of());
+  }
+
+  /**
+   * Aborts a restore like {@link #abortRestore()}, and confirms that the servers of certain members
+   * are stopped. If the last leader had no leash (watchdog process) and its agent is gone, an abort
+   * after the promotion is refused or waits unless {@code confirmedStopped} names that member.
+   *
+   * @param confirmedStopped the members whose PostgreSQL you know to be down. <b>If one of them
+   *     still runs as a primary, there are two primaries, and its commits are lost.</b>
+   * @return done once the request is stored
+   */
+  public Outcome abortRestore(Set<NodeName> confirmedStopped) {
+    return send(RESTORE, LongOperations.confirming(Map.of("action", "abort"), confirmedStopped));
   }
 
   /**
@@ -491,7 +500,8 @@ public final class Backups {
             Instant.ofEpochMilli(run.id()),
             run.leader(),
             state,
-            (run.summary() + "\n" + told.getOrDefault("progress", "")).strip(),
+            (run.summary(cluster.view().orElseThrow()) + "\n" + told.getOrDefault("progress", ""))
+                .strip(),
             address));
   }
 

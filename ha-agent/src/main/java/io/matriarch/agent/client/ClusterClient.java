@@ -549,7 +549,7 @@ public final class ClusterClient implements AutoCloseable {
    * @return done once the request is stored
    */
   public Outcome finishUpgrade() {
-    return command(() -> new MajorUpgrades(route()).end("finish"));
+    return command(() -> new MajorUpgrades(route()).end("finish", Set.of()));
   }
 
   /**
@@ -561,7 +561,20 @@ public final class ClusterClient implements AutoCloseable {
    *     there is no spare, or the spare does not answer
    */
   public Outcome takeUpgradeBack() {
-    return command(() -> new MajorUpgrades(route()).end("back"));
+    return takeUpgradeBack(Set.of());
+  }
+
+  /**
+   * Rolls a major upgrade back like {@link #takeUpgradeBack()}, and confirms that the servers of
+   * certain members are stopped. If the last leader had no leash (watchdog process) and its agent
+   * is gone, a rollback is refused or waits unless {@code confirmedStopped} names that member.
+   *
+   * @param confirmedStopped the members whose PostgreSQL you know to be down. <b>If one of them
+   *     still runs as a primary, there are two primaries, and its commits are lost.</b>
+   * @return done once the request is stored
+   */
+  public Outcome takeUpgradeBack(Set<NodeName> confirmedStopped) {
+    return command(() -> new MajorUpgrades(route()).end("back", confirmedStopped));
   }
 
   /**

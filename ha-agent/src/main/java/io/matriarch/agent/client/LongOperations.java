@@ -1,9 +1,12 @@
 package io.matriarch.agent.client;
 
+import io.matriarch.core.model.NodeName;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -99,5 +102,17 @@ final class LongOperations {
         }
       }
     }
+  }
+
+  /**
+   * Adds the members to a request's body. An empty list is left out, because older agents refuse
+   * the key.
+   */
+  static Map<String, Object> confirming(Map<String, Object> body, Set<NodeName> stopped) {
+    Map<String, Object> all = new HashMap<>(body);
+    if (!stopped.isEmpty()) {
+      all.put("confirm_stopped", stopped.stream().map(NodeName::value).sorted().toList());
+    }
+    return all;
   }
 }

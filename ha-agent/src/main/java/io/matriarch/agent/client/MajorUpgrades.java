@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -46,10 +47,12 @@ record MajorUpgrades(Route route) {
   }
 
   /** These requests may be repeated. */
-  Outcome end(String action) throws ClusterException {
+  Outcome end(String action, Set<NodeName> confirmedStopped) throws ClusterException {
+    Map<String, Object> body =
+        LongOperations.confirming(Map.of("action", action), confirmedStopped);
     return LongOperations.order(
         route.members(),
-        member -> Optional.of(send(member, Map.of("action", action))),
+        member -> Optional.of(send(member, body)),
         AfterUnknown.REPEAT_FOR_SUCCESS,
         "This cluster has no members");
   }
@@ -146,7 +149,7 @@ record MajorUpgrades(Route route) {
           new MajorUpgrade(
               Long.toString(run.id()),
               state(run),
-              run.summary(),
+              (run.summary() + " " + json.getOrDefault("waiting", "")).strip(),
               run.spare(),
               List.of(),
               notes,

@@ -121,7 +121,7 @@ final class BackupRoutes {
           case "plan", "start" -> restores.start(order(body), action.equals("plan"));
           case "promote" -> restores.promote();
           case "finish" -> restores.finish();
-          case "abort" -> restores.abort();
+          case "abort" -> restores.abort(UpgradeRoutes.confirmedStopped(body));
           default -> throw refused("action: write plan, start, promote, finish or abort");
         });
   }
@@ -131,7 +131,7 @@ final class BackupRoutes {
     if (backup.filter(RestoreTarget.LABEL.asMatchPredicate().negate()).isPresent()) {
       throw refused("backup: write a label that matriarchctl backups lists");
     }
-    List<NodeName> stopped = confirmedStopped(body);
+    List<NodeName> stopped = UpgradeRoutes.confirmedStopped(body);
     try {
       RestoreTarget target = RestoreTarget.parse(Objects.toString(body.get("to"), ""));
       return new RestoreOrder(
@@ -143,18 +143,6 @@ final class BackupRoutes {
           stopped);
     } catch (IllegalArgumentException e) {
       throw refused("to: " + e.getMessage());
-    }
-  }
-
-  private static List<NodeName> confirmedStopped(Map<String, Object> body) {
-    if (!(body.getOrDefault("confirm_stopped", List.of()) instanceof List<?> names)
-        || !names.stream().allMatch(String.class::isInstance)) {
-      throw refused("confirm_stopped: write a list of member names");
-    }
-    try {
-      return names.stream().map(name -> NodeName.of((String) name)).toList();
-    } catch (IllegalArgumentException e) {
-      throw refused("confirm_stopped: " + e.getMessage());
     }
   }
 

@@ -19,7 +19,7 @@ import java.util.function.Function;
 final class UpgradeRoutes {
 
   private static final Set<String> KEYS =
-      Set.of("action", "version", "spare", "no_way_back", "allow_no_replica");
+      Set.of("action", "version", "spare", "no_way_back", "allow_no_replica", "confirm_stopped");
   private static final int HIGHEST_VERSION = 999;
 
   private final Upgrades upgrades;
@@ -70,7 +70,7 @@ final class UpgradeRoutes {
           case "check" -> upgrades.begin(request(body, true));
           case "start" -> upgrades.begin(request(body, false));
           case "finish" -> upgrades.finish();
-          case "back" -> upgrades.back();
+          case "back" -> upgrades.back(confirmedStopped(body));
           default -> throw refused("action: write check, start, finish or back");
         };
     return answer(result);
@@ -107,6 +107,18 @@ final class UpgradeRoutes {
           flag(body, "allow_no_replica"));
     } catch (IllegalArgumentException notAName) {
       throw refused("spare: '" + body.get("spare") + "' is no name of a member");
+    }
+  }
+
+  static List<NodeName> confirmedStopped(Map<String, Object> body) {
+    if (!(body.getOrDefault("confirm_stopped", List.of()) instanceof List<?> names)
+        || !names.stream().allMatch(String.class::isInstance)) {
+      throw refused("confirm_stopped: write a list of member names");
+    }
+    try {
+      return names.stream().map(name -> NodeName.of((String) name)).toList();
+    } catch (IllegalArgumentException e) {
+      throw refused("confirm_stopped: " + e.getMessage());
     }
   }
 

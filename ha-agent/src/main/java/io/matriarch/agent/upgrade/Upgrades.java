@@ -29,6 +29,7 @@ import io.matriarch.core.resource.UpgradableResource.Order;
 import io.matriarch.core.resource.UpgradableResource.Review;
 import io.matriarch.core.resource.UpgradableResource.Steps;
 import io.matriarch.core.resource.UpgradeMark;
+import io.matriarch.core.upgrade.UnleashedPrimary;
 import io.matriarch.core.upgrade.UpgradeChange;
 import io.matriarch.core.upgrade.UpgradeRequest;
 import io.matriarch.core.upgrade.UpgradeRun;
@@ -153,6 +154,8 @@ public final class Upgrades implements Driver.Driven {
         .filter(report -> report.systemId().isPresent())
         .flatMap(UpgradeMark::of)
         .ifPresent(mark -> json.put("mark", mark.text()));
+    run.flatMap(it -> UnleashedPrimary.refusalOfRollback(it, status.view().orElseThrow()))
+        .ifPresent(why -> json.put("waiting", why));
     if (run.isPresent() && run.get().phase() == Phase.OPEN) {
       long own = status.report().flatMap(ResourceReport::position).map(Position::offset).orElse(0L);
       long latest = Math.max(own, status.view().orElseThrow().status().position());
@@ -178,15 +181,17 @@ public final class Upgrades implements Driver.Driven {
   /**
    * Cancels a rehearsal, or returns to the old version. Blocks for a few calls to the store and to
    * a member.
+   *
+   * @param confirmedStopped members whose primary the operator knows to be down
    */
-  public CommandResult back() {
+  public CommandResult back(List<NodeName> confirmedStopped) {
     Optional<Attempt> cancelled = lastAttempt().filter(Attempt::cancel);
     ClusterView view = reread().orElse(null);
     if (view == null) {
       return CommandResult.notBegun(NO_STORE);
     }
     if (hasRun(view)) {
-      return takeRunBack();
+      return takeRunBack(confirmedStopped);
     }
     // Only the leader knows of a run that is not stored yet.
     Optional<MemberRecord> leader =
@@ -199,7 +204,7 @@ public final class Upgrades implements Driver.Driven {
     long lastStored = UpgradeRun.of(view).map(UpgradeRun::id).orElse(0L);
     return cancelled.filter(attempt -> attempt.id > lastStored).isPresent()
         ? CommandResult.done("The upgrade is cancelled, and nothing has stopped.")
-        : takeRunBack();
+        : takeRunBack(confirmedStopped);
   }
 
   private synchronized Optional<Attempt> lastAttempt() {
@@ -227,10 +232,10 @@ public final class Upgrades implements Driver.Driven {
     };
   }
 
-  private CommandResult takeRunBack() {
+  private CommandResult takeRunBack(List<NodeName> confirmedStopped) {
     return changeUpgrade(
         view -> {
-          UpgradeChange change = UpgradeChange.back(view, markOfSpare(view));
+          UpgradeChange change = UpgradeChange.back(view, markOfSpare(view), confirmedStopped);
           List<String> objections =
               UpgradeRun.of(view)
                   .filter(run -> run.isNewInForce() && change instanceof UpgradeChange.To)

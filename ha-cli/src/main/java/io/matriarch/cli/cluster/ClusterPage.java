@@ -60,7 +60,7 @@ public final class ClusterPage {
           .view()
           .flatMap(UpgradeRun::of)
           .filter(run -> !run.phase().hasEnded())
-          .ifPresent(run -> lines.add(" " + run.summary()));
+          .ifPresent(run -> lines.add(" " + run.summary(cluster.state().view().orElseThrow())));
       lines.addAll(unusedSettings(cluster));
     }
     return String.join("\n", lines);

@@ -13,14 +13,13 @@ import io.matriarch.core.model.RunState;
 import io.matriarch.core.upgrade.Restore;
 import io.matriarch.core.upgrade.UpgradeRun;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -122,15 +121,7 @@ final class RestoreCommand extends BackupWork {
               + "restore again.")
   private boolean noWayBack;
 
-  @Option(
-      names = "--confirm-stopped",
-      paramLabel = "MEMBER",
-      description =
-          "With --to: confirm that PostgreSQL is not running on this member. The restore asks "
-              + "for this if the last leader had no leash (watchdog process) and its agent is "
-              + "gone. If that primary is in fact still running, its commits are lost. You can "
-              + "repeat this option.")
-  private List<String> confirmedStopped = new ArrayList<>();
+  @Mixin private ConfirmStoppedOption confirmedStopped = new ConfirmStoppedOption();
 
   @Option(names = "--force", description = "Do not ask for confirmation.")
   private boolean force;
@@ -143,8 +134,9 @@ final class RestoreCommand extends BackupWork {
     if (noWayBack && (to.isEmpty() || beside)) {
       throw new CtlException("--no-way-back needs --to, and cannot be combined with --beside");
     }
-    if (!confirmedStopped.isEmpty() && (to.isEmpty() || beside)) {
-      throw new CtlException("--confirm-stopped needs --to, and cannot be combined with --beside");
+    if (!confirmedStopped.members().isEmpty() && ((to.isEmpty() && !abort) || beside)) {
+      throw new CtlException(
+          "--confirm-stopped needs --to or --abort, and cannot be combined with --beside");
     }
     if (Stream.of(to.isPresent(), remove, promote, finish, abort).filter(given -> given).count()
         > 1) {
@@ -193,7 +185,7 @@ final class RestoreCommand extends BackupWork {
       beside(cluster.name(), primary(cluster), copy);
     } else if (to.isPresent()) {
       Backups.Target target = target(member(cluster, member));
-      Set<NodeName> stopped = stopped();
+      Set<NodeName> stopped = confirmedStopped.members();
       Outcome plan = backups.planRestore(target, noWayBack, stopped);
       Outcomes.require(plan);
       say(plan.message());
@@ -250,7 +242,7 @@ final class RestoreCommand extends BackupWork {
             : run.filter(it -> it.phase().isBeforeCommit()).isPresent()
                 ? "Discard the restored data, and return to the data from before the restore?"
                 : "All writes since the promotion will be lost permanently. Return to the data from before the restore?");
-    Outcomes.require(backups.abortRestore());
+    Outcomes.require(backups.abortRestore(confirmedStopped.members()));
     tell(follow(backups, Backups.State.FAILED));
     if (emptied.isPresent()) {
       say(
@@ -261,14 +253,6 @@ final class RestoreCommand extends BackupWork {
           "No primary was running before the restore, so the cluster may still have none; see matriarchctl check.");
     } else {
       awaitPrimary(cluster);
-    }
-  }
-
-  private Set<NodeName> stopped() {
-    try {
-      return confirmedStopped.stream().map(NodeName::of).collect(Collectors.toSet());
-    } catch (IllegalArgumentException e) {
-      throw new CtlException("--confirm-stopped: " + e.getMessage());
     }
   }
 

@@ -90,6 +90,8 @@ final class UpgradeCommand implements Runnable {
               + "upgrade, drops the logical replication slots, and empties unlogged tables.")
   private boolean back;
 
+  @Mixin private ConfirmStoppedOption confirmedStopped = new ConfirmStoppedOption();
+
   @Option(names = "--force", description = "Do not ask for confirmation.")
   private boolean force;
 
@@ -105,6 +107,9 @@ final class UpgradeCommand implements Runnable {
     if (version.isEmpty() && (check || noWayBack || allowNoReplica || spare.isPresent())) {
       throw new CtlException(
           "--check, --spare, --no-way-back and --allow-no-replica need --new-version");
+    }
+    if (!confirmedStopped.members().isEmpty() && !back) {
+      throw new CtlException("--confirm-stopped needs --back");
     }
     Cluster cluster = named.read(session);
     try {
@@ -184,7 +189,7 @@ final class UpgradeCommand implements Runnable {
           .line("A rollback permanently loses every write on the new version" + amount + ".");
       confirm("Roll back to the old version?");
       List<String> notes = afterGoingBack(cluster);
-      Outcomes.require(client.takeUpgradeBack());
+      Outcomes.require(client.takeUpgradeBack(confirmedStopped.members()));
       if (follow(client, last.id(), Set.of(State.RETURNED, State.ABANDONED)) == State.RETURNED) {
         notes.forEach(line -> once(note(line)));
       }

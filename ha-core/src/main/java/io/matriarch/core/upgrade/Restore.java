@@ -98,6 +98,10 @@ public record Restore(
         version, primary, leader, point, reached, Optional.of(start), wayBack, confirmedStopped);
   }
 
+  Restore withConfirmedStopped(List<NodeName> members) {
+    return new Restore(version, primary, leader, point, reached, branch, wayBack, members);
+  }
+
   /** A rewind would fetch so much WAL from the archive that a clone is cheaper. */
   public boolean isFarBehind(Position end) {
     return branch

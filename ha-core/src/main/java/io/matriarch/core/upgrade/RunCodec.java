@@ -90,14 +90,13 @@ public final class RunCodec {
     json.put("message", run.message());
     json.put("analyzed", fields.analyzed());
     json.put("notes", fields.notes());
+    json.put(
+        CONFIRMED_STOPPED, run.kind().confirmedStopped().stream().map(NodeName::value).toList());
     if (run.kind() instanceof Restore it) {
       Map<String, Object> own =
           new TreeMap<>(Map.of("point", it.point().encode(), "branch", spell(it.branch())));
       if (it.isAlone()) {
         own.put(WAY_BACK, it.wayBack().name().toLowerCase(Locale.ROOT));
-      }
-      if (!it.confirmedStopped().isEmpty()) {
-        own.put(CONFIRMED_STOPPED, it.confirmedStopped().stream().map(NodeName::value).toList());
       }
       json.put("restore", own);
     }
@@ -163,7 +162,8 @@ public final class RunCodec {
         failed,
         names(json.get("synchronous")),
         Boolean.TRUE.equals(json.get("analyzed")),
-        texts(json.get("notes")));
+        texts(json.get("notes")),
+        names(json.get(CONFIRMED_STOPPED)));
   }
 
   private static Restore restore(Map<String, Object> json, Upgrade fields) {
@@ -179,7 +179,7 @@ public final class RunCodec {
             : Optional.of(branch(branch).orElseThrow(IllegalArgumentException::new)),
         Restore.WayBack.valueOf(
             text(json.getOrDefault(WAY_BACK, "spare")).toUpperCase(Locale.ROOT)),
-        names(json.get(CONFIRMED_STOPPED)));
+        fields.confirmedStopped());
   }
 
   private static Optional<Position> branch(String text) {

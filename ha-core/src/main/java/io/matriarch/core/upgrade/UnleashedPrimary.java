@@ -12,7 +12,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Keeps a restore from starting while a former primary without a leash may still accept writes.
+ * Keeps a restore from starting, and a restore or a major upgrade from being rolled back, while a
+ * primary without a leash may still accept writes.
  *
  * <p>With a leash, an expired leader lock proves that the primary has stopped. Without one, the
  * primary outlives its agent, and its commits after a restore would be lost. A leader without a
@@ -52,6 +53,21 @@ public final class UnleashedPrimary {
    * the data yet. The restoring member is not among them, because it stops its own server first.
    */
   public static List<NodeName> awaitedBy(Restore restore, ClusterView view) {
+    return awaited(restore, view).filter(name -> !name.equals(restore.leader())).toList();
+  }
+
+  /**
+   * Returns the members whose primary may still be running on the new data, so that the former data
+   * must not be put back into service yet. The list is empty once a member has begun to rewrite the
+   * store, because that member has made this check.
+   */
+  public static List<NodeName> awaitedByRollback(UpgradeRun run, ClusterView view) {
+    return run.phase() == UpgradeRun.Phase.RETURNING && run.voided().isEmpty()
+        ? awaited(run.kind(), view).toList()
+        : List.of();
+  }
+
+  private static Stream<NodeName> awaited(UpgradeRun.Kind kind, ClusterView view) {
     Stream<String> noted =
         view.status().slots().keySet().stream()
             .filter(UnleashedPrimary::isNote)
@@ -60,13 +76,11 @@ public final class UnleashedPrimary {
         .distinct()
         .filter(name -> !name.isBlank() && !name.contains("/"))
         .map(NodeName::of)
-        .filter(name -> !name.equals(restore.leader()))
         .filter(
             name ->
                 view.member(name)
                     .map(UnleashedPrimary::mayAcceptWrites)
-                    .orElse(!restore.confirmedStopped().contains(name)))
-        .toList();
+                    .orElse(!kind.confirmedStopped().contains(name)));
   }
 
   /**
@@ -74,16 +88,31 @@ public final class UnleashedPrimary {
    * the store lists is no reason to refuse, because its agent stops the primary for the restore.
    */
   public static Optional<String> refusal(Restore restore, ClusterView view) {
-    return awaitedBy(restore, view).stream()
+    return refusal(
+        awaitedBy(restore, view), view, "that the restore would lose", "restore again with");
+  }
+
+  /** Returns why the run cannot be rolled back, if that waits for a member that has no agent. */
+  public static Optional<String> refusalOfRollback(UpgradeRun run, ClusterView view) {
+    return refusal(
+        awaitedByRollback(run, view),
+        view,
+        "as a second primary",
+        run.restore().isPresent() ? "restore --abort" : "upgrade --back");
+  }
+
+  private static Optional<String> refusal(
+      List<NodeName> awaited, ClusterView view, String consequence, String command) {
+    return awaited.stream()
         .filter(name -> view.member(name).isEmpty())
         .findFirst()
         .map(
             name ->
                 ("%1$s led without a leash or during a pause, and its agent is gone, so its primary may still"
-                        + " accept writes that the restore would lose. Start the agent on %1$s. If that is"
+                        + " accept writes %2$s. Start the agent on %1$s. If that is"
                         + " impossible, make sure that its PostgreSQL or its machine is down, and run"
-                        + " matriarchctl restore again with --confirm-stopped %1$s")
-                    .formatted(name));
+                        + " matriarchctl %3$s --confirm-stopped %1$s")
+                    .formatted(name, consequence, command));
   }
 
   /** A start or a promotion goes on if the agent dies, so it counts like a running primary. */

@@ -25,6 +25,8 @@ import java.util.stream.Stream;
  * @param synchronous whom the first commits on the new version wait for
  * @param analyzed the work after the start is over
  * @param notes what that work has left to the operator
+ * @param confirmedStopped members without an agent whose primary the operator knows to be down, so
+ *     that a rollback need not wait for them
  */
 @RecordBuilder
 public record Upgrade(
@@ -40,7 +42,8 @@ public record Upgrade(
     SortedMap<NodeName, String> failed,
     List<NodeName> synchronous,
     boolean analyzed,
-    List<String> notes)
+    List<String> notes,
+    List<NodeName> confirmedStopped)
     implements UpgradeRun.Kind, UpgradeBuilder.With {
 
   public Upgrade {
@@ -49,6 +52,7 @@ public record Upgrade(
     failed = Collections.unmodifiableSortedMap(new TreeMap<>(failed));
     synchronous = List.copyOf(synchronous);
     notes = List.copyOf(notes);
+    confirmedStopped = List.copyOf(confirmedStopped);
   }
 
   /** An upgrade with no member but the primary. */
@@ -66,6 +70,7 @@ public record Upgrade(
         new TreeMap<>(),
         List.of(),
         false,
+        List.of(),
         List.of());
   }
 

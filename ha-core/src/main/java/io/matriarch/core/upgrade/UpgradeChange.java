@@ -2,6 +2,7 @@ package io.matriarch.core.upgrade;
 
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.upgrade.UpgradeRun.Phase;
 import java.util.List;
@@ -62,11 +63,16 @@ public sealed interface UpgradeChange {
 
   /**
    * @param ofSpare the mark that the spare has just shown
+   * @param confirmedStopped members whose primary the operator knows to be down
    */
-  static UpgradeChange back(ClusterView view, Optional<UpgradeMark> ofSpare) {
+  static UpgradeChange back(
+      ClusterView view, Optional<UpgradeMark> ofSpare, List<NodeName> confirmedStopped) {
     UpgradeRun run = UpgradeRun.of(view).orElse(null);
     if (run == null) {
       return refused("there is no upgrade to take back");
+    }
+    if (run.phase() == Phase.RETURNING) {
+      return returning(run, view, confirmedStopped);
     }
     if (!run.isNewInForce()) {
       return new To(run.phase().isBeforeCommit() ? run.abandoned("an operator took it back") : run);
@@ -90,7 +96,15 @@ public sealed interface UpgradeChange {
             .isEmpty()) {
       return refused("the spare " + run.spare().get() + " does not answer, or has lost its data");
     }
-    return new To(run.withPhase(Phase.RETURNING));
+    return returning(run, view, confirmedStopped);
+  }
+
+  private static UpgradeChange returning(
+      UpgradeRun run, ClusterView view, List<NodeName> confirmedStopped) {
+    UpgradeRun next = run.confirmingStopped(confirmedStopped).withPhase(Phase.RETURNING);
+    return UnleashedPrimary.refusalOfRollback(next, view)
+        .map(UpgradeChange::refused)
+        .orElse(new To(next));
   }
 
   private static boolean hasNoWayBack(UpgradeRun run, ClusterView view) {

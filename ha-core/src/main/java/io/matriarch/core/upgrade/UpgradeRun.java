@@ -65,6 +65,9 @@ public record UpgradeRun(
     /** The commit counts on this member's new copy. */
     boolean hasNewCopy(NodeName member);
 
+    /** The members whose primary the operator knows to be down; see {@link UnleashedPrimary}. */
+    List<NodeName> confirmedStopped();
+
     /** What people call the new or the former data. */
     String data(boolean fresh);
 
@@ -246,12 +249,30 @@ public record UpgradeRun(
     return id < other.id || (id == other.id && phase.compareTo(other.phase) < 0);
   }
 
+  /** Returns this run with these members added to {@link Kind#confirmedStopped}. */
+  UpgradeRun confirmingStopped(List<NodeName> members) {
+    List<NodeName> all =
+        Stream.concat(kind.confirmedStopped().stream(), members.stream()).distinct().toList();
+    return withKind(
+        kind instanceof Restore restore
+            ? restore.withConfirmedStopped(all)
+            : upgrade().orElseThrow().withConfirmedStopped(all));
+  }
+
   public UpgradeRun abandoned(String why) {
     return withPhase(Phase.ABANDONED).withMessage(shortened(why));
   }
 
   static String shortened(String reason) {
     return reason.substring(0, Math.min(reason.length(), LONGEST_REASON));
+  }
+
+  /**
+   * Returns the {@link #summary()}, followed by what to do if a rollback waits for the operator.
+   */
+  public String summary(ClusterView view) {
+    return summary()
+        + UnleashedPrimary.refusalOfRollback(this, view).map(why -> " " + why).orElse("");
   }
 
   /** One sentence for people. */

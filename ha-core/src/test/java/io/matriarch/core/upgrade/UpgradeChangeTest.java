@@ -118,13 +118,13 @@ class UpgradeChangeTest {
 
   @Test
   void theWayBackNeedsTheSpareOfThisRun() {
-    assertThat(UpgradeChange.back(view(OPEN), HELD))
+    assertThat(back(view(OPEN), HELD))
         .isEqualTo(new UpgradeChange.To(OPEN.withPhase(Phase.RETURNING)));
     assertThat(
             List.of(
-                UpgradeChange.back(view(OPEN), Optional.empty()),
-                UpgradeChange.back(view(OPEN), UpgradeMark.parse("6 HELD")),
-                UpgradeChange.back(view(OPEN.withPhase(Phase.FINISHED)), HELD)))
+                back(view(OPEN), Optional.empty()),
+                back(view(OPEN), UpgradeMark.parse("6 HELD")),
+                back(view(OPEN.withPhase(Phase.FINISHED)), HELD)))
         .hasOnlyElementsOfType(UpgradeChange.Refused.class);
   }
 
@@ -214,12 +214,11 @@ class UpgradeChangeTest {
             .withPhase(Phase.OPEN);
     assertThat(run.primary()).isEqualTo(A);
     assertThat(members.keySet()).filteredOn(run::keepsSpare).containsExactly(A, C);
-    assertThat(UpgradeChange.back(view(run), Optional.empty()))
+    assertThat(back(view(run), Optional.empty()))
         .isEqualTo(new UpgradeChange.To(run.withPhase(Phase.RETURNING)));
 
     members.keySet().retainAll(List.of(B));
-    assertThat(UpgradeChange.back(view(run), Optional.empty()))
-        .isInstanceOf(UpgradeChange.Refused.class);
+    assertThat(back(view(run), Optional.empty())).isInstanceOf(UpgradeChange.Refused.class);
     assertThat(UpgradeChange.finish(view(run)))
         .isEqualTo(new UpgradeChange.To(run.withPhase(Phase.FINISHED)));
   }
@@ -255,6 +254,33 @@ class UpgradeChangeTest {
         .asString()
         .endsWith("--confirm-stopped a");
     assertThat(awaitedBy(restoreAlone(B, A))).isEmpty();
+  }
+
+  @Test
+  void aRollbackNeedsToKnowThatThePrimaryOfAPauseHasStopped() {
+    status = status.withSlots(new TreeMap<>(Map.of(LeaderBeacon.UNGUARDED + A, 1L)));
+    UpgradeRun returning = ((UpgradeChange.To) back(view(OPEN), HELD)).run();
+    assertThat(UnleashedPrimary.awaitedByRollback(returning, view(returning)))
+        .as("its agent still reports it")
+        .containsExactly(A);
+
+    members.remove(A);
+    assertThat(returning.summary(view(returning))).endsWith("upgrade --back --confirm-stopped a");
+    for (UpgradeRun run : List.of(OPEN, returning)) {
+      assertThat(((UpgradeChange.Refused) back(view(run), HELD, B)).reasons())
+          .singleElement()
+          .asString()
+          .endsWith("upgrade --back --confirm-stopped a");
+      ClusterView stored = view(((UpgradeChange.To) back(view(run), HELD, A)).run());
+      UpgradeRun confirmed = UpgradeRun.of(stored).orElseThrow();
+      assertThat(confirmed.phase()).isEqualTo(Phase.RETURNING);
+      assertThat(UnleashedPrimary.awaitedByRollback(confirmed, stored)).isEmpty();
+    }
+  }
+
+  private static UpgradeChange back(
+      ClusterView view, Optional<UpgradeMark> ofSpare, NodeName... confirmedStopped) {
+    return UpgradeChange.back(view, ofSpare, List.of(confirmedStopped));
   }
 
   private UpgradeChange restoreAlone(NodeName member, NodeName... confirmedStopped) {

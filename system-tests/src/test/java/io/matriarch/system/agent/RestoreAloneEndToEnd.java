@@ -2,6 +2,7 @@ package io.matriarch.system.agent;
 
 import static io.matriarch.system.agent.BackedUpCluster.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.Wait;
@@ -9,6 +10,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -150,6 +152,32 @@ class RestoreAloneEndToEnd {
     herd.sql("INSERT INTO t VALUES (-1)");
     herd.start(former);
     herd.awaitEverywhere(ROWS, "-1,1");
+  }
+
+  @Test
+  void anAbortWaitsForARestoredPrimaryWithoutALeash() throws Exception {
+    herd = new BackedUpCluster(2);
+    herd.topLevel = "leash: 'off'\n";
+    String time = begin();
+    herd.awaitEverywhere(ROWS, "1,2");
+    DemoNode spare = herd.primary();
+    ctl("restore --force --to " + time, "restore --promote");
+    DemoNode restored = herd.primary();
+    herd.sql("INSERT INTO t VALUES (-1)");
+    ProcessHandle.of(restored.agentPid()).orElseThrow().destroyForcibly();
+
+    // While the store still lists the dead agent, the order is accepted and the command waits.
+    String confirmation = "--abort --confirm-stopped " + restored.name();
+    String abort = "timeout 15 matriarchctl restore --force --abort || true";
+    Wait.until(confirmation, SOON, () -> herd.run(abort).contains(confirmation));
+    assertThat(herd.sql(restored, "SELECT pg_is_in_recovery()")).isEqualTo("f");
+    assertThatThrownBy(() -> herd.sql(spare, "SELECT 1")).isInstanceOf(SQLException.class);
+
+    herd.kill(restored);
+    ctl("restore --force " + confirmation);
+    herd.sql("INSERT INTO t VALUES (3)");
+    herd.start(restored);
+    herd.awaitEverywhere(ROWS, "1,2,3");
   }
 
   /** Returns a time between the rows 1 and 2, which are in a tablespace. */

@@ -10,6 +10,7 @@ import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.upgrade.Restore;
 import io.matriarch.core.upgrade.RestoreSteps;
 import io.matriarch.core.upgrade.RunCodec;
+import io.matriarch.core.upgrade.UnleashedPrimary;
 import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.upgrade.UpgradeRun.Phase;
 import java.time.Duration;
@@ -152,9 +153,12 @@ public final class UpgradeStanding {
    * Whether this node may claim the lock in order to rewrite the store after a commit or a
    * rollback. Its server must be stopped, and it must have the data with which the cluster
    * continues. To roll back a restore that one member makes alone, this run's mark is sufficient
-   * instead of that data.
+   * instead of that data. A rollback also waits until no other primary can be running.
    */
   public static boolean maySettle(Situation s, UpgradeRun run) {
+    if (unleashedPrimary(s, run).isPresent()) {
+      return false;
+    }
     if (run.isAlone() && run.phase() == Phase.RETURNING) {
       return isMarked(s, run) && !s.report().orElseThrow().running().alive();
     }
@@ -169,6 +173,14 @@ public final class UpgradeStanding {
             .filter(report -> !report.running().alive())
             .flatMap(ResourceReport::systemId)
             .equals(Optional.of(run.systemIdInForce()));
+  }
+
+  /** Returns the other member for which a rollback waits, because no leash stops its primary. */
+  public static Optional<NodeName> unleashedPrimary(Situation s, UpgradeRun run) {
+    return s.state().store().view().stream()
+        .flatMap(view -> UnleashedPrimary.awaitedByRollback(run, view).stream())
+        .filter(name -> !name.equals(s.self()))
+        .findFirst();
   }
 
   /** Whether this node has known the stored phase for at least this long. */

@@ -266,7 +266,12 @@ public final class UpgradeTasks {
     }
     String data = run.kind().data(run.isNewInForce());
     if (!UpgradeStanding.maySettle(s, run)) {
-      return s.lease().isPresent() ? release() : hold("waiting for a leader on " + data);
+      return s.lease().isPresent()
+          ? release()
+          : hold(
+              UpgradeStanding.unleashedPrimary(s, run)
+                  .map(name -> "waiting until the primary on " + name + " is known to have stopped")
+                  .orElse("waiting for a leader on " + data));
     }
     return s.lease().isEmpty() && s.view().isPresent() && s.otherLeader().isEmpty()
         ? Plan.hold(LeaseGoal.CLAIM, prefix() + "claiming the leader lock")

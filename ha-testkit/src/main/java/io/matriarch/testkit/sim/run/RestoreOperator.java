@@ -87,7 +87,7 @@ final class RestoreOperator {
               open.filter(run -> run.phase() == Phase.REPLAYING)
                   .map(run -> RestoreChange.retarget(run, somePoint()));
           case PROMOTE -> open.map(RestoreChange::promote);
-          case ABORT -> open.map(run -> UpgradeChange.back(view, markOfSpare(run)));
+          case ABORT -> open.map(run -> UpgradeChange.back(view, markOfSpare(run), stopped()));
           case FINISH ->
               open.filter(run -> run.phase() == Phase.OPEN).map(run -> UpgradeChange.finish(view));
         };
@@ -163,14 +163,22 @@ final class RestoreOperator {
     }
     archived = written;
     NodeName member = RestoreChange.runningPrimary(view).orElseGet(() -> dice.pick(listed).name());
-    List<NodeName> stopped =
-        cluster.nodes().stream()
-            .filter(node -> node.status().isEmpty() && !node.server().alive())
-            .map(SimNode::name)
-            .toList();
     return Optional.of(
         RestoreChange.beginAlone(
-            view, cluster.world().now().toMillis(), VERSION, member, somePoint(), false, stopped));
+            view,
+            cluster.world().now().toMillis(),
+            VERSION,
+            member,
+            somePoint(),
+            false,
+            stopped()));
+  }
+
+  private List<NodeName> stopped() {
+    return cluster.nodes().stream()
+        .filter(node -> node.status().isEmpty() && !node.server().alive())
+        .map(SimNode::name)
+        .toList();
   }
 
   private RestorePoint somePoint() {

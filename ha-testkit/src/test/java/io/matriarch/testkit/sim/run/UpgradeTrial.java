@@ -197,7 +197,7 @@ final class UpgradeTrial implements Checker {
             hasEnded()
                 || store(
                     back
-                        ? UpgradeChange.back(view(), markOfSpare())
+                        ? UpgradeChange.back(view(), markOfSpare(), List.of())
                         : UpgradeChange.finish(view())));
     if (back && dice.chance(0.3)) {
       world.runUntil(world.now().plus(dice.millis(1, 3000)));
