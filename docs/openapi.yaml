@@ -471,7 +471,7 @@ paths:
                   rehearsal: {type: object, description: "The dry run, with the fields id, action, cancelled, refusals, notes, estimate_seconds and state. The state is running, refused (which includes a cancelled dry run), passed, stored (the upgrade has begun) or unknown (the upgrade may have begun)."}
                   run: {type: object, description: "The upgrade, with the fields id, from, to, spare, failed, message and phase. The phase is stopping, converting, linking, committed, open, finished, abandoned, returning or returned."}
                   bytes_since: {type: integer, description: "The amount of WAL, in bytes, that a rollback would lose."}
-                  waiting: {type: string, description: "What you must do before the rollback can continue. Present only if the rollback waits for a primary that had no leash."}
+                  waiting: {type: string, description: "What you must do before the rollback can continue. Present only if the rollback waits for a primary that had no leash or led during a pause."}
                   mark: {type: string, description: "The stage of the upgrade that this member's data directory has reached. For use by agents only."}
     post:
       tags: [control]
@@ -492,7 +492,7 @@ paths:
                 spare: {type: string, description: "The replica that keeps the old version for a rollback."}
                 no_way_back: {type: boolean, description: "If true, no replica keeps the old version, so a completed upgrade cannot be rolled back."}
                 allow_no_replica: {type: boolean, description: "If true, the upgrade continues even if no replica could be upgraded in place."}
-                confirm_stopped: {type: array, items: {type: string}, description: "Members whose PostgreSQL you know to be down. The action back asks for this if the last leader had no leash and its agent is gone. If that primary still runs, its commits are lost."}
+                confirm_stopped: {type: array, items: {type: string}, description: "Members whose PostgreSQL you know to be down. The action back asks for this if the last leader had no leash or led during a pause, and its agent is gone. If that primary still runs, its commits are lost."}
       responses:
         "200": {description: "The request has been written to the store, or the dry run has been cancelled.", content: &plain {text/plain: {schema: {type: string}}}}
         "202": {description: "The ID of the dry run. An upgrade that follows the dry run has the same ID.", content: *plain}
@@ -564,7 +564,7 @@ paths:
                 timeline: {type: integer, description: "The timeline to recover along. The default is the primary's timeline."}
                 member: {type: string, description: "The member that performs the restore."}
                 no_way_back: {type: boolean, description: "If true, a member that restores alone does not keep its current data. That data is lost permanently."}
-                confirm_stopped: {type: array, items: {type: string}, description: "Members whose PostgreSQL you know to be down. A restore or its abort asks for this if the last leader had no leash and its agent is gone. If that primary still runs, its commits are lost."}
+                confirm_stopped: {type: array, items: {type: string}, description: "Members whose PostgreSQL you know to be down. A restore or its abort asks for this if the last leader had no leash or led during a pause, and its agent is gone. If that primary still runs, its commits are lost."}
       responses:
         "200": {description: "For the action plan: a description of what the restore would do. Otherwise: a confirmation that the request has been written to the store.", content: *plain}
         default: *whyNot

@@ -154,7 +154,7 @@ public final class Upgrades implements Driver.Driven {
         .filter(report -> report.systemId().isPresent())
         .flatMap(UpgradeMark::of)
         .ifPresent(mark -> json.put("mark", mark.text()));
-    run.flatMap(it -> UnleashedPrimary.refusalOfRollback(it, status.view().orElseThrow()))
+    run.flatMap(it -> UnleashedPrimary.waitOfRollback(it, status.view().orElseThrow()))
         .ifPresent(why -> json.put("waiting", why));
     if (run.isPresent() && run.get().phase() == Phase.OPEN) {
       long own = status.report().flatMap(ResourceReport::position).map(Position::offset).orElse(0L);

@@ -14,7 +14,7 @@ final class ConfirmStoppedOption {
       names = "--confirm-stopped",
       paramLabel = "MEMBER",
       description =
-          "Confirm that PostgreSQL is not running on this member. The command asks "
+          "Confirm that PostgreSQL is not running on this member. restore --to, restore --abort and upgrade --back ask "
               + "for this if the last leader had no leash (watchdog process) or led during a pause, "
               + "and its agent is gone. If that primary is in fact still running, its commits are lost. "
               + "You can repeat this option.")

@@ -60,10 +60,15 @@ public final class UnleashedPrimary {
    * Returns the members whose primary may still be running on the new data, so that the former data
    * must not be put back into service yet. The list is empty once a member has begun to rewrite the
    * store, because that member has made this check.
+   *
+   * <p>The operator's confirmation counts even for a member that the store lists, because
+   * Kubernetes keeps the record of a pod on a lost machine.
    */
   public static List<NodeName> awaitedByRollback(UpgradeRun run, ClusterView view) {
     return run.phase() == UpgradeRun.Phase.RETURNING && run.voided().isEmpty()
-        ? awaited(run.kind(), view).toList()
+        ? awaited(run.kind(), view)
+            .filter(name -> !run.kind().confirmedStopped().contains(name))
+            .toList()
         : List.of();
   }
 
@@ -94,11 +99,25 @@ public final class UnleashedPrimary {
 
   /** Returns why the run cannot be rolled back, if that waits for a member that has no agent. */
   public static Optional<String> refusalOfRollback(UpgradeRun run, ClusterView view) {
-    return refusal(
-        awaitedByRollback(run, view),
-        view,
-        "as a second primary",
-        run.restore().isPresent() ? "restore --abort" : "upgrade --back");
+    return refusal(awaitedByRollback(run, view), view, "as a second primary", rollback(run));
+  }
+
+  /** Returns for which member a rollback waits, and what the operator can do about it. */
+  public static Optional<String> waitOfRollback(UpgradeRun run, ClusterView view) {
+    return refusalOfRollback(run, view)
+        .or(
+            () ->
+                awaitedByRollback(run, view).stream()
+                    .findFirst()
+                    .map(
+                        name ->
+                            ("First, %1$s must report that its primary has stopped, because that primary has no leash."
+                                    + " If %1$s is lost, make sure that its machine is down, and run matriarchctl %2$s --confirm-stopped %1$s")
+                                .formatted(name, rollback(run))));
+  }
+
+  private static String rollback(UpgradeRun run) {
+    return run.restore().isPresent() ? "restore --abort" : "upgrade --back";
   }
 
   private static Optional<String> refusal(

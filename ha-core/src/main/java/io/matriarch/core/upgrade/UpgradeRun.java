@@ -271,8 +271,7 @@ public record UpgradeRun(
    * Returns the {@link #summary()}, followed by what to do if a rollback waits for the operator.
    */
   public String summary(ClusterView view) {
-    return summary()
-        + UnleashedPrimary.refusalOfRollback(this, view).map(why -> " " + why).orElse("");
+    return summary() + UnleashedPrimary.waitOfRollback(this, view).map(why -> " " + why).orElse("");
   }
 
   /** One sentence for people. */

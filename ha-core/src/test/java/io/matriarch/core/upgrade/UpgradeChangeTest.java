@@ -263,6 +263,11 @@ class UpgradeChangeTest {
     assertThat(UnleashedPrimary.awaitedByRollback(returning, view(returning)))
         .as("its agent still reports it")
         .containsExactly(A);
+    assertThat(returning.summary(view(returning))).endsWith("upgrade --back --confirm-stopped a");
+    UpgradeRun despiteRecord = ((UpgradeChange.To) back(view(returning), HELD, A)).run();
+    assertThat(UnleashedPrimary.awaitedByRollback(despiteRecord, view(despiteRecord)))
+        .as("the record of a lost pod does not expire")
+        .isEmpty();
 
     members.remove(A);
     assertThat(returning.summary(view(returning))).endsWith("upgrade --back --confirm-stopped a");

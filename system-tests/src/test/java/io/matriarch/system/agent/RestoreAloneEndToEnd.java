@@ -169,7 +169,8 @@ class RestoreAloneEndToEnd {
     // While the store still lists the dead agent, the order is accepted and the command waits.
     String confirmation = "--abort --confirm-stopped " + restored.name();
     String abort = "timeout 15 matriarchctl restore --force --abort || true";
-    Wait.until(confirmation, SOON, () -> herd.run(abort).contains(confirmation));
+    Wait.until("the loss of the agent", SOON, () -> herd.run(abort).contains("its agent is gone"));
+    assertThat(herd.refused("matriarchctl restore --force --abort")).contains(confirmation);
     assertThat(herd.sql(restored, "SELECT pg_is_in_recovery()")).isEqualTo("f");
     assertThatThrownBy(() -> herd.sql(spare, "SELECT 1")).isInstanceOf(SQLException.class);
 

@@ -4,6 +4,7 @@ import io.matriarch.core.backup.BackupSchedule;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.UnledPrimary;
+import io.matriarch.core.internal.election.UpgradeStanding;
 import io.matriarch.core.internal.maintenance.UpgradeWriter;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.state.Returning;
@@ -16,6 +17,7 @@ import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.upgrade.UnleashedPrimary;
+import io.matriarch.core.upgrade.UpgradeRun;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -61,11 +63,17 @@ final class BeaconPlan {
         .withFailsafe(topology(draft));
   }
 
-  /** Only a restore reads that note, so a cluster without backups does not get it. */
+  /**
+   * Only a restore and a rollback read that note, so it is written only if one of them is possible.
+   */
   private static boolean needsUnleashedNote(Draft draft) {
     return (draft.watchdog.need() == WatchdogState.Need.NONE
             || draft.watchdog.problem().isPresent())
-        && BackupSchedule.of(draft.config.text()).isPresent();
+        && (BackupSchedule.of(draft.config.text()).isPresent()
+            || UpgradeStanding.run(draft.situation())
+                .filter(UpgradeRun::isNewInForce)
+                .filter(run -> !run.phase().hasEnded())
+                .isPresent());
   }
 
   /**

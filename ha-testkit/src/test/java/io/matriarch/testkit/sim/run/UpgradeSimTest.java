@@ -70,6 +70,18 @@ class UpgradeSimTest {
   }
 
   @Test
+  void aRollbackWaitsForTheAgentOfAPrimaryWithoutALeash() {
+    assertThat(
+            LongStream.rangeClosed(1, HUNT)
+                .mapToObj(seed -> new UpgradeTrial(seed, HaMachine.standard(), false))
+                .filter(UpgradeTrial::isPlain)
+                .map(trial -> trial.playRollbackWithoutLeash().orElse(""))
+                .filter(complaint -> !complaint.contains("does not fit"))
+                .limit(2))
+        .containsExactly("", "");
+  }
+
+  @Test
   void anUpgradeThatNoReplicaFollowsIsCommittedOnlyIfAllowed() {
     for (boolean allowed : List.of(false, true)) {
       UpgradeTrial trial =

@@ -14,6 +14,7 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.resource.UpgradeMark.Stage;
+import io.matriarch.core.upgrade.RestoreChange;
 import io.matriarch.core.upgrade.UpgradeChange;
 import io.matriarch.core.upgrade.UpgradeRequest;
 import io.matriarch.core.upgrade.UpgradeRun;
@@ -171,6 +172,27 @@ final class UpgradeTrial implements Checker {
     restored = true;
     cluster.restoreStore();
     world.runUntil(world.now().plus(swarm.ttl().multipliedBy(4)));
+    return complaint;
+  }
+
+  /** The primary has no leash, and its agent dies just before the operator orders the rollback. */
+  Optional<String> playRollbackWithoutLeash() {
+    upgrade();
+    await("the new primary", () -> RestoreChange.runningPrimary(view()).isPresent());
+    require(
+        !swarm.guarded() && run.flatMap(UpgradeRun::spare).isPresent(), "this seed does not fit");
+    faults.begin(
+        List.of(
+            new PlannedFault(
+                Duration.ZERO,
+                swarm.ttl().multipliedBy(4),
+                Fault.AGENT_CRASH,
+                PlannedFault.afterLeader(0))));
+    world.runUntil(world.now().plus(LOOK));
+    require(store(UpgradeChange.back(view(), markOfSpare(), List.of())), "the order was refused");
+    world.runUntil(world.now().plus(swarm.ttl().multipliedBy(3)));
+    require(!phases.contains(Phase.RETURNED), "the spare took over beside the primary");
+    await("the rollback", () -> phases.contains(Phase.RETURNED) && isWhole());
     return complaint;
   }
 
