@@ -18,8 +18,8 @@ import java.util.Optional;
  * @param primary who led last; the restoring member if the store does not tell
  * @param reached the restored copy has paused at the point
  * @param branch the restored timeline and the LSN at which it begins; empty before the commit
- * @param confirmedStopped members without an agent whose primary, by the operator's word, is not
- *     running; see {@link UnleashedPrimary}
+ * @param confirmedStopped members whose primary, by the operator's word, is not running; see {@link
+ *     UnleashedPrimary}
  */
 public record Restore(
     int version,

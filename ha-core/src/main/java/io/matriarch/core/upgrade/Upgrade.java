@@ -25,8 +25,8 @@ import java.util.stream.Stream;
  * @param synchronous whom the first commits on the new version wait for
  * @param analyzed the work after the start is over
  * @param notes what that work has left to the operator
- * @param confirmedStopped members without an agent whose primary the operator knows to be down, so
- *     that a rollback need not wait for them
+ * @param confirmedStopped members whose primary the operator knows to be down, so that a rollback
+ *     need not wait for them
  */
 @RecordBuilder
 public record Upgrade(

@@ -249,10 +249,14 @@ public record UpgradeRun(
     return id < other.id || (id == other.id && phase.compareTo(other.phase) < 0);
   }
 
-  /** Returns this run with these members added to {@link Kind#confirmedStopped}. */
+  /**
+   * Returns this run with these members added to {@link Kind#confirmedStopped}. In the phase {@code
+   * OPEN}, earlier confirmations are dropped, because those members may have become the primary
+   * since then.
+   */
   UpgradeRun confirmingStopped(List<NodeName> members) {
-    List<NodeName> all =
-        Stream.concat(kind.confirmedStopped().stream(), members.stream()).distinct().toList();
+    List<NodeName> valid = phase == Phase.OPEN ? List.of() : kind.confirmedStopped();
+    List<NodeName> all = Stream.concat(valid.stream(), members.stream()).distinct().toList();
     return withKind(
         kind instanceof Restore restore
             ? restore.withConfirmedStopped(all)

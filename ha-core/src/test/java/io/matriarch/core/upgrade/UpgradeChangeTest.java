@@ -283,6 +283,18 @@ class UpgradeChangeTest {
     }
   }
 
+  @Test
+  void aConfirmationFromBeforeTheNewPrimaryStartedDoesNotCountForTheRollback() {
+    UpgradeRun open = OPEN.confirmingStopped(List.of(A));
+    status = UnleashedPrimary.withNote(status, A, true);
+    UpgradeRun returning = ((UpgradeChange.To) back(view(open), HELD)).run();
+    assertThat(UnleashedPrimary.awaitedByRollback(returning, view(returning))).containsExactly(A);
+
+    members.remove(A);
+    assertThat(back(view(open), HELD)).isInstanceOf(UpgradeChange.Refused.class);
+    assertThat(back(view(open), HELD, A)).isInstanceOf(UpgradeChange.To.class);
+  }
+
   private static UpgradeChange back(
       ClusterView view, Optional<UpgradeMark> ofSpare, NodeName... confirmedStopped) {
     return UpgradeChange.back(view, ofSpare, List.of(confirmedStopped));

@@ -64,15 +64,16 @@ final class BeaconPlan {
   }
 
   /**
-   * Only a restore and a rollback read that note, so it is written only if one of them is possible.
+   * Only a restore and a rollback read that note, so it is written only while one of them is
+   * possible or in progress.
    */
   private static boolean needsUnleashedNote(Draft draft) {
     return (draft.watchdog.need() == WatchdogState.Need.NONE
             || draft.watchdog.problem().isPresent())
         && (BackupSchedule.of(draft.config.text()).isPresent()
             || UpgradeStanding.run(draft.situation())
-                .filter(UpgradeRun::isNewInForce)
-                .filter(run -> !run.phase().hasEnded())
+                .map(UpgradeRun::phase)
+                .filter(phase -> !phase.isBeforeCommit() && !phase.hasEnded())
                 .isPresent());
   }
 

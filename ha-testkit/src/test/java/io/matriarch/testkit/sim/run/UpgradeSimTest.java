@@ -82,6 +82,18 @@ class UpgradeSimTest {
   }
 
   @Test
+  void aRollbackWaitsForAnAgentThatDiedWhileStoppingAPrimaryWithoutALeash() {
+    assertThat(
+            LongStream.rangeClosed(1, HUNT)
+                .mapToObj(seed -> new UpgradeTrial(seed, HaMachine.standard(), false))
+                .filter(UpgradeTrial::isPlain)
+                .map(trial -> trial.playSlowRollbackWithoutLeash().orElse(""))
+                .filter(complaint -> !complaint.contains("does not fit"))
+                .limit(2))
+        .containsExactly("", "");
+  }
+
+  @Test
   void anUpgradeThatNoReplicaFollowsIsCommittedOnlyIfAllowed() {
     for (boolean allowed : List.of(false, true)) {
       UpgradeTrial trial =

@@ -196,6 +196,31 @@ final class UpgradeTrial implements Checker {
     return complaint;
   }
 
+  /** The primary has no leash, and its agent dies while it waits for the stop of a rollback. */
+  Optional<String> playSlowRollbackWithoutLeash() {
+    upgrade();
+    await("the new primary", () -> RestoreChange.runningPrimary(view()).isPresent());
+    require(
+        !swarm.guarded() && run.flatMap(UpgradeRun::spare).isPresent(), "this seed does not fit");
+    cluster.nodes().forEach(node -> node.server().pace().endlessStops(true));
+    require(store(UpgradeChange.back(view(), markOfSpare(), List.of())), "the order was refused");
+    // The leader renews its lock, and thereby its status, at least once in this time.
+    world.runUntil(world.now().plus(swarm.ttl().dividedBy(2)));
+    faults.begin(
+        List.of(
+            new PlannedFault(
+                Duration.ZERO,
+                swarm.ttl().multipliedBy(4),
+                Fault.AGENT_CRASH,
+                PlannedFault.afterLeader(0))));
+    world.runUntil(world.now().plus(LOOK));
+    cluster.nodes().forEach(node -> node.server().pace().endlessStops(false));
+    world.runUntil(world.now().plus(swarm.ttl().multipliedBy(3)));
+    require(!phases.contains(Phase.RETURNED), "the spare took over without proof of the stop");
+    await("the rollback", () -> phases.contains(Phase.RETURNED) && isWhole());
+    return complaint;
+  }
+
   /** All replicas but the spare crash before they have a new copy. */
   Optional<String> playWithoutReplica() {
     losesReplica = true;
