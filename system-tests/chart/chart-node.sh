@@ -135,7 +135,8 @@ run_node() {
   await 300 "the API server" test -e serving
   start kube-controller-manager --kubeconfig=kubeconfig --leader-elect=false --secure-port=0 --root-ca-file=api.crt \
     --flex-volume-plugin-dir=/var/lib/plugins
-  start kube-scheduler --kubeconfig=kubeconfig --leader-elect=false --secure-port=0
+  # A scheduler that misses the binding of a pod's volume would otherwise try that pod again only after five minutes.
+  start kube-scheduler --kubeconfig=kubeconfig --leader-elect=false --secure-port=0 --pod-max-in-unschedulable-pods-duration=10s
   start kubelet --config=kubelet.yaml --kubeconfig=kubeconfig --node-ip=10.240.0.1
   start kube-proxy --kubeconfig=kubeconfig --cluster-cidr=10.241.0.0/24 --oom-score-adj=0 --conntrack-max-per-core=0 \
     --conntrack-tcp-timeout-established=0 --conntrack-tcp-timeout-close-wait=0 --iptables-min-sync-period="$2"

@@ -40,7 +40,7 @@ end_trial() {
 save_pod_logs() {
   local pod
   kubectl get pods -L role
-  kubectl get events,pods,configmaps,endpointslices -o yaml >"$trial_dir/objects.yaml"
+  kubectl get events,pods,persistentvolumeclaims,configmaps,endpointslices -o yaml >"$trial_dir/objects.yaml"
   for pod in $(kubectl get pods -o name); do kubectl logs --all-containers "$pod" >"$trial_dir/pod-${pod#*/}.log" 2>&1; done
 }
 
