@@ -10,14 +10,20 @@ import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.NodeListener;
 import io.matriarch.core.internal.runtime.NodeRuntime;
 import io.matriarch.core.internal.runtime.ThreadPools;
+import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.resource.Watchdog;
+import io.matriarch.core.store.ClusterStore;
+import io.matriarch.testkit.store.StoreKeys;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -205,6 +211,53 @@ class NodeCloseTest {
     assertThat(resource().fenced.get()).isPositive();
     assertThat(resource().closed()).isTrue();
     released.countDown();
+  }
+
+  @Test
+  @DisplayName("in a pause that the store does not record: in bounded time, fenced")
+  void althoughItsPauseIsNotRecorded() throws Exception {
+    herd.watchdog = Optional.of(new IdleWatchdog());
+    herd.clients = NodeCloseTest::droppingNotes;
+    NodeRuntime leader = (NodeRuntime) herd.add("a");
+    awaitPrimary();
+    await().atMost(SOON).until(() -> herd.store.image().document(StoreKeys.CONFIG).isPresent());
+    herd.store.write(StoreKeys.CONFIG, "{\"pause\":true}");
+    await().atMost(SOON).until(() -> leader.status().config().paused());
+
+    leader.close(Duration.ofMillis(500));
+
+    assertThat(exit(leader)).isEqualTo(new ExitReason(1, "the node did not end in time"));
+    assertThat(resource().writable()).isFalse();
+  }
+
+  private static ClusterStore droppingNotes(ClusterStore store) {
+    return (ClusterStore)
+        Proxy.newProxyInstance(
+            ClusterStore.class.getClassLoader(),
+            new Class<?>[] {ClusterStore.class},
+            (proxy, method, arguments) -> {
+              if (method.getName().equals("renew")) {
+                arguments[1] = ((LeaderBeacon) arguments[1]).withSlots(new TreeMap<>());
+              }
+              return method.invoke(store, arguments);
+            });
+  }
+
+  /** Accepts every order, and never acts on it. */
+  private static final class IdleWatchdog implements Watchdog {
+    @Override
+    public void guard(MonoTime fenceAt, MonoTime killAt, Duration within) {}
+
+    @Override
+    public void free(Duration within) {}
+
+    @Override
+    public Optional<Orders> inherited(Duration within) {
+      return Optional.empty();
+    }
+
+    @Override
+    public void close() {}
   }
 
   @Test

@@ -24,6 +24,8 @@ import io.matriarch.core.peer.PeerGateway;
 import io.matriarch.core.peer.PeerLeaseGateway;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.Watchdog;
+import io.matriarch.core.store.ClusterStore;
 import io.matriarch.testkit.store.InMemoryStore;
 import java.time.Duration;
 import java.util.List;
@@ -35,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.UnaryOperator;
 
 /**
  * One cluster of a few real nodes in this JVM: real threads and clocks, a store and resources in
@@ -53,6 +56,12 @@ final class TestCluster implements AutoCloseable {
 
   /** Of the nodes that are added from now on. */
   Timing timing = new Timing(TTL, Duration.ofSeconds(1), Duration.ofSeconds(1));
+
+  /** The watchdog of the nodes that are added from now on. */
+  Optional<Watchdog> watchdog = Optional.empty();
+
+  /** Wraps the store clients of the nodes that are added from now on. */
+  UnaryOperator<ClusterStore> clients = UnaryOperator.identity();
 
   private final String scope;
   private final Optional<ThreadPools> shared;
@@ -117,10 +126,10 @@ final class TestCluster implements AutoCloseable {
         settings,
         config,
         new Plugins(
-            store.client(node),
+            clients.apply(store.client(node)),
             resource,
             new Neighbours(node),
-            Optional.empty(),
+            watchdog,
             false,
             Optional.empty(),
             nextTicker),

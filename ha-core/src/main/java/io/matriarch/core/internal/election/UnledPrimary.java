@@ -126,6 +126,14 @@ public final class UnledPrimary {
   }
 
   /**
+   * Whether the agent must not exit yet. Its exit frees the leader lock, and without the note
+   * another member could then be promoted beside the running primary.
+   */
+  public static boolean delaysExit(Situation s) {
+    return s.lease().isPresent() && s.running(Role.PRIMARY) && awaitsNote(s);
+  }
+
+  /**
    * Whether this leader's status must contain the note. The note is needed during a pause, and
    * afterwards until the leash is armed again.
    */

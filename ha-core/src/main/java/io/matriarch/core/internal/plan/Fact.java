@@ -227,6 +227,8 @@ public enum Fact {
   FETCH_OVERTAKEN,
   /** Nobody holds the lock, and another member's primary may run without a leash since a pause. */
   PRIMARY_UNLED,
+  /** This node leads a paused cluster, and the store does not show its note of the pause yet. */
+  PAUSE_UNNOTED,
   /** Another member that answered could take over. */
   FAILOVER_FEASIBLE,
   /** And it has everything the stopping resource had. */

@@ -30,6 +30,7 @@ public final class ElectionFacts implements FactFinder {
         .with(Fact.FETCH_DUE, fresh && Fetching.next(s).isPresent())
         .with(Fact.MAY_CATCH_UP, !s.eligibility().yes() && Fetching.isPossible(s))
         .with(Fact.PRIMARY_UNLED, UnledPrimary.holdsThisNodeBack(s))
+        .with(Fact.PAUSE_UNNOTED, UnledPrimary.delaysExit(s))
         .with(Fact.MOVE_FEASIBLE, FailoverRequests.feasible(s))
         .with(Fact.MOVE_IN_VAIN, FailoverRequests.inVain(s))
         .with(

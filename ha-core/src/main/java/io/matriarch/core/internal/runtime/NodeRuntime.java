@@ -14,6 +14,8 @@ import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.internal.effect.Effect;
 import io.matriarch.core.internal.effect.NodeEffect;
+import io.matriarch.core.internal.election.Situation;
+import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.event.CommandEvent;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.event.Occurrence;
@@ -640,7 +642,8 @@ public final class NodeRuntime implements HaNode {
   }
 
   private void fenceIfWritable() {
-    if (!state.leftAlone()) {
+    // A pause spares the primary only after the store shows the note that prevents an election.
+    if (!state.leftAlone() || UnledPrimary.delaysExit(new Situation(state, state.now()))) {
       try {
         plugins.resource().fence();
       } catch (RuntimeException e) {

@@ -30,6 +30,9 @@ final class ShutdownRules {
               .when(Fact.PAUSED, Fact.PEER_LEASE_BINDS)
               .unless(Fact.DATA_INACCESSIBLE)
               .then(s -> Plan.hold(KEEP, GIVING_UP)),
+          row("150.07", "The store must show the pause before the primary is left running")
+              .when(Fact.PAUSED, Fact.LEASE_HELD, Fact.PAUSE_UNNOTED)
+              .then(s -> Plan.hold(KEEP, "shutting down: recording the pause in the store")),
           row("150.10", "In pause everything goes on without this agent")
               .when(Fact.PAUSED)
               .then(s -> exit("paused: the agent ends, the resource and the leader key stay")),
