@@ -33,6 +33,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Isolated("it counts this JVM's threads")
 @Timeout(60)
@@ -213,10 +215,11 @@ class NodeCloseTest {
     released.countDown();
   }
 
-  @Test
+  @ParameterizedTest(name = "with a watchdog: {0}")
+  @ValueSource(booleans = {true, false})
   @DisplayName("in a pause that the store does not record: in bounded time, fenced")
-  void althoughItsPauseIsNotRecorded() throws Exception {
-    herd.watchdog = Optional.of(new IdleWatchdog());
+  void althoughItsPauseIsNotRecorded(boolean guarded) throws Exception {
+    herd.watchdog = guarded ? Optional.of(new IdleWatchdog()) : Optional.empty();
     herd.clients = NodeCloseTest::droppingNotes;
     NodeRuntime leader = (NodeRuntime) herd.add("a");
     awaitPrimary();

@@ -130,7 +130,21 @@ public final class UnledPrimary {
    * another member could then be promoted beside the running primary.
    */
   public static boolean delaysExit(Situation s) {
-    return s.lease().isPresent() && s.running(Role.PRIMARY) && awaitsNote(s);
+    return s.running(Role.PRIMARY)
+        && s.lease().filter(held -> awaitsNote(s) || lacksNote(s, held.published())).isPresent();
+  }
+
+  /**
+   * Whether the cluster is paused and the last read of the store did not show this leader's note.
+   * Unlike {@link #awaitsNote}, this also applies to a leader without a leash.
+   */
+  private static boolean lacksNote(Situation s, LeaderBeacon published) {
+    String note = LeaderBeacon.UNGUARDED + s.self();
+    boolean stored =
+        s.state().store().view().filter(it -> it.status().slots().containsKey(note)).isPresent();
+    return s.state().leftAlone()
+        && !s.state().inStandbyCluster()
+        && !(stored && namesMe(s, published));
   }
 
   /**

@@ -3,6 +3,7 @@ package io.matriarch.core.internal.machine;
 import io.matriarch.core.internal.effect.LeaseEffect;
 import io.matriarch.core.internal.election.MissedTerm;
 import io.matriarch.core.internal.election.PromotionCause;
+import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.event.LeaseEvent;
 import io.matriarch.core.internal.plan.LeaseGoal;
@@ -213,7 +214,8 @@ public class LeaseManager {
           && continues(draft, before, held.token().term())) {
         draft.lease =
             longer(before, held(draft, before.claim(), held, event.sentAt(), before.published()));
-        if (UnledPrimary.awaitsNote(draft.situation())) {
+        Situation renewed = draft.situation();
+        if (UnledPrimary.awaitsNote(renewed) || UnledPrimary.delaysExit(renewed)) {
           draft.storeDirty();
         }
         draft.isolation = draft.isolation.withUnrenewedSince(Optional.empty());
