@@ -66,6 +66,9 @@ public interface Checker {
   /** The store's documents were replaced by those of an older snapshot. */
   default void storeRestored() {}
 
+  /** An operator is about to change the phase of a restore. The store still has the former one. */
+  default void orderingRestore() {}
+
   /** An operator wants the cluster restored to the end of that log. */
   default void restoreTargeted(Wal wanted) {}
 

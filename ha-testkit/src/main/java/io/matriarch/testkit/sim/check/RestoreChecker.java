@@ -69,6 +69,12 @@ public final class RestoreChecker implements Checker {
     return List.copyOf(phases);
   }
 
+  /** An order can replace a phase before any agent has taken a step in it. */
+  @Override
+  public void orderingRestore() {
+    read();
+  }
+
   @Override
   public void restoreTargeted(Wal wanted) {
     target = Optional.of(wanted);

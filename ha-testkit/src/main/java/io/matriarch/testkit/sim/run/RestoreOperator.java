@@ -32,6 +32,7 @@ final class RestoreOperator {
 
   private final SimCluster cluster;
   private final Backups backups = new Backups();
+  private final Runnable ordering;
   private final Consumer<Wal> targeted;
   private final Dice dice;
   private final List<RestoreOrder> wanted = new ArrayList<>();
@@ -39,10 +40,12 @@ final class RestoreOperator {
   private Optional<Wal> written = Optional.empty();
 
   /**
+   * @param ordering runs before each order is written to the store
    * @param targeted takes the log that the operator wants from now on
    */
-  RestoreOperator(SimCluster cluster, Consumer<Wal> targeted) {
+  RestoreOperator(SimCluster cluster, Runnable ordering, Consumer<Wal> targeted) {
     this.cluster = cluster;
+    this.ordering = ordering;
     this.targeted = targeted;
     this.dice = cluster.world().dice("operator", "restore");
     cluster.nodes().forEach(node -> node.server().archiveTo(backups));
@@ -96,6 +99,7 @@ final class RestoreOperator {
         || cluster.nodes().stream().noneMatch(this::takesOrders)) {
       return false;
     }
+    ordering.run();
     cluster
         .world()
         .note(

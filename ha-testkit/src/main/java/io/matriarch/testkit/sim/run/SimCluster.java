@@ -110,7 +110,9 @@ public final class SimCluster implements FaultTargets {
         swarm.restores()
             ? Optional.of(
                 new RestoreOperator(
-                    this, wanted -> checkers.forEach(checker -> checker.restoreTargeted(wanted))))
+                    this,
+                    () -> checkers.forEach(Checker::orderingRestore),
+                    wanted -> checkers.forEach(checker -> checker.restoreTargeted(wanted))))
             : Optional.empty();
     this.writer =
         new WriterClient(
