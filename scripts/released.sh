@@ -2,7 +2,7 @@
 # upgraded (VERSIONING.md). To be sourced after fetch.sh and consumer.sh, in the project's directory.
 
 # Their commits.
-released=(1b6affc 18f683e f63307b 3efb9341 a9497adf 33453669)
+released=(1b6affc 18f683e f63307b 3efb9341 a9497adf 33453669 017a2056)
 
 japicmp=0.27.0
 
