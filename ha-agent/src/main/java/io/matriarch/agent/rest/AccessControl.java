@@ -53,6 +53,15 @@ final class AccessControl {
     return page ? refusal.map(any -> Answer.text(403, "wrong user name or password")) : refusal;
   }
 
+  /** Whether the request has passed a check that the configuration asks for. */
+  boolean trusts(Request request) {
+    boolean checked =
+        section.authentication().isPresent()
+            || !section.allowlist().isEmpty()
+            || request.hasClientCertificate();
+    return checked && refusal(request, Route.Guard.GUARDED).isEmpty();
+  }
+
   /** Whether {@link #refusal} may look up host names for a message of fast failover. */
   boolean mayBlock() {
     return !section.allowlist().isEmpty();

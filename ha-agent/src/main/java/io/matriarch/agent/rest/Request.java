@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 
 /** One request, as handlers see it. */
@@ -29,6 +30,7 @@ final class Request {
   private final HttpExchange exchange;
   private final String path;
   private final Map<String, String> query;
+  private BooleanSupplier trusted = () -> false;
 
   /**
    * @throws IllegalArgumentException an escape in the query is broken
@@ -53,6 +55,18 @@ final class Request {
 
   Optional<String> header(String name) {
     return Optional.ofNullable(exchange.getRequestHeaders().getFirst(name));
+  }
+
+  /**
+   * Whether the caller may see secrets, because it may also change the configuration. May block to
+   * look up host names.
+   */
+  boolean trusted() {
+    return trusted.getAsBoolean();
+  }
+
+  void trustIf(BooleanSupplier check) {
+    trusted = check;
   }
 
   InetAddress client() {

@@ -99,6 +99,7 @@ final class Router {
 
   private static CompletionStage<Answer> guarded(Route route, Request request, AccessControl access)
       throws IOException {
+    request.trustIf(() -> access.trusts(request));
     Optional<Answer> refusal = access.refusal(request, route.guard());
     return refusal.isPresent()
         ? CompletableFuture.completedFuture(refusal.get())
