@@ -252,6 +252,7 @@ paths:
                 candidate: {type: string, description: "The member that is to become the leader."}
                 member: {type: string, description: "A deprecated name for candidate."}
                 leader: {type: string, description: "The name of the current leader. If this field is given, the request is treated as a switchover."}
+                confirm_stopped: {type: array, items: {type: string}, description: "Members whose PostgreSQL you know to be down. A failover asks for this if the last leader led during a pause and its agent is gone."}
       responses: *move
   /restart:
     post:

@@ -182,7 +182,12 @@ record Impasse(Observations seen, Forecast forecast) {
           .formatted(Words.names(running, "or"), seen.cluster());
     }
     String command =
-        "make sure that no other primary runs, and run matriarchctl failover " + seen.cluster();
+        "make sure that no other primary runs, and run matriarchctl failover "
+            + seen.cluster()
+            + seen.view()
+                .flatMap(ClusterView::unguardedPrimary)
+                .map(" --confirm-stopped "::concat)
+                .orElse("");
     return passedOver(allowed)
         + furthest(allowed)
             .map(

@@ -362,11 +362,24 @@ public final class ClusterClient implements AutoCloseable {
    * #switchover(NodeName, Optional, Optional)}.
    *
    * @param candidate the member that should become the leader
-   * @return done once another member is the leader
+   * @return done once another member is the leader; refused if the last leader led during a pause
+   *     and its agent is gone, in which case you need {@link #failover(NodeName, Set)}
    */
   public Outcome failover(NodeName candidate) {
-    FailoverRequest request =
-        new FailoverRequest(Optional.empty(), Optional.of(candidate), Optional.empty());
+    return failover(candidate, Set.of());
+  }
+
+  /**
+   * Performs a manual failover like {@link #failover(NodeName)}, and confirms that the primary of a
+   * pause is down. <b>If that primary still runs, there will be two primaries.</b>
+   *
+   * @param candidate the member that should become the leader
+   * @param confirmedStopped the members whose PostgreSQL you know to be down
+   * @return done once another member is the leader; refused while a replica still streams from the
+   *     primary of a pause
+   */
+  public Outcome failover(NodeName candidate, Set<NodeName> confirmedStopped) {
+    FailoverRequest request = FailoverRequest.failover(candidate, confirmedStopped);
     return command(() -> new Switchovers(route()).send(request));
   }
 

@@ -3,6 +3,7 @@ package io.matriarch.agent.client;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.PausedPrimary;
 import io.matriarch.core.store.Expected;
 import io.matriarch.core.store.StoreDocument;
 import io.matriarch.core.wire.FailoverCodec;
@@ -45,7 +46,8 @@ record Switchovers(Route route) {
     // though.
     boolean memberChecks =
         route.via().isPresent() && request.scheduledAt().isEmpty() && request.site().isEmpty();
-    Optional<String> obstacle = memberChecks ? Optional.empty() : obstacle(cluster, request);
+    Optional<String> obstacle =
+        memberChecks ? secondPrimary(cluster, request) : obstacle(cluster, request);
     if (obstacle.isPresent()) {
       return Outcome.refused(obstacle.get());
     }
@@ -74,6 +76,9 @@ record Switchovers(Route route) {
     what.candidate().ifPresent(name -> body.put("candidate", name.value()));
     what.site().ifPresent(site -> body.put("site", site));
     what.scheduledAt().ifPresent(time -> body.put("scheduled_at", time));
+    if (!what.confirmedStopped().isEmpty()) {
+      body.put("confirm_stopped", what.confirmedStopped().stream().map(NodeName::value).toList());
+    }
     long wait = 2 * Math.max(10, cluster.config().timing().loopWait().toSeconds());
     return new RestCalls.Request(
         "POST", action, Optional.of(body), Duration.ofSeconds(wait + MARGIN));
@@ -119,11 +124,20 @@ record Switchovers(Route route) {
             .filter(member -> !member.isLeader() && !member.tags().nofailover())
             .anyMatch(member -> candidate.map(member.name()::equals).orElse(true));
     return possible
-        ? Optional.empty()
+        ? secondPrimary(cluster, request)
         : Optional.of(
             candidate
                 .map(name -> "Member " + name + " does not exist or is tagged as nofailover")
                 .orElse("No candidates found"));
+  }
+
+  /** Patroni and older agents do not make this check themselves. */
+  private static Optional<String> secondPrimary(ClusterState cluster, FailoverRequest request) {
+    return cluster
+        .view()
+        .filter(
+            any -> cluster.leaderName().isEmpty() && cluster.config().standbyCluster().isEmpty())
+        .flatMap(view -> PausedPrimary.refusal(view, request));
   }
 
   /** A leader without a site may be an agent that would pass over the site, and choose anybody. */

@@ -99,7 +99,8 @@ final class CommandRoutes {
         text(body, "leader").map(CommandRoutes::name),
         text(body, "candidate").or(() -> text(body, "member")).map(CommandRoutes::name),
         text(body, "scheduled_at"),
-        text(body, "site"));
+        text(body, "site"),
+        UpgradeRoutes.confirmedStopped(body));
   }
 
   /** An empty text is as good as none. */

@@ -14,9 +14,9 @@ final class ConfirmStoppedOption {
       names = "--confirm-stopped",
       paramLabel = "MEMBER",
       description =
-          "Confirm that PostgreSQL is not running on this member. restore --to, restore --abort and upgrade --back ask "
-              + "for this if the last leader had no leash (watchdog process) or led during a pause, "
-              + "and its agent is gone. If that primary is in fact still running, its commits are lost. "
+          "Confirm that PostgreSQL is not running on this member. failover, restore --to, restore --abort and upgrade --back ask "
+              + "for this if the last leader led during a pause and its agent is gone. A restore or rollback "
+              + "also asks if that leader had no leash (watchdog process). If that primary is in fact still running, its commits are lost. "
               + "You can repeat this option.")
   private List<String> names = new ArrayList<>();
 

@@ -23,6 +23,8 @@ final class FailoverCommand implements Runnable {
 
   @Mixin private SwitchoverOptions options = new SwitchoverOptions();
 
+  @Mixin private ConfirmStoppedOption stopped = new ConfirmStoppedOption();
+
   FailoverCommand(Session session) {
     this.session = session;
   }
@@ -37,12 +39,15 @@ final class FailoverCommand implements Runnable {
         .flatMap(name -> unfit(cluster, name))
         .ifPresent(line -> session.terminal().error(line));
     Optional<String> to = dialog.candidate(cluster, options.candidate());
-    if (!options.force() && !cluster.isStandbyCluster()) {
-      formerPrimary(cluster).ifPresent(line -> session.terminal().error("Warning: " + line));
+    if (!options.force() && !cluster.isStandbyCluster() && cluster.leaderName().isEmpty()) {
+      session
+          .terminal()
+          .error(
+              "Warning: this command does not stop a former primary that still runs. Make sure that it is down, or there will be two primaries.");
     }
     to.flatMap(cluster::member).ifPresent(candidate -> accept(cluster, candidate));
     dialog.confirm(cluster, Optional.empty());
-    new Move(ACTION, Optional.empty(), to, Optional.empty(), Optional.empty())
+    new Move(ACTION, Optional.empty(), to, Optional.empty(), Optional.empty(), stopped.members())
         .carryOut(session, cluster);
   }
 
@@ -60,20 +65,6 @@ final class FailoverCommand implements Runnable {
             it ->
                 "%s has the tag nofailover. Remove the tag from its configuration file, and run matriarchctl reload %s."
                     .formatted(name, cluster.name()));
-  }
-
-  /** Only a leader's own agent or leash stops its server, and a pause disarms the leash. */
-  private static Optional<String> formerPrimary(Cluster cluster) {
-    Optional<String> ledInPause = cluster.view().unguardedPrimary();
-    if (ledInPause.isPresent()) {
-      return Optional.of(
-          "%s was the leader during a pause, so its server may still accept writes. Unless its agent is running, make sure that the server is down, or there will be two primaries."
-              .formatted(ledInPause.get()));
-    }
-    return cluster.leaderName().isPresent()
-        ? Optional.empty()
-        : Optional.of(
-            "this command does not stop a former primary that still runs. Make sure that it is down, or there will be two primaries.");
   }
 
   /** An asynchronous node may lack what clients were told is safe. */

@@ -8,10 +8,13 @@ import io.matriarch.cli.cluster.Cluster;
 import io.matriarch.core.api.CommandResult.Cause;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.PausedPrimary;
 import io.matriarch.core.wire.Timestamps;
 import java.time.OffsetDateTime;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * A move of leadership, once it is clear what shall be done.
@@ -21,13 +24,15 @@ import java.util.Optional;
  * @param candidate who shall lead next; absent: the best one
  * @param site where the best one is looked for; absent: anywhere
  * @param at when; absent: now
+ * @param confirmedStopped the members whose PostgreSQL the operator knows to be down
  */
 record Move(
     String action,
     Optional<String> leader,
     Optional<String> candidate,
     Optional<String> site,
-    Optional<OffsetDateTime> at) {
+    Optional<OffsetDateTime> at,
+    Set<NodeName> confirmedStopped) {
 
   /** Asks a member to carry it out; where none answers, leaves the request in the store. */
   void carryOut(Session session, Cluster cluster) {
@@ -40,7 +45,9 @@ record Move(
     } else if (outcome.get().isDone()) {
       session.terminal().line(TimeText.fine(session.clock()) + " " + outcome.get().message());
     } else {
-      if (cluster.leader().isEmpty() && outcome.get().cause() == Cause.NOT_BEGUN) {
+      if (cluster.leader().isEmpty()
+          && outcome.get().cause() == Cause.NOT_BEGUN
+          && outcome.get().httpStatus().isPresent()) {
         session
             .terminal()
             .error(
@@ -59,7 +66,7 @@ record Move(
     }
     return leader.isPresent()
         ? client.switchover(NodeName.of(leader.get()), candidate.map(NodeName::of), at)
-        : client.failover(NodeName.of(candidate.orElseThrow()));
+        : client.failover(NodeName.of(candidate.orElseThrow()), confirmedStopped);
   }
 
   /** A request whose answer was lost is not repeated once another member leads. */
@@ -82,7 +89,16 @@ record Move(
   private void leaveInStore(Session session, Cluster cluster) {
     FailoverRequest request =
         new FailoverRequest(
-            leader.map(NodeName::of), candidate.map(NodeName::of), at.map(Timestamps::text), site);
+            leader.map(NodeName::of),
+            candidate.map(NodeName::of),
+            at.map(Timestamps::text),
+            site,
+            List.copyOf(confirmedStopped));
+    // The lock of a paused leader outlasts its agent, so even a lock proves nothing here.
+    Optional<String> refusal = PausedPrimary.refusal(cluster.view(), request);
+    if (refusal.isPresent()) {
+      throw new CtlException(refusal.get());
+    }
     Outcomes.require(cluster.client().requestInStore(request));
     session
         .terminal()

@@ -53,8 +53,8 @@ record PauseSwitch(Session session, boolean pause) {
                     .terminal()
                     .line(
                         ("Nobody is elected until the agent of %s is back, because its primary may still run."
-                                + " If it is lost, make sure that its PostgreSQL is down, and run: matriarchctl failover %s")
-                            .formatted(name, cluster.name())));
+                                + " If it is lost, make sure that its PostgreSQL is down, and run: matriarchctl failover %s --confirm-stopped %s")
+                            .formatted(name, cluster.name(), name)));
   }
 
   private void await(Cluster before) {

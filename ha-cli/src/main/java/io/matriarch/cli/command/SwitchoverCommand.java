@@ -4,6 +4,7 @@ import io.matriarch.cli.CtlException;
 import io.matriarch.cli.cluster.Cluster;
 import java.time.OffsetDateTime;
 import java.util.Optional;
+import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -64,7 +65,7 @@ final class SwitchoverCommand implements Runnable {
     }
     dialog.warnOfLostSlots(cluster, to);
     dialog.confirm(cluster, at);
-    new Move(ACTION, Optional.of(from), to, site, at).carryOut(session, cluster);
+    new Move(ACTION, Optional.of(from), to, site, at, Set.of()).carryOut(session, cluster);
   }
 
   private String when() {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.LeaderBeacon;
+import io.matriarch.testkit.store.StoreKeys;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -80,24 +81,34 @@ class NoLeaderTest {
         .containsPattern("pg3 .* streaming");
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "false, true, a former primary",
-    "true, true, pg0 was the leader during a pause",
-    "true, false, pg0 was the leader during a pause"
-  })
-  void failoverWarnsOfAPrimaryThatMayStillRun(boolean pause, boolean lockGone, String warning) {
-    if (pause) {
-      batman.lead(
-          "pg0", new LeaderBeacon(1, Map.of(LeaderBeacon.UNGUARDED + "pg0", 1L), List.of()));
-    }
-    if (lockGone) {
-      batman.store().removeLeader();
-    }
+  @Test
+  void failoverWarnsOfAPrimaryThatMayStillRun() {
+    batman.store().removeLeader();
     FakeTerminal declines = new FakeTerminal("n");
 
     assertThat(batman.run(declines, "failover", "--candidate", "pg1")).isEqualTo(1);
-    assertThat(declines.shown()).containsSubsequence(warning, "is down", "Are you sure");
+    assertThat(declines.shown()).containsSubsequence("a former primary", "is down", "Are you sure");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFailoverAfterAPauseNeedsTheConfirmationThatThePrimaryHasStopped(boolean lockGone) {
+    batman.lead("pg0", new LeaderBeacon(1, Map.of(LeaderBeacon.UNGUARDED + "pg0", 1L), List.of()));
+    batman.api(0).close();
+    batman.api(1).close();
+    if (lockGone) {
+      batman.store().removeLeader();
+    }
+
+    assertThat(batman.run(terminal, "failover", "--candidate", "pg1", "--force")).isEqualTo(1);
+    assertThat(terminal.errors()).contains("failover --confirm-stopped pg0");
+    assertThat(batman.store().image().documents()).doesNotContainKey(StoreKeys.FAILOVER);
+
+    assertThat(
+            batman.run(terminal, "failover", "--candidate=pg1", "--force", "--confirm-stopped=pg0"))
+        .isZero();
+    assertThat(batman.store().image().documents().get(StoreKeys.FAILOVER).value())
+        .isEqualTo("{\"member\":\"pg1\",\"confirm_stopped\":[\"pg0\"]}");
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.matriarch.core.api;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.RestartConditions;
 import io.matriarch.core.model.Tags;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -23,14 +24,35 @@ public sealed interface Command {
    * @param candidate who shall lead next; absent: the best one
    * @param scheduledAt when, as the operator wrote it; absent: now
    * @param site where the next leader shall be; dropped beside a candidate
+   * @param confirmedStopped the members whose PostgreSQL the operator knows to be down. A failover
+   *     needs this if the last leader led during a pause and its agent is gone
    */
   record Move(
       Kind kind,
       Optional<NodeName> leader,
       Optional<NodeName> candidate,
       Optional<String> scheduledAt,
-      Optional<String> site)
+      Optional<String> site,
+      List<NodeName> confirmedStopped)
       implements Command {
+
+    /**
+     * A move that confirms no stopped server.
+     *
+     * @param kind as in the record
+     * @param leader as in the record
+     * @param candidate as in the record
+     * @param scheduledAt as in the record
+     * @param site as in the record
+     */
+    public Move(
+        Kind kind,
+        Optional<NodeName> leader,
+        Optional<NodeName> candidate,
+        Optional<String> scheduledAt,
+        Optional<String> site) {
+      this(kind, leader, candidate, scheduledAt, site, List.of());
+    }
 
     /**
      * A move that names no site.
@@ -51,6 +73,7 @@ public sealed interface Command {
     /** Drops a site beside a candidate, as Patroni does. */
     public Move {
       site = candidate.isPresent() ? Optional.empty() : site;
+      confirmedStopped = List.copyOf(confirmedStopped);
     }
 
     /** What was asked for. */

@@ -81,8 +81,8 @@ public enum Signal {
   /** Text: the name of the replica from which this cascading replica streams. */
   CASCADES_FROM(String.class),
   /**
-   * Text: the name or address of the primary from which this replica streams, if that primary may
-   * have no leash (watchdog process). Only earlier versions of Matriarch send this signal.
+   * Text: the member from which this replica still streams although the cluster has no leader, if
+   * that member led during a pause.
    */
   UNGUARDED_SOURCE(String.class),
   /**

@@ -4,11 +4,15 @@ import io.matriarch.core.config.Json;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.NodeName;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
 /** A request to move leadership, in the failover key. */
 public final class FailoverCodec {
+  /** Patroni and older agents ignore this field. */
+  private static final String STOPPED = "confirm_stopped";
+
   private FailoverCodec() {}
 
   /**
@@ -26,11 +30,15 @@ public final class FailoverCodec {
     }
     if (!Json.isJson(text)) {
       String[] parts = text.split(":", -1);
-      return request(parts[0].strip(), parts.length > 1 ? parts[1].strip() : "", "", "");
+      return request(parts[0].strip(), parts.length > 1 ? parts[1].strip() : "", "", "", null);
     }
     Map<String, Object> fields = Json.object(text).orElse(Map.of());
     return request(
-        fields.get("leader"), fields.get("member"), fields.get("scheduled_at"), fields.get("site"));
+        fields.get("leader"),
+        fields.get("member"),
+        fields.get("scheduled_at"),
+        fields.get("site"),
+        fields.get(STOPPED));
   }
 
   /**
@@ -47,12 +55,15 @@ public final class FailoverCodec {
           move.candidate().ifPresent(name -> fields.put("member", name.value()));
           move.scheduledAt().ifPresent(at -> fields.put("scheduled_at", at));
           move.site().ifPresent(site -> fields.put("site", site));
+          if (!move.confirmedStopped().isEmpty()) {
+            fields.put(STOPPED, move.confirmedStopped().stream().map(NodeName::value).toList());
+          }
         });
     return Json.compact(fields);
   }
 
   private static Optional<FailoverRequest> request(
-      Object leader, Object candidate, Object scheduledAt, Object site) {
+      Object leader, Object candidate, Object scheduledAt, Object site, Object stopped) {
     Optional<NodeName> leaderName = name(leader);
     Optional<NodeName> candidateName = name(candidate);
     boolean nothing = leaderName.isEmpty() && candidateName.isEmpty();
@@ -65,7 +76,10 @@ public final class FailoverCodec {
                 leaderName,
                 candidateName,
                 Optional.of(Fields.text(scheduledAt)).filter(s -> !s.isEmpty()),
-                Fields.site(site)));
+                Fields.site(site),
+                stopped instanceof List<?> names
+                    ? names.stream().flatMap(each -> name(each).stream()).toList()
+                    : List.of()));
   }
 
   private static boolean isGiven(Object field) {

@@ -38,7 +38,7 @@ final class TableChecks {
       FactSet.of(
           Fact.CLAIM_OPEN, Fact.KEY_IS_OURS, Fact.KEY_ADOPTABLE, Fact.INITIALIZATION_IS_OURS);
 
-  /** Their finders leave out the member that a failover by hand names. */
+  /** Their finders leave out the member that an accepted failover by hand names. */
   private static final FactSet OVERRULED =
       FactSet.of(
           Fact.CLAIM_UNPROVEN,

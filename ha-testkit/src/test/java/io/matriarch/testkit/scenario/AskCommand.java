@@ -20,10 +20,11 @@ import java.util.Optional;
 
 /**
  * Somebody asks the node for something: {@code ask switchover leader a candidate b at TIME}, {@code
- * ask failover candidate b}, {@code ask restart at TIME role primary pending older 16.0 timeout
- * 30s}, {@code ask reinitialize force}, {@code ask cancel-move}, {@code ask cancel-restart}, {@code
- * ask cancel-reinitialize}, {@code ask reload nofailover}, {@code ask store over v100 {"ttl":40}}
- * for a configuration that was derived from this version; {@code ask step-down [unfit 10s]}.
+ * ask failover candidate b stopped a}, {@code ask restart at TIME role primary pending older 16.0
+ * timeout 30s}, {@code ask reinitialize force}, {@code ask cancel-move}, {@code ask
+ * cancel-restart}, {@code ask cancel-reinitialize}, {@code ask reload nofailover}, {@code ask store
+ * over v100 {"ttl":40}} for a configuration that was derived from this version; {@code ask
+ * step-down [unfit 10s]}.
  */
 final class AskCommand implements Command {
   private long lastReply;
@@ -65,7 +66,8 @@ final class AskCommand implements Command {
         words.after("leader").map(NodeName::of),
         words.after("candidate").map(NodeName::of),
         words.after("at"),
-        words.after("site"));
+        words.after("site"),
+        words.after("stopped").map(NodeName::of).stream().toList());
   }
 
   private static RestartConditions conditions(Words words) {

@@ -127,14 +127,24 @@ class EpochsEndToEnd {
 
   @Test
   @Order(4)
-  void inPauseAReplacedPrimaryTakesNoLock() throws Exception {
+  void inPauseOnlyAStoppedPrimaryIsReplacedAndThenTakesNoLock() throws Exception {
     configure("true", false, "sync_priority: 5", "");
     mixed.awaitOnlyStandby(primary, standby);
     mixed.pause(primary, true);
     stopAgent(primary);
     awaitFreeLock();
-    standby.rest().send("POST", "/failover", "{\"candidate\": \"%s\"}".formatted(standby.name()));
+
+    assertThat(failOver(false)).contains("still streams from it");
+    assertThat(failOver(true)).contains("still streams from it");
+    commit();
+    assertThat(besidePrimary("\"${0%/*}/pg_ctl\" -D data stop")).isZero();
+    Wait.until("the end of the streams", SOON, () -> failOver(false).contains("--confirm-stopped"));
+    assertThat(mixed.value(standby, "SELECT pg_is_in_recovery()")).isEqualTo("t");
+    assertThat(failOver(true)).startsWith("Successfully");
     mixed.awaitPrimary(standby, SOON);
+    assertThat(rows(standby)).isEqualTo(COMMITS);
+
+    assertThat(besidePrimary("\"${0%/*}/pg_ctl\" -D data -l by-hand.log restart")).isZero();
     stopAgent(standby);
     awaitFreeLock();
 
@@ -195,6 +205,14 @@ class EpochsEndToEnd {
     standby.rest().send("POST", "/failover", "{\"candidate\": \"%s\"}".formatted(standby.name()));
     takesOverWithEveryCommit(standby);
     Wait.until("the commits on the former leader", SOON, () -> rows(primary) == COMMITS);
+  }
+
+  /** Asks for a manual failover to the standby, and returns the answer. */
+  private String failOver(boolean confirmStopped) throws IOException, InterruptedException {
+    String body =
+        "{\"candidate\": \"%s\", \"confirm_stopped\": [%s]}"
+            .formatted(standby.name(), confirmStopped ? "\"" + primary.name() + "\"" : "");
+    return standby.rest().send("POST", "/failover", body).body();
   }
 
   /** Returns the exit code of a script that runs in the primary's home, with postgres as $0. */

@@ -3,9 +3,11 @@ package io.matriarch.core.internal.election;
 import io.matriarch.core.api.NodeSettings;
 import io.matriarch.core.internal.state.WatchdogState;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.PausedPrimary;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
@@ -19,7 +21,7 @@ import java.util.TreeMap;
  * <p>In a pause the leash is disarmed, so a primary can outlive its agent, its lock and the pause.
  * The leader therefore writes a note with its name into the status before it disarms the leash. No
  * other member is elected until the note is removed, or until the member in the note is seen not to
- * be a primary.
+ * be a primary. A manual failover needs the operator's confirmation; see {@link PausedPrimary}.
  */
 public final class UnledPrimary {
 
@@ -27,13 +29,11 @@ public final class UnledPrimary {
 
   /**
    * Returns the member whose primary may still be running. Patroni and earlier Matriarch versions
-   * write no note, so a stream from such a paused leader counts as a note.
+   * write no note, so a stream from such a paused leader counts as a note. A stream also keeps the
+   * note valid after the store has lost the cluster's keys.
    */
   public static Optional<String> awaited(Situation s) {
-    Optional<String> source =
-        s.report()
-            .filter(it -> it.streaming() && Upstream.feedingReplica(s).isEmpty())
-            .flatMap(ResourceReport::sourceAddress);
+    Optional<String> source = streamSource(s);
     return s.view()
         .flatMap(view -> view.unguardedPrimary().filter(name -> !isRenamedReplica(view, name)))
         .or(
@@ -44,7 +44,63 @@ public final class UnledPrimary {
                     .filter(any -> source.isPresent() && s.view().isPresent())
                     .filter(
                         leader -> leader.asSource().map(ReplicationSource::address).equals(source))
-                    .map(leader -> leader.name().value()));
+                    .map(leader -> leader.name().value()))
+        .or(
+            () ->
+                s.state()
+                    .leadership()
+                    .lastViewWithLeader()
+                    .filter(any -> source.isPresent() && s.view().isPresent() && !s.initialized())
+                    .flatMap(ClusterView::unguardedPrimary));
+  }
+
+  /** Returns the address from which this replica streams, unless another replica has it. */
+  private static Optional<String> streamSource(Situation s) {
+    return s.report()
+        .filter(it -> it.streaming() && Upstream.feedingReplica(s).isEmpty())
+        .flatMap(ResourceReport::sourceAddress);
+  }
+
+  /**
+   * Returns the awaited member if this replica streams from it while nobody leads. If the member's
+   * address is not known, every source that is no replica counts as that member.
+   */
+  public static Optional<String> streamedFrom(Situation s) {
+    if (s.leader().isPresent() || s.state().inStandbyCluster()) {
+      return Optional.empty();
+    }
+    return streamSource(s)
+        .flatMap(source -> awaited(s).filter(name -> mayHaveAddress(s, name, source)));
+  }
+
+  private static boolean mayHaveAddress(Situation s, String name, String address) {
+    return s.state().leadership().lastViewWithLeader().stream()
+        .flatMap(view -> view.members().values().stream())
+        .filter(member -> member.name().value().equals(name))
+        .flatMap(member -> member.asSource().stream())
+        .allMatch(source -> source.address().equals(address));
+  }
+
+  /** Returns why this manual failover could start a second primary, with the remedy. */
+  public static Optional<String> refusal(Situation s, FailoverRequest request) {
+    if (s.leader().isPresent() || s.state().inStandbyCluster()) {
+      return Optional.empty();
+    }
+    Optional<NodeName> streaming = streamedFrom(s).map(any -> s.self());
+    return awaited(s)
+        .filter(name -> !RenamedLeader.formerName(s).equals(Optional.of(name)))
+        .flatMap(name -> PausedPrimary.refusal(name, streaming, s.view().orElseThrow(), request));
+  }
+
+  /**
+   * Whether this candidate must withdraw a manual failover that it may not carry out, so that the
+   * request cannot take effect by surprise later. The wait lets the stream from a primary that has
+   * just stopped for this request end.
+   */
+  public static boolean withdrawsRequest(Situation s) {
+    return FailoverRequests.decidedFor(s, s.self())
+        && holdsThisNodeBack(s)
+        && s.leaderlessFor(s.ttl());
   }
 
   /**
@@ -89,7 +145,8 @@ public final class UnledPrimary {
 
   /**
    * Whether this replica must neither vote nor take over, because another member's primary may
-   * still be running. A manual failover overrides this for its candidate.
+   * still be running. A manual failover overrides this for its candidate, unless it must be
+   * refused.
    */
   public static boolean holdsThisNodeBack(Situation s) {
     return s.leader().isEmpty()
@@ -101,7 +158,8 @@ public final class UnledPrimary {
             .filter(name -> !name.equals(s.self().value()))
             .isPresent()
         && EpochClosing.mayElect(s)
-        && !FailoverRequests.decidedFor(s, s.self());
+        && (!FailoverRequests.decidedFor(s, s.self())
+            || refusal(s, s.move().orElseThrow()).isPresent());
   }
 
   /**

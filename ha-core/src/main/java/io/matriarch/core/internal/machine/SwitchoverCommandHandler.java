@@ -11,6 +11,7 @@ import io.matriarch.core.internal.election.RequiredPosition;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SwitchoverPreflight;
 import io.matriarch.core.internal.election.SyncMembers;
+import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.event.StoreEvent;
 import io.matriarch.core.internal.state.Pending.Moving;
 import io.matriarch.core.internal.state.Pending.Moving.Stage;
@@ -118,7 +119,8 @@ final class SwitchoverCommandHandler {
             .or(
                 () ->
                     SwitchoverRefusals.withoutStandby(
-                        view.get(), judged, draft.config.synchronous()));
+                        view.get(), judged, draft.config.synchronous()))
+            .or(() -> SwitchoverRefusals.secondPrimary(draft.situation(), request(moving)));
     if (refusal.isPresent()) {
       draft.reply(replyId, refusal.get());
       return;
@@ -196,7 +198,8 @@ final class SwitchoverCommandHandler {
         moving.move().leader(),
         moving.move().candidate(),
         moving.at().map(Timestamps::text),
-        moving.move().site());
+        moving.move().site(),
+        moving.move().confirmedStopped());
   }
 
   static void written(Draft draft, long replyId, Moving moving, StoreEvent event) {
@@ -277,7 +280,7 @@ final class SwitchoverCommandHandler {
       return Optional.of(next.get() + " took the leader lock and was not promoted; see its log");
     }
     if (s.lease().isEmpty()) {
-      return Optional.empty();
+      return UnledPrimary.refusal(s, s.move().get());
     }
     if (draft.suspension.successorsGone()) {
       return Optional.of(

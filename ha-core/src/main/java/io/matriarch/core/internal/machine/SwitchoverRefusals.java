@@ -4,10 +4,13 @@ import io.matriarch.core.api.Command.Move;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.CommandResult.Outcome;
 import io.matriarch.core.config.SynchronousReplication;
+import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.SwitchoverPreflight;
+import io.matriarch.core.internal.election.UnledPrimary;
 import io.matriarch.core.internal.election.Upstream;
 import io.matriarch.core.internal.state.Pending.Moving;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Versioned;
@@ -126,6 +129,12 @@ final class SwitchoverRefusals {
           action(moving) + " is not possible: cluster does not have members except leader");
     }
     return Optional.empty();
+  }
+
+  /** Refuses a manual failover while the primary of a pause may still run. */
+  static Optional<CommandResult> secondPrimary(Situation s, FailoverRequest request) {
+    return UnledPrimary.refusal(s, request)
+        .flatMap(why -> failed("failover is not possible: " + why));
   }
 
   /** Refuses a switchover after which the sites would let no commit be acknowledged. */

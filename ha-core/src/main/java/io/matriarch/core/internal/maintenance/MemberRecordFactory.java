@@ -223,6 +223,9 @@ public final class MemberRecordFactory {
         .with(Signal.REPLAY_BLOCKED, report.filter(ResourceReport::replayBlocked).isPresent())
         .with(Signal.HUNG, hangs(state))
         .with(Signal.NEEDS_CLONE, needsClone(state))
+        .with(
+            Signal.UNGUARDED_SOURCE,
+            UnledPrimary.streamedFrom(new Situation(state, state.now())).orElse(null))
         .with(Signal.RECOVERY, recovery(state).orElse(null))
         .with(Signal.DISCARDING, discarding);
   }

@@ -7,6 +7,7 @@ import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
+import io.matriarch.core.wire.FailoverCodec;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.Wal;
 import java.time.Duration;
@@ -79,6 +80,16 @@ public final class Claims implements Checker {
     return ClusterFacts.byHand(
         node.agent().flatMap(agent -> agent.state().store().view()).flatMap(ClusterView::failover),
         node.name());
+  }
+
+  /** The node knows that the writer led during a pause, and no request confirms its stop. */
+  static boolean readsUnconfirmedNote(SimNode node, SimNode writer) {
+    Optional<ClusterView> read = node.agent().flatMap(agent -> agent.state().store().view());
+    return read.flatMap(ClusterView::unguardedPrimary).equals(Optional.of(writer.name().value()))
+        && read.flatMap(ClusterView::failover)
+            .flatMap(request -> FailoverCodec.decode(request.value()))
+            .filter(request -> request.confirmedStopped().contains(writer.name()))
+            .isEmpty();
   }
 
   /** An operator's failover named the node when it claimed, or does so now. */

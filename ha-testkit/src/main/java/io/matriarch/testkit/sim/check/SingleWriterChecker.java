@@ -109,9 +109,10 @@ public final class SingleWriterChecker implements Checker {
 
   private void claimed(SimNode node) {
     claimedBeside.remove(node.index());
-    if (guarded && !Claims.readsItsName(node)) {
+    if (guarded) {
       writers.values().stream()
           .filter(writer -> paused.contains(writer.index()) && !writer.equals(node))
+          .filter(writer -> !Claims.readsItsName(node) || Claims.readsUnconfirmedNote(node, writer))
           .forEach(writer -> claimedBeside.put(node.index(), writer.index()));
     }
   }
@@ -192,7 +193,10 @@ public final class SingleWriterChecker implements Checker {
             .filter(why -> why != Exemption.PAUSE || !wasAvoidable(index));
   }
 
-  /** A pause excuses neither of two primaries unless an operator has named the second. */
+  /**
+   * A pause excuses neither of two primaries unless an operator has named the second, and has
+   * confirmed the stop of the first if the store has its note.
+   */
   private boolean wasAvoidable(int index) {
     return claimedBeside.entrySet().stream()
         .filter(claim -> writers.containsKey(claim.getKey()))

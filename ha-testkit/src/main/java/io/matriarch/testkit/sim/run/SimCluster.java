@@ -7,6 +7,7 @@ import io.matriarch.core.internal.machine.HaMachine;
 import io.matriarch.core.internal.state.WatchdogState;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.FailoverRequest;
+import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.ReplicationSource;
@@ -341,10 +342,24 @@ public final class SimCluster implements FaultTargets {
     store.operate(
         keys -> {
           candidate.ifPresentOrElse(
-              node -> keys.write(StoreKeys.FAILOVER, "{\"member\":\"" + node + "\"}"),
+              node ->
+                  keys.write(
+                      StoreKeys.FAILOVER, FailoverCodec.encode(Optional.of(failoverTo(node)))),
               () -> keys.erase(StoreKeys.FAILOVER));
           return true;
         });
+  }
+
+  /** The operator confirms that the primary of a pause has stopped only if that is true. */
+  private FailoverRequest failoverTo(SimNode candidate) {
+    return FailoverRequest.failover(
+        candidate.name(),
+        nodes.stream()
+            .filter(node -> !node.server().writable())
+            .map(SimNode::name)
+            .filter(
+                name -> store.image().status().slots().containsKey(LeaderBeacon.UNGUARDED + name))
+            .toList());
   }
 
   public AckLedger ledger() {
@@ -381,9 +396,7 @@ public final class SimCluster implements FaultTargets {
         .image()
         .document(StoreKeys.FAILOVER)
         .flatMap(document -> FailoverCodec.decode(document.value()))
-        .equals(
-            Optional.of(
-                new FailoverRequest(Optional.empty(), Optional.of(node.name()), Optional.empty())));
+        .equals(Optional.of(failoverTo(node)));
   }
 
   /**
