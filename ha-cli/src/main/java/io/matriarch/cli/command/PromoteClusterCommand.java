@@ -10,7 +10,8 @@ import picocli.CommandLine.Option;
     description = {
       "Promotes a standby cluster, so that it accepts writes.",
       "The cluster stops following the remote primary. First demote or stop the remote "
-          + "cluster, or both clusters will accept writes (split brain)."
+          + "cluster. The command refuses while a remote server that it can reach accepts writes, "
+          + "or has WAL that this cluster lacks."
     })
 final class PromoteClusterCommand implements Runnable {
   private final Session session;

@@ -49,7 +49,8 @@ record StandbySwitch(Session session, String action, Role wanted) {
             session, cluster, List.of(leader), client -> client.patchConfig(patch));
     if (!answer.isDone()) {
       session.terminal().line("Failed: %s cluster, %s".formatted(action, Outcomes.details(answer)));
-      return;
+      // Unlike patronictl: a script must not go on as if the cluster had changed its role.
+      throw new CtlException("the cluster is not %sd".formatted(action));
     }
     await(cluster);
     session.terminal().line("Success: cluster %s is %sd".formatted(cluster.name(), action));

@@ -82,7 +82,7 @@ class StandbyClusterTest {
   void a_refusal_is_told() {
     batman.api(0).answers("PATCH /config", 503, "no config");
 
-    assertThat(run(0, "demote-cluster", "--host", "h", "--force").printed())
+    assertThat(run(1, "demote-cluster", "--host", "h", "--force").printed())
         .endsWith("Failed: demote cluster, status code=503, (no config)\n");
   }
 

@@ -65,6 +65,9 @@ public final class ChangeReviewer {
       Review review = new Review(role, change, ServerFacts.of(instance), hbaInForce);
       review.refusals.addAll(
           new Repository(instance).refusals(stored, proposed, members, review.facts.sources()));
+      new ClusterPromotion(instance)
+          .refusal(stored, proposed, members)
+          .ifPresent(review.refusals::add);
       return review.result(members);
     } catch (IOException e) {
       throw new ResourceException("cannot read the server's configuration: " + Disk.reason(e), e);

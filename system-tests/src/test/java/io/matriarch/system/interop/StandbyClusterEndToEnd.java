@@ -69,6 +69,8 @@ class StandbyClusterEndToEnd {
     west.get(1).start();
     write(east);
 
+    assertThat(output(west, "promote-cluster", "--force")).contains("still accepts writes");
+    write(east);
     ctl(east, "demote-cluster", "--force", "--host", hosts(west));
     ctl(west, "promote-cluster", "--force");
     write(west);
@@ -77,11 +79,33 @@ class StandbyClusterEndToEnd {
     assertThat(east.get(1).spec().log()).content().doesNotContain("pg_rewind from");
 
     // Both sites take writes, as after a disaster. Those of the site that is demoted are undone.
-    ctl(east, "promote-cluster", "--force");
+    split(east);
     sql(west, "INSERT INTO t SELECT generate_series(1, 100)");
     sql(east, "CHECKPOINT");
     ctl(west, "demote-cluster", "--force", "--host", hosts(east));
     write(east);
+  }
+
+  @Test
+  void aStandbyClusterThatLacksCommitsOfTheDemotedClusterIsNotPromoted() throws Exception {
+    prepare(StoreKind.ZOOKEEPER, 1, List.of(Neighbours.ours(), Neighbours.ours()));
+    MixedCluster.edit(east, "  dcs:\n", "  dcs:\n    slots: {west: {type: physical}}\n");
+    start("{host: '%s', primary_slot_name: west}".formatted(hosts(east)));
+    String useSlot = "{\"standby_cluster\": {\"primary_slot_name\": \"%s\"}}";
+    MixedCluster.patch(west.get(0), useSlot.formatted("missing"));
+    String streams = "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'";
+    Wait.until("the end of the stream", SOON, () -> mixed.value(east.get(0), streams).equals("0"));
+    sql(east, "INSERT INTO t VALUES (" + ++rows + ")");
+    ctl(east, "demote-cluster", "--force", "--host", hosts(west));
+
+    assertThat(output(west, "promote-cluster", "--force")).contains("commits would be lost");
+
+    MixedCluster.patch(west.get(0), useSlot.formatted("west"));
+    Wait.until(
+        "the promotion",
+        FAILOVER,
+        () -> output(west, "promote-cluster", "--force").contains("Success: cluster"));
+    write(west);
   }
 
   @Test
@@ -143,7 +167,7 @@ class StandbyClusterEndToEnd {
     prepare(StoreKind.ZOOKEEPER, 1, List.of(Neighbours.ours(), Neighbours.ours()));
     start("{host: '%s'}".formatted(hosts(east)));
     west.get(1).kill();
-    ctl(west, "promote-cluster", "--force");
+    split(west);
     sql(west, "INSERT INTO t SELECT generate_series(1, 100)");
     sql(east, "CREATE TABLE ballast AS SELECT generate_series(1, 300000); CHECKPOINT");
     String ballast = mixed.value(east.get(0), "SELECT pg_relation_filepath('ballast')");
@@ -234,14 +258,22 @@ class StandbyClusterEndToEnd {
   }
 
   private static void ctl(List<DemoNode> site, String... arguments) throws Exception {
-    assertThat(
-            new Patronictl(
-                    Launcher.find().resolveSibling("matriarchctl"),
-                    site.get(0).spec().configuration(),
-                    Map.of())
-                .run(arguments)
-                .output())
-        .contains("Success: cluster");
+    assertThat(output(site, arguments)).contains("Success: cluster");
+  }
+
+  /** Promotes this site although the other one accepts writes. */
+  private static void split(List<DemoNode> site) throws Exception {
+    assertThat(output(site, "edit-config", "--force", "--no-check", "-s", "standby_cluster=null"))
+        .contains("Configuration changed");
+  }
+
+  private static String output(List<DemoNode> site, String... arguments) throws Exception {
+    return new Patronictl(
+            Launcher.find().resolveSibling("matriarchctl"),
+            site.get(0).spec().configuration(),
+            Map.of())
+        .run(arguments)
+        .output();
   }
 
   private static String hosts(List<DemoNode> site) {
