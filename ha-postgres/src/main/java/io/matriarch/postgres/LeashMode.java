@@ -21,10 +21,11 @@ public enum LeashMode {
   OFF,
   /**
    * The node uses the compiled leash, and falls back to a shell script if that is unavailable. If
-   * neither works, the node logs a warning, but can still become the leader.
+   * neither works, the node does not start or promote a primary. A primary that is already running
+   * stays up.
    */
   ON,
-  /** The node becomes the leader only if the compiled leash is available. */
+  /** The node leads only with the compiled leash, and stops its primary if that leash fails. */
   REQUIRED;
 
   private static final Logger LOG = LoggerFactory.getLogger(LeashMode.class);
@@ -46,16 +47,14 @@ public enum LeashMode {
     }
   }
 
-  private Optional<Watchdog> missing(String problem) {
-    if (this == REQUIRED) {
-      LOG.error(
-          "leash: required, but not available on this machine: {}; this node does not lead",
-          problem);
-      return Optional.of(new MissingLeash(problem));
-    }
-    LOG.warn(
-        "leash: not available on this machine: {}; if this agent dies or freezes, its primary stays writable",
-        problem);
-    return Optional.empty();
+  private Optional<Watchdog> missing(String cause) {
+    String problem =
+        cause
+            + (this == REQUIRED
+                ? "; fix that, or set leash to on to use the shell script"
+                : "; to accept two primaries after a crash of this program, set leash to off");
+    LOG.error(
+        "leash: not available on this machine, so this node cannot become the leader: {}", problem);
+    return Optional.of(new MissingLeash(problem));
   }
 }

@@ -27,6 +27,10 @@ final class NewClusterConfig {
   /** A document that was given whole and not changed since. */
   private Optional<String> verbatim = Optional.empty();
 
+  NewClusterConfig() {
+    document.put("synchronous_mode", true);
+  }
+
   /** Members are on other machines, and prove themselves there. */
   static List<String> hba(String replicationUser) {
     return List.of(
@@ -50,6 +54,13 @@ final class NewClusterConfig {
 
   void parameter(String name, Object value) {
     merge(Map.of("postgresql", Map.of("parameters", Map.of(name, value))));
+  }
+
+  Optional<String> parameter(String name) {
+    return Json.asObject(document.get("postgresql"))
+        .flatMap(postgresql -> Json.asObject(postgresql.get("parameters")))
+        .map(parameters -> parameters.get(name))
+        .map(String::valueOf);
   }
 
   void merge(String json) {

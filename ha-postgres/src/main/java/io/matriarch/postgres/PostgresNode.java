@@ -37,6 +37,7 @@ public final class PostgresNode implements AutoCloseable {
   private final ChangeSignal changes;
   private final PeerGateway peers;
   private final String apiUrl;
+  private final Optional<DataDirectoryLock> lock;
   private Tags tags;
 
   PostgresNode(
@@ -45,13 +46,16 @@ public final class PostgresNode implements AutoCloseable {
       ChangeSignal changes,
       PeerGateway peers,
       String apiUrl,
-      Tags tags) {
+      Tags tags,
+      Optional<DataDirectoryLock> lock) {
     this.ha = ha;
     this.resource = resource;
     this.changes = changes;
     this.peers = peers;
     this.apiUrl = apiUrl;
     this.tags = tags;
+    this.lock = lock;
+    lock.ifPresent(held -> ha.ended().thenRun(held::close));
   }
 
   /**
@@ -218,5 +222,6 @@ public final class PostgresNode implements AutoCloseable {
   @Override
   public void close() {
     ha.close();
+    lock.ifPresent(DataDirectoryLock::close);
   }
 }

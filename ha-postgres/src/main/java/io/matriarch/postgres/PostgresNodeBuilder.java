@@ -23,14 +23,19 @@ import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreRejectedException;
 import io.matriarch.core.store.StoreUnavailableException;
 import io.matriarch.postgres.leash.Leash;
+import io.matriarch.postgres.leash.MissingLeash;
 import io.matriarch.postgres.predecessor.ConfigHistoryFile;
 import io.matriarch.postgres.predecessor.DynamicConfigCache;
 import io.matriarch.postgres.predecessor.Incarnation;
 import io.matriarch.postgres.watchdog.Watchdogs;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -42,13 +47,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Builds a {@link PostgresNode}. Most programs use {@code PostgresMember} in {@code ha-agent}
- * instead, which adds the REST API, the peers and the leash. Needed are a store, a data directory,
- * the roles' passwords, and peers with the address of the own API, without which there is no
- * failover. What says "of a new cluster" counts when this node creates it; afterwards the
- * configuration in the store does, which is changed by commands. Not thread safe; builds one node.
+ * instead, which adds the REST API and the peers, and has the same defaults. Needed are a store, a
+ * data directory, the roles' passwords, and peers with the address of the own API, without which
+ * there is no failover. What says "of a new cluster" counts when this node creates it; afterwards
+ * the configuration in the store does, which is changed by commands. Not thread safe; builds one
+ * node.
  */
 public final class PostgresNodeBuilder {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresNodeBuilder.class);
+  private static final String SOCKETS = "unix_socket_directories";
   private static final int READS_AFTER_A_CRASH = 4;
   private static final Duration BETWEEN_READS = Duration.ofMillis(500);
   private static final Duration READ_STORE = Duration.ofSeconds(5);
@@ -151,11 +158,11 @@ public final class PostgresNodeBuilder {
   }
 
   /**
-   * Gives the node a leash, which stops the primary if this program dies or freezes. Building then
-   * blocks while the leash is compiled: once on a machine, for a minute at most. A node with
-   * neither this call nor a {@link #watchdog} has no leash, and logs a warning.
+   * Chooses the leash, the watchdog process that stops the primary if this program dies or freezes.
+   * The default is {@link LeashMode#ON}. Building blocks while the leash is compiled: once on a
+   * machine, for a minute at most.
    *
-   * @param mode the agent's default is {@link LeashMode#ON}
+   * @param mode with {@link LeashMode#OFF}, a killed program causes split brain
    * @return this builder
    */
   public PostgresNodeBuilder leash(LeashMode mode) {
@@ -169,7 +176,7 @@ public final class PostgresNodeBuilder {
    *
    * @param value used by this node alone, which closes it
    * @param required this node does not lead while it cannot be used; {@code Leash.compiled} is
-   *     meant for that
+   *     meant for that. A {@code Leash} that is not required counts as {@link LeashMode#ON}
    * @return this builder
    */
   public PostgresNodeBuilder watchdog(Watchdog value, boolean required) {
@@ -307,9 +314,10 @@ public final class PostgresNodeBuilder {
   }
 
   /**
-   * When commits of a new cluster wait for replicas; default: never. Change a running cluster with
-   * {@code ClusterClient.setSynchronousReplication}. {@link #buildChecked} warns if the cluster
-   * exists with another value.
+   * When commits of a new cluster wait for replicas; default: {@code on(1)}, so a commit waits for
+   * one standby as long as there is one. Change a running cluster with {@code
+   * ClusterClient.setSynchronousReplication}. {@link #buildChecked} warns if the cluster exists
+   * with another value.
    *
    * @param value e.g. {@code SynchronousReplication.quorum(1)}. If it is strict, no commit is
    *     acknowledged until a second member streams
@@ -323,18 +331,15 @@ public final class PostgresNodeBuilder {
   }
 
   /**
-   * Switches {@code fast_failover} on in a new cluster, and gives this node the {@link #leash} that
-   * it needs, unless that was chosen already. Replicas then replace a primary whose machine is gone
-   * in about two seconds. The price: if this program pauses for more than a second, as in a long
-   * garbage collection, the primary's writes wait until it goes on.
+   * Switches {@code fast_failover} on in a new cluster. It needs the compiled {@link #leash}.
+   * Replicas then replace a primary whose machine is gone in about two seconds. The price: if this
+   * program pauses for more than a second, as in a long garbage collection, the primary's writes
+   * wait until it goes on.
    *
    * @return this builder
    */
   public PostgresNodeBuilder fastFailover() {
     dynamic.put("fast_failover", true);
-    if (leashMode.isEmpty() && watchdog.filter(own -> own.watchdog() instanceof Leash).isEmpty()) {
-      leash(LeashMode.ON);
-    }
     return this;
   }
 
@@ -498,8 +503,20 @@ public final class PostgresNodeBuilder {
                   .initdbOptions(NewClusterConfig.INITDB)
                   .bootstrapPgHba(NewClusterConfig.hba(replication.user()));
           more.accept(server);
-          return server.build();
+          return server.parameters(withSocketDirectory(server.build().parameters())).build();
         });
+  }
+
+  /**
+   * The packages of Debian and Red Hat put the Unix socket into a directory that only the user
+   * postgres can write. For any other user, PostgreSQL would not start.
+   */
+  private Map<String, String> withSocketDirectory(Map<String, String> given) {
+    Map<String, String> parameters = new LinkedHashMap<>(given);
+    if (!Files.isWritable(Path.of("/var/run/postgresql"))) {
+      parameters.putIfAbsent(SOCKETS, dynamic.parameter(SOCKETS).orElse("/tmp"));
+    }
+    return parameters;
   }
 
   /**
@@ -514,7 +531,7 @@ public final class PostgresNodeBuilder {
    */
   public PostgresNode build() {
     try (Assembly assembly = new Assembly()) {
-      return assembly.node(assembly.viewAfterCrash());
+      return assembly.node(assembly.leash(), assembly.viewAfterCrash());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("PostgresNode " + name + ": interrupted while built", e);
@@ -532,12 +549,15 @@ public final class PostgresNodeBuilder {
    *
    * @return a node that has not started
    * @throws StartRefusedException the store rejects this node, another process runs under its name,
-   *     the data directory cannot be used, or another program has the server's port
+   *     the data directory cannot be used, or another program has the server's port. Unless the
+   *     server was given as a {@link PostgresConfig}, also if another member uses the data
+   *     directory, or if the leash is not available and no server is running yet
    * @throws IllegalArgumentException as in {@link #build}
    * @throws InterruptedException the thread was interrupted
    */
   public PostgresNode buildChecked() throws StartRefusedException, InterruptedException {
     try (Assembly assembly = new Assembly()) {
+      assembly.lockDataDirectory();
       return assembly.checkedNode(assembly.viewForCheck());
     }
   }
@@ -553,6 +573,7 @@ public final class PostgresNodeBuilder {
   public PostgresNode buildChecked(ClusterView view)
       throws StartRefusedException, InterruptedException {
     try (Assembly assembly = new Assembly()) {
+      assembly.lockDataDirectory();
       return assembly.checkedNode(Optional.of(view));
     }
   }
@@ -567,6 +588,7 @@ public final class PostgresNodeBuilder {
     private final Ticker ticker;
     private final ClusterStore keys;
     private final PostgresResource resource;
+    private Optional<DataDirectoryLock> lock = Optional.empty();
     private boolean takenOver;
 
     Assembly() {
@@ -595,6 +617,24 @@ public final class PostgresNodeBuilder {
 
     private boolean hasOwnLeash() {
       return watchdog.filter(own -> own.watchdog() instanceof Leash).isPresent();
+    }
+
+    void lockDataDirectory() throws StartRefusedException {
+      try {
+        if (whole.isEmpty()) {
+          lock = Optional.of(DataDirectoryLock.acquire(server.dataDir()));
+        }
+      } catch (IOException e) {
+        throw new StartRefusedException(e.getMessage());
+      }
+    }
+
+    Optional<Watchdog> leash() throws InterruptedException {
+      return hasOwnLeash() ? Optional.empty() : mode().leash(server.dataDir());
+    }
+
+    private LeashMode mode() {
+      return leashMode.orElse(LeashMode.ON);
     }
 
     /** If the store cannot be read now, the dead process's leader key has to expire. */
@@ -650,14 +690,16 @@ public final class PostgresNodeBuilder {
                       "PostgresNode {}: synchronousReplication counts only for a new cluster, and this one has {}; change it with ClusterClient",
                       name,
                       stored));
-      return node(view);
+      Optional<Watchdog> leash = leash();
+      if (whole.isEmpty()
+          && leash.orElse(null) instanceof MissingLeash missing
+          && !resource.observe(within(OBSERVE)).running().alive()) {
+        throw new StartRefusedException("the leash cannot be used: " + missing.problem());
+      }
+      return node(leash, view);
     }
 
-    PostgresNode node(Optional<ClusterView> view) throws InterruptedException {
-      Optional<Watchdog> leash =
-          leashMode.isPresent() && !hasOwnLeash()
-              ? leashMode.get().leash(server.dataDir())
-              : Optional.empty();
+    PostgresNode node(Optional<Watchdog> leash, Optional<ClusterView> view) {
       DynamicConfigCache cache = new DynamicConfigCache(server.dataDir());
       ConfigHistoryFile history = new ConfigHistoryFile(cluster, name, server.dataDir());
       ChangeSignal changes = new ChangeSignal(listener);
@@ -692,22 +734,24 @@ public final class PostgresNodeBuilder {
             incarnation.keep(ha);
             history.keep(ha.configHistory());
           });
-      return new PostgresNode(ha, resource, changes, peers, apiUrl, tags);
+      return new PostgresNode(ha, resource, changes, peers, apiUrl, tags, lock);
     }
 
     private void guard(HaNodeBuilder node, Optional<Watchdog> leash) {
       // A device answers at once, so it comes first: the leash gets the rest of the time.
       List<Watchdogs.Part> parts = new ArrayList<>(watchdog.stream().toList());
-      boolean required = leashMode.equals(Optional.of(LeashMode.REQUIRED));
-      leash.ifPresent(made -> parts.add(new Watchdogs.Part("leash", made, required)));
+      boolean always =
+          mode() == LeashMode.REQUIRED || parts.stream().anyMatch(Watchdogs.Part::required);
+      boolean toStart = mode() == LeashMode.ON && !always;
+      leash.ifPresent(
+          made ->
+              parts.add(
+                  new Watchdogs.Part("leash", made, toStart || mode() == LeashMode.REQUIRED)));
       node.fastFailover(Suspenders.of(parts));
-      if (!parts.isEmpty()) {
-        Watchdogs all = new Watchdogs(parts);
-        node.watchdog(leashMode.isPresent() ? all : parts.get(0).watchdog(), all.required());
-      } else if (leashMode.isEmpty()) {
-        LOG.warn(
-            "PostgresNode {} has no leash: if this program dies or freezes, its primary stays writable after a failover (split brain); add leash(LeashMode.ON)",
-            name);
+      if (toStart) {
+        node.watchdogRequiredToStart(new Watchdogs(parts));
+      } else if (!parts.isEmpty()) {
+        node.watchdog(new Watchdogs(parts), always);
       }
     }
 
@@ -718,6 +762,7 @@ public final class PostgresNodeBuilder {
     @Override
     public void close() {
       if (!takenOver) {
+        lock.ifPresent(DataDirectoryLock::close);
         resource.close();
         if (ownStore.isEmpty()) {
           keys.close();

@@ -3,28 +3,21 @@ package io.matriarch.postgres;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
-import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Timing;
 import io.matriarch.postgres.leash.Leash;
-import io.matriarch.postgres.leash.MissingLeash;
 import io.matriarch.testkit.store.InMemoryConnection;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
-import org.junit.jupiter.api.parallel.Resources;
 
 @DisplayName("A node that is described by code")
 class PostgresNodeBuilderTest {
@@ -127,35 +120,6 @@ class PostgresNodeBuilderTest {
   }
 
   @Test
-  @DisplayName("warns once if it has no leash")
-  @ResourceLock(Resources.SYSTEM_ERR)
-  void aMissingLeashIsLogged() {
-    PrintStream log = System.err;
-    List<String> lines = new CopyOnWriteArrayList<>();
-    // Other test classes log meanwhile.
-    System.setErr(
-        new PrintStream(log, true) {
-          @Override
-          public void println(String line) {
-            lines.add(line);
-            log.println(line);
-          }
-        });
-    try {
-      complete("unleashed").build().close();
-      complete("never-leashed").leash(LeashMode.OFF).build().close();
-      complete("leashed").watchdog(new MissingLeash("not used"), false).build().close();
-    } finally {
-      System.setErr(log);
-    }
-
-    assertThat(lines)
-        .filteredOn(line -> line.contains("leashed has no leash"))
-        .singleElement(STRING)
-        .contains("WARN", "PostgresNode unleashed", "leash(LeashMode.ON)");
-  }
-
-  @Test
   @DisplayName("takes only a server with all its tools, of the version of the data")
   void theServerIsFound() throws Exception {
     assumeThat(PostgresHarness.installedBinDir()).isNotNull();
@@ -174,11 +138,7 @@ class PostgresNodeBuilderTest {
   }
 
   private PostgresNodeBuilder complete() {
-    return complete("node1");
-  }
-
-  private PostgresNodeBuilder complete(String name) {
-    return PostgresNode.builder("orders", name)
+    return PostgresNode.builder("orders", "node1")
         .store(store)
         .dataDirectory(folder.resolve("data"))
         .programs(folder)

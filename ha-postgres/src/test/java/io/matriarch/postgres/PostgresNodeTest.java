@@ -159,7 +159,7 @@ class PostgresNodeTest {
     assertThatThrownBy(() -> node.reload(elsewhere, Tags.NONE))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith("postgresql.data_dir: ");
-    assertThat(node.status().tags()).isEqualTo(tags);
+    assertThat(node.status().tags().values()).containsAllEntriesOf(tags.values());
   }
 
   private Optional<MemberRecord> published() {

@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.SystemTicker;
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
@@ -96,6 +97,8 @@ final class ThreeNodes implements AutoCloseable {
             .superuser("postgres", "super-secret")
             .replication("replicator", "repl-secret")
             .ttl(Duration.ofSeconds(20))
+            .leash(LeashMode.OFF)
+            .synchronousReplication(SynchronousReplication.OFF)
             .configuration("{" + settings + "\"loop_wait\": 1, \"retry_timeout\": 3}")
             .server(server -> server.parameters(TestNode.parameters(Map.of())))
             .peers(neighbours)

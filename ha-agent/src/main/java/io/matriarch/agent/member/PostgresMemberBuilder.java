@@ -17,9 +17,7 @@ import io.matriarch.postgres.PostgresNode;
 import io.matriarch.postgres.PostgresNodeBuilder;
 import io.matriarch.postgres.PromotionVeto;
 import io.matriarch.postgres.StartRefusedException;
-import io.matriarch.postgres.leash.Leash;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -54,16 +52,11 @@ public final class PostgresMemberBuilder {
   private int apiPort = 8008;
   private Optional<BasicCredentials> credentials = Optional.empty();
   private Optional<MemberApi.Tls> tls = Optional.empty();
-  private LeashMode leash = LeashMode.ON;
 
   PostgresMemberBuilder(String cluster, String name) {
     this.cluster = cluster;
     this.name = name;
-    // Not synchronousReplication(), which would warn in an existing cluster with another mode.
-    this.node =
-        PostgresNode.builder(cluster, name)
-            .leash(LeashMode.ON)
-            .configuration("{\"synchronous_mode\": true}");
+    this.node = PostgresNode.builder(cluster, name);
   }
 
   /**
@@ -220,15 +213,14 @@ public final class PostgresMemberBuilder {
   /**
    * Chooses the leash, the watchdog process that stops the primary if this program is killed or
    * frozen. The default is {@link LeashMode#ON}. In every mode except {@code OFF}, {@link #start}
-   * refuses if the member cannot have a leash.
+   * refuses if the member cannot have a leash, unless its server is already running.
    *
    * @param mode with {@link LeashMode#OFF}, a killed program causes split brain: its primary stays
    *     writable while another member is promoted
    * @return this builder
    */
   public PostgresMemberBuilder leash(LeashMode mode) {
-    node.leash(mode);
-    leash = Objects.requireNonNull(mode, "mode");
+    node.leash(Objects.requireNonNull(mode, "mode"));
     return this;
   }
 
@@ -342,8 +334,6 @@ public final class PostgresMemberBuilder {
         store.orElseThrow(
             () -> wrong("store: is missing; name the DCS, as in store(\"etcd3\", settings)"));
     MemberApi api = api();
-    requireLeash();
-    chooseSocketDirectory();
     Deque<Runnable> undo = new ArrayDeque<>();
     try {
       PostgresMember member = assemble(connect, api, undo);
@@ -362,7 +352,7 @@ public final class PostgresMemberBuilder {
       throws IOException, StartRefusedException, InterruptedException {
     PeerAccess access = api.peerAccess();
     RestSection section = api.section();
-    undo.push(DataDirectoryLock.acquire(node.serverConfig().dataDir())::close);
+    node.serverConfig(); // A missing setting is reported before anything is opened.
     StoreConnection connection = connect.get();
     if (ownsStore) {
       undo.push(connection::close);
@@ -401,35 +391,6 @@ public final class PostgresMemberBuilder {
               .formatted(exposed.get()));
     }
     return api;
-  }
-
-  /** {@link LeashMode#ON} alone would only log a warning, and lead without a leash. */
-  private void requireLeash() throws StartRefusedException, InterruptedException {
-    Path dataDirectory = node.serverConfig().dataDir();
-    try {
-      if (leash == LeashMode.REQUIRED) {
-        Leash.compiled(dataDirectory).close();
-      } else if (leash == LeashMode.ON) {
-        Leash.beside(dataDirectory).close();
-      }
-    } catch (IOException e) {
-      throw new StartRefusedException(
-          aboutThisMember(
-              "the leash cannot be used, and without it a crash would leave two primaries: %s"
-                  .formatted(e.getMessage())));
-    }
-  }
-
-  /**
-   * The packages of Debian and Red Hat put the Unix socket into a directory that only the user
-   * postgres can write. For any other user, PostgreSQL would not start.
-   */
-  private void chooseSocketDirectory() {
-    Map<String, String> parameters = new LinkedHashMap<>(node.serverConfig().parameters());
-    if (!Files.isWritable(Path.of("/var/run/postgresql"))) {
-      parameters.putIfAbsent("unix_socket_directories", "/tmp");
-      node.server(server -> server.parameters(parameters));
-    }
   }
 
   private String required(String method, String what, String value) {

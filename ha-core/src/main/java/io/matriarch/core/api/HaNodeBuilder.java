@@ -8,6 +8,7 @@ import io.matriarch.core.internal.runtime.NodeRuntime;
 import io.matriarch.core.internal.runtime.Plugins;
 import io.matriarch.core.internal.runtime.ProcessLeash;
 import io.matriarch.core.internal.runtime.ThreadPools;
+import io.matriarch.core.internal.state.WatchdogState.Need;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.peer.PeerGateway;
@@ -39,7 +40,7 @@ public final class HaNodeBuilder {
   private ThreadFactory threadFactory = ThreadPools.DAEMONS;
   private Optional<NodeListener> listener = Optional.empty();
   private Optional<Watchdog> watchdog = Optional.empty();
-  private boolean watchdogRequired;
+  private Need watchdogNeed = Need.NONE;
   private boolean needsStandbys;
   private Optional<Path> leashed = Optional.empty();
   private Optional<Suspender> suspender = Optional.empty();
@@ -207,7 +208,7 @@ public final class HaNodeBuilder {
 
   /**
    * Who ends the resource if this process dies or freezes while it is writable. Without, nobody
-   * does.
+   * does, unless the node has a {@link #leash}.
    *
    * @param value used by this node alone, which closes it
    * @param required this node does not lead while it cannot be used; else it leads all the same
@@ -215,8 +216,21 @@ public final class HaNodeBuilder {
    */
   public HaNodeBuilder watchdog(Watchdog value, boolean required) {
     watchdog = Optional.of(value);
-    watchdogRequired = required;
+    watchdogNeed = required ? Need.REQUIRED : Need.WANTED;
     leashed = Optional.empty();
+    return this;
+  }
+
+  /**
+   * Sets a {@link #watchdog} without which this node neither starts a primary nor promotes a
+   * replica. A primary that is already running stays up if the watchdog fails.
+   *
+   * @param value used by this node alone, which closes it
+   * @return this builder
+   */
+  public HaNodeBuilder watchdogRequiredToStart(Watchdog value) {
+    watchdog(value, true);
+    watchdogNeed = Need.SPARING;
     return this;
   }
 
@@ -227,7 +241,7 @@ public final class HaNodeBuilder {
    *
    * <p>The leash takes the place of a {@link #watchdog}, and is required: the node does not lead
    * while it cannot be used, and logs why. It needs Linux, and writes a file beside the server's
-   * directory.
+   * directory. A {@link ServerResource} gets its leash without this call.
    *
    * @param pidFile has the server's process ID in its first line. It must lie in the server's
    *     working directory, and the server must run as this JVM's user.
@@ -276,10 +290,13 @@ public final class HaNodeBuilder {
     ThreadPools pools =
         threads.map(HaThreads::pools).orElseGet(() -> ThreadPools.own(settings, threadFactory));
     peers.asksFor(settings.cluster(), settings.name());
+    if (leashed.isEmpty() && watchdog.isEmpty() && resource instanceof ServerResource server) {
+      leash(server.pidFile());
+    }
     Optional<ProcessLeash> leash = leashed.map(pidFile -> new ProcessLeash(pidFile, ticker));
     leash.ifPresent(it -> watchdog(it, true));
     Plugins plugins =
-        new Plugins(store, resource, peers, watchdog, watchdogRequired, suspender, ticker);
+        new Plugins(store, resource, peers, watchdog, watchdogNeed, suspender, ticker);
     NodeRuntime node = new NodeRuntime(settings, config, plugins, pools, listener);
     node.continueFrom(configHistory);
     leash.ifPresent(it -> it.expectServerWhile(() -> node.status().state() == RunState.RUNNING));

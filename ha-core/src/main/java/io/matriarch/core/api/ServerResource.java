@@ -155,7 +155,7 @@ public abstract class ServerResource implements ReplicatedResource, Bootstrappab
    */
   protected abstract void copy(Endpoint source) throws IOException, InterruptedException;
 
-  /** {@return the server's PID file, which you pass to {@link HaNodeBuilder#leash}} */
+  /** {@return the server's PID file, by which the node's leash finds the server} */
   public final Path pidFile() {
     return directory.resolve("server.pid");
   }

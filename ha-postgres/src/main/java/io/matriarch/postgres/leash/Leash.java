@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -45,8 +46,8 @@ public final class Leash implements Watchdog, Suspender {
   private static final String FREE = "free";
   private static final String UNTIL = "until ";
 
-  /** What an address of a local socket can hold. */
-  private static final int LONGEST = 107;
+  /** The longest name of a data directory that leaves its sockets an address below /proc. */
+  private static final int LONGEST_NAME = 70;
 
   private final Path program;
   private final Path dataDir;
@@ -78,7 +79,7 @@ public final class Leash implements Watchdog, Suspender {
    *
    * @param program see {@link LeashProgram}
    * @param dataDir whose server is to be guarded
-   * @param socket where the leash of this directory listens; 107 bytes at most
+   * @param socket where the leash of this directory listens; its file name has 80 bytes at most
    * @param ticker the node's clock; a leash that goes by another one is not used
    */
   public Leash(Path program, Path dataDir, Path socket, Ticker ticker) {
@@ -97,8 +98,7 @@ public final class Leash implements Watchdog, Suspender {
    * they are told otherwise. Nothing is compiled if the system property {@code matriarch.leash}
    * names an executable file, which must be this version's {@code leash.c} compiled.
    *
-   * <p>Where it cannot be compiled it is a script, and says in one line what that cannot do: good
-   * enough to be used where it can be had, not for a node that must not lead without a leash.
+   * <p>Where it cannot be compiled it is a script, and says in one line what that cannot do.
    *
    * @param dataDir need not exist yet
    * @return touches nothing yet
@@ -112,7 +112,7 @@ public final class Leash implements Watchdog, Suspender {
   }
 
   /**
-   * As {@link #beside}, but never a script: for a node that must not lead without a leash.
+   * As {@link #beside}, but never a script.
    *
    * @param dataDir need not exist yet
    * @return touches nothing yet
@@ -133,8 +133,6 @@ public final class Leash implements Watchdog, Suspender {
     // Asking starts no program.
     try (Leash former = at(dataDir, Path.of(""))) {
       return former.inherited(PATIENCE).isPresent();
-    } catch (IOException noPlaceForOne) {
-      return false;
     } catch (ResourceException silent) {
       return true;
     }
@@ -146,11 +144,12 @@ public final class Leash implements Watchdog, Suspender {
         .filter(Files::isExecutable);
   }
 
-  private static Leash at(Path dataDir, Path program) throws IOException {
+  private static Leash at(Path dataDir, Path program) {
     Path place = dataDir.toAbsolutePath().normalize();
     Path socket = NodeFiles.of(place, "." + place.getFileName() + ".leash");
-    if (socket.toString().getBytes(StandardCharsets.UTF_8).length > LONGEST) {
-      throw new IOException("the path of its socket, " + socket + ", is longer than 107 bytes");
+    byte[] name = String.valueOf(place.getFileName()).getBytes(StandardCharsets.UTF_8);
+    if (!SocketLink.fits(socket) && name.length > LONGEST_NAME) {
+      socket = socket.resolveSibling("." + UUID.nameUUIDFromBytes(name) + ".leash");
     }
     return new Leash(program, place, socket, new SystemTicker());
   }
@@ -261,11 +260,6 @@ public final class Leash implements Watchdog, Suspender {
           "the leash is a script here, which cannot suspend PostgreSQL: install a C compiler (cc)"
               + " and restart the agent");
     }
-    if (suspension.socket().toString().getBytes(StandardCharsets.UTF_8).length > LONGEST) {
-      throw new ResourceException(
-          "the leash cannot suspend PostgreSQL: the path of its socket, %s, is longer than 107 bytes; use a data directory with a shorter path"
-              .formatted(suspension.socket()));
-    }
   }
 
   private void repairAndDeliver(MonoTime deadline) throws ResourceException {
@@ -374,9 +368,14 @@ public final class Leash implements Watchdog, Suspender {
     MonoTime after = ticker.now();
     if (there.plus(SAME_CLOCK).isBefore(before) || there.isAfter(after.plus(SAME_CLOCK))) {
       unlink();
-      throw new ResourceException(
-          "no leash: it goes by the boot clock, and this node by one that is %d s away"
-              .formatted(there.since(after).abs().toSeconds()));
+      String problem =
+          "it goes by the boot clock, and this node by one that is %d s away"
+              .formatted(there.since(after).abs().toSeconds());
+      if (new SystemTicker().now().since(ticker.now()).abs().compareTo(SAME_CLOCK) < 0) {
+        // This node's clock is right, so a new leash may help.
+        throw new IOException(problem);
+      }
+      throw new ResourceException("no leash: " + problem);
     }
   }
 

@@ -169,11 +169,7 @@ final class LeashProcess {
   static long start(
       Path program, Path dataDir, Path socket, Map<String, String> orders, Duration within)
       throws IOException {
-    ProcessBuilder leash =
-        new ProcessBuilder(program.toString(), dataDir.toString(), socket.toString())
-            .redirectErrorStream(true);
-    // It outlives this process, and needs none of the secrets that may be among the settings.
-    leash.environment().clear();
+    ProcessBuilder leash = LeashProgram.command(program, dataDir, socket).redirectErrorStream(true);
     leash.environment().putAll(orders);
     if (LeashProgram.isScript(program)) {
       leash.environment().put("as", asOwner(dataDir));

@@ -68,17 +68,46 @@ public final class LeashProgram {
       String compiler = named == null || named.isBlank() ? "cc" : named.strip();
       compile(source, program, List.of(compiler.split("\\s+")));
     }
+    if (!Files.isExecutable(program)) {
+      throw new NotCompiled(
+          "programs in %s cannot be executed; set XDG_CACHE_HOME to another directory"
+              .formatted(cache));
+    }
     return program;
   }
 
   static Path compiledOrScript(Path cache, String compiler)
       throws IOException, InterruptedException {
+    requireLinux();
     try {
       return compiled(cache, compiler);
-    } catch (NotCompiled e) {
+    } catch (IOException e) {
       LOG.warn("{}; a script is used, which is less reliable", e.getMessage());
-      return script(cache);
     }
+    try {
+      return script(cache);
+    } catch (IOException unwritable) {
+      return cache.resolve(scriptName());
+    }
+  }
+
+  private static String scriptName() throws IOException {
+    return "leash-" + checksum(source(SCRIPT)) + ".sh";
+  }
+
+  /**
+   * Prepares the start of a leash, with none of this process's variables, which may hold secrets.
+   * If the script's file is missing or cannot be executed, the shell gets the script's text.
+   */
+  static ProcessBuilder command(Path program, Path dataDir, Path socket) throws IOException {
+    ProcessBuilder leash =
+        new ProcessBuilder(program.toString(), dataDir.toString(), socket.toString());
+    leash.environment().clear();
+    if (isScript(program) && !Files.isExecutable(program)) {
+      leash.command().addAll(0, List.of("/bin/sh", "-c", "eval \"$LEASH\""));
+      leash.environment().put("LEASH", new String(source(SCRIPT), StandardCharsets.UTF_8));
+    }
+    return leash;
   }
 
   /**
@@ -89,7 +118,7 @@ public final class LeashProgram {
    */
   public static Path script(Path cache) throws IOException {
     byte[] source = source(SCRIPT);
-    Path program = prepare(cache).resolve("leash-" + checksum(source) + ".sh");
+    Path program = prepare(cache).resolve(scriptName());
     if (!Files.isExecutable(program)) {
       Path whole = Files.createTempFile(cache, "leash", ".sh", ours());
       try {
@@ -106,10 +135,14 @@ public final class LeashProgram {
     return program.toString().endsWith(".sh");
   }
 
-  private static Path prepare(Path cache) throws IOException {
+  private static void requireLinux() throws IOException {
     if (!Files.isReadable(Path.of("/proc/uptime"))) {
       throw new IOException("the leash needs Linux: there is no /proc here");
     }
+  }
+
+  private static Path prepare(Path cache) throws IOException {
+    requireLinux();
     try {
       return Files.createDirectories(cache, ours());
     } catch (FileSystemException e) {

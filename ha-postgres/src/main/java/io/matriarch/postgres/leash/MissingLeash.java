@@ -22,6 +22,11 @@ public final class MissingLeash implements Watchdog, Suspender {
     this.problem = problem;
   }
 
+  /** {@return why there is no leash, in one line} */
+  public String problem() {
+    return problem;
+  }
+
   @Override
   public void guard(MonoTime fenceAt, MonoTime killAt, Duration within) throws ResourceException {
     throw new ResourceException(problem);

@@ -2,6 +2,7 @@
  *
  * Ends a PostgreSQL server that may still write when nobody vouches for it any more. The agent says
  * until when it may, in milliseconds of the boot clock; if it dies or freezes that instant counts.
+ * That clock is the one of /proc/uptime, which in a system container begins at the container's start.
  *
  *   until FENCE KILL   end the server at FENCE; whatever is left at KILL is killed
  *   free               nothing is to be ended
@@ -51,7 +52,7 @@
 #include <unistd.h>
 
 enum { AGAIN_MS = 100, ALONE_MS = 10000, SUSPENDED_MS = 80, STOPPING_MS = 10, PIDS = 1 << 22 };
-enum { MEASURE_MS = 100, MINUTE_MS = 60000, SLICE_NS = 100000 };
+enum { MEASURE_MS = 100, MINUTE_MS = 60000, SLICE_NS = 100000, UPTIME_STEP_MS = 10 };
 static char data[PATH_MAX], program[32] = "postgres\n";
 static int younger, partner = -1, timer = -1, changes = -1;
 static int suspend_server = -1, suspend_agent = -1;
@@ -66,10 +67,12 @@ static volatile struct {
   uint32_t stopped[PIDS / 32]; /* a bit for each process that this leash has stopped */
 } *shared;
 
+static intmax_t clock_offset; /* by how much the kernel's boot clock is ahead of /proc/uptime */
+
 static intmax_t now_ms(void) {
   struct timespec t;
   clock_gettime(CLOCK_BOOTTIME, &t);
-  return (intmax_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
+  return (intmax_t)t.tv_sec * 1000 + t.tv_nsec / 1000000 - clock_offset;
 }
 
 static int has_come(intmax_t instant) { return instant != 0 && now_ms() >= instant; }
@@ -123,6 +126,19 @@ static const char *head_of(int directory, const char *name) {
   if (read(file, head, sizeof head - 1) < 0) head[0] = 0;
   close(file);
   return head;
+}
+
+/* Reads /proc/uptime only once, because a container's file system may hang later. A slow read makes
+ * the leash act early, never late. */
+static void set_clock(void) {
+  for (int left = 20; left > 0; left--) {
+    intmax_t before = now_ms(), uptime = atof(head_of(AT_FDCWD, "/proc/uptime")) * 1000;
+    intmax_t after = now_ms();
+    if (uptime <= 0 || (uptime >= before - 2 * UPTIME_STEP_MS && uptime <= after)) return;
+    if (after - before > UPTIME_STEP_MS && left > 1) continue;
+    clock_offset = before - uptime - UPTIME_STEP_MS;
+    return;
+  }
 }
 
 static char state_of(pid_t pid) {
@@ -386,15 +402,25 @@ static void fence(intmax_t now) {
   if (found && shared->signals++ % 16 == 0) syslog(LOG_WARNING, "ending the server of %s", data);
 }
 
-/* Listens at the path; another leash that lives there is left alone, unless it is replaced. */
+/* Listens at the path; another leash that lives there is left alone, unless it is replaced.
+ * A path that is too long for an address is reached through a descriptor of its directory. */
 static int serve(const char *path, int replace) {
   struct sockaddr_un address = {.sun_family = AF_UNIX};
-  if (snprintf(address.sun_path, sizeof address.sun_path, "%s", path) > 107) return -1;
+  int room = sizeof address.sun_path, length = snprintf(address.sun_path, room, "%s", path);
+  int directory = -1;
+  const char *name = strrchr(path, '/');
+  if (length >= room && name != NULL) {
+    directory = open(strndupa(path, name - path + 1), O_PATH | O_DIRECTORY | O_CLOEXEC);
+    length = snprintf(address.sun_path, room, "/proc/self/fd/%d%s", directory, name);
+  }
+  if (length >= room) return -1;
   int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   if (!replace && connect(fd, (struct sockaddr *)&address, sizeof address) == 0) return -1;
   unlink(path);
   umask(0177);
-  return bind(fd, (struct sockaddr *)&address, sizeof address) == 0 && listen(fd, 4) == 0 ? fd : -1;
+  int listens = bind(fd, (struct sockaddr *)&address, sizeof address) == 0 && listen(fd, 4) == 0;
+  close(directory);
+  return listens ? fd : -1;
 }
 
 /* Hears a line and answers it; whoever asks waits for that. False if the agent has gone. */
@@ -472,9 +498,10 @@ int main(int argc, char **argv) {
     fprintf(stderr, "usage: leash DATA_DIRECTORY SOCKET, at which no other leash listens\n");
     return 2;
   }
-  char scrap[4096], suspend_path[128];
+  char scrap[4096], suspend_path[PATH_MAX];
   snprintf(suspend_path, sizeof suspend_path, "%s-s", argv[2]);
   suspend_server = serve(suspend_path, 1);
+  set_clock();
   take_first_orders();
   detach();
   for (intmax_t alone_until = 0, again;; ) {
@@ -514,8 +541,8 @@ int main(int argc, char **argv) {
     if (shared->ends) break;
     again = shared->suspend_at == suspend_at ? sooner(again, look) : now; /* heard during a scan */
     if (younger && now < shared->measure_until) again = sooner(again, now + MEASURE_MS);
-    intmax_t asleep_at = now_ms();
-    struct itimerspec wake = {.it_value = {again / 1000, again % 1000 * 1000000}};
+    intmax_t asleep_at = now_ms(), wake_at = again + clock_offset;
+    struct itimerspec wake = {.it_value = {wake_at / 1000, wake_at % 1000 * 1000000}};
     timerfd_settime(timer, TFD_TIMER_ABSTIME, &wake, NULL);
     struct pollfd fds[] = {{timer, POLLIN, 0}, {changes, POLLIN, 0}, {partner, POLLIN, 0},
                            {younger ? server : -1, POLLIN, 0}, {agent, POLLIN, 0},

@@ -158,6 +158,7 @@ class FrameworksTest {
             .superuser("postgres", "super-secret")
             .replication("replicator", "repl-secret")
             .parameter("fsync", "off")
+            .configuration("{\"synchronous_mode\": false}")
             .configuration("{\"loop_wait\": 1, \"primary_drain_timeout\": 30}")
             .peers(new HttpPeerGateway())
             .apiUrl("http://" + api + "/patroni")

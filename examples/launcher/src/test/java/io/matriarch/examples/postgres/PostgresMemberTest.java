@@ -15,7 +15,6 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.Tags;
 import io.matriarch.postgres.InstalledServer;
-import io.matriarch.postgres.LeashMode;
 import io.matriarch.postgres.StartRefusedException;
 import io.matriarch.testkit.host.Openssl;
 import java.net.InetAddress;
@@ -218,18 +217,12 @@ class PostgresMemberTest {
   }
 
   @Test
-  void aMemberThatCannotHaveALeashStartsOnlyIfTheCallerTurnsItOff() throws Exception {
+  void aMemberWithALongPathLeads() throws Exception {
     Path tooLongForASocket = Files.createDirectory(folder.resolve("d".repeat(110))).resolve("data");
-    PostgresMemberBuilder builder = member("node1").dataDirectory(tooLongForASocket);
 
-    assertThatThrownBy(builder::start)
-        .isInstanceOf(StartRefusedException.class)
-        .hasMessageContaining("the leash cannot be used");
+    startPrimary(member("node1").dataDirectory(tooLongForASocket));
 
-    assertThatThrownBy(builder.leash(LeashMode.ON)::start)
-        .isInstanceOf(StartRefusedException.class);
-
-    startPrimary(builder.leash(LeashMode.OFF));
+    assertThat(ask("node1", "SELECT pg_is_in_recovery()")).isEqualTo("f");
   }
 
   private PostgresMemberBuilder member(String name) {

@@ -39,7 +39,6 @@ public final class ValkeyMain {
         new HaNodeBuilder(settings)
             .store(store.cluster(cluster, name))
             .resource(valkey)
-            .leash(valkey.pidFile())
             .peers(new HttpPeerGateway())
             .build();
     RestServer.serve(api, node);

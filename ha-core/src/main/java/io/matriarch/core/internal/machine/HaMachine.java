@@ -67,6 +67,7 @@ public class HaMachine {
     fold(draft, occurrence);
     draft.forgetDeadlines();
     Deadlines.expire(draft, leases);
+    WatchdogManager.update(draft);
     ConditionTimers.update(draft);
     UpgradeFold.update(draft);
     Isolation.update(draft);

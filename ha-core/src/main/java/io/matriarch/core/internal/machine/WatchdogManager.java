@@ -10,6 +10,7 @@ import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.internal.state.WatchdogState;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.Role;
 import io.matriarch.core.resource.ResourceReport;
 import java.time.Duration;
 import java.util.Optional;
@@ -24,6 +25,15 @@ final class WatchdogManager {
   private static final Duration AGAIN = Duration.ofSeconds(1);
 
   private WatchdogManager() {}
+
+  /** Runs before each decision, so that no rule starts a primary with the leniency for the last. */
+  static void update(Draft draft) {
+    draft
+        .resource
+        .report()
+        .map(report -> report.running().alive() && report.role() == Role.PRIMARY)
+        .ifPresent(primaryRuns -> draft.watchdog = draft.watchdog.seeing(primaryRuns, draft.now));
+  }
 
   static void plan(Draft draft) {
     WatchdogState state = draft.watchdog;

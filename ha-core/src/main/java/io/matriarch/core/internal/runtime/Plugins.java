@@ -17,7 +17,7 @@ import java.util.Optional;
 /**
  * What a node is made of and closes when it ends.
  *
- * @param watchdogRequired this node does not lead without it
+ * @param watchdogNeed whether leading depends on the watchdog
  * @param ticker the clock of all the others
  */
 public record Plugins(
@@ -25,9 +25,21 @@ public record Plugins(
     ManagedResource resource,
     PeerGateway peers,
     Optional<Watchdog> watchdog,
-    boolean watchdogRequired,
+    WatchdogState.Need watchdogNeed,
     Optional<Suspender> suspender,
     Ticker ticker) {
+
+  /** With a watchdog that is either always required or never. */
+  public Plugins(
+      ClusterStore store,
+      ManagedResource resource,
+      PeerGateway peers,
+      Optional<Watchdog> watchdog,
+      boolean watchdogRequired,
+      Optional<Suspender> suspender,
+      Ticker ticker) {
+    this(store, resource, peers, watchdog, need(watchdog, watchdogRequired), suspender, ticker);
+  }
 
   Capabilities capabilities() {
     return new Capabilities(
@@ -36,7 +48,7 @@ public record Plugins(
         resource instanceof EpochResource);
   }
 
-  WatchdogState.Need watchdogNeed() {
+  private static WatchdogState.Need need(Optional<Watchdog> watchdog, boolean watchdogRequired) {
     return watchdog.isEmpty()
         ? WatchdogState.Need.NONE
         : watchdogRequired ? WatchdogState.Need.REQUIRED : WatchdogState.Need.WANTED;

@@ -36,7 +36,18 @@ public record WatchdogState(
     /** It is used if it can be. */
     WANTED,
     /** Without it this node does not lead. */
-    REQUIRED
+    REQUIRED,
+    /** As {@link #REQUIRED}, until a primary runs under its guard. Then it is {@link #SPARING}. */
+    REQUIRED_TO_START,
+    /**
+     * As {@link #WANTED}, because a primary that already runs is left alone. Once that primary has
+     * stopped, it is {@link #REQUIRED_TO_START}.
+     */
+    SPARING;
+
+    boolean required() {
+      return this == REQUIRED || this == REQUIRED_TO_START;
+    }
   }
 
   /** Nothing was told yet. */
@@ -62,6 +73,19 @@ public record WatchdogState(
     return new WatchdogState(need, told, toldAt, telling, confirmed, problem, failures, false);
   }
 
+  /** Switches between {@link Need#REQUIRED_TO_START} and {@link Need#SPARING}. */
+  public WatchdogState seeing(boolean primaryRuns, MonoTime now) {
+    Need next = need;
+    if (need == Need.SPARING && !primaryRuns) {
+      next = Need.REQUIRED_TO_START;
+    } else if (need == Need.REQUIRED_TO_START && primaryRuns && armedAt(now)) {
+      next = Need.SPARING;
+    }
+    return next == need
+        ? this
+        : new WatchdogState(next, told, toldAt, telling, confirmed, problem, failures, inherited);
+  }
+
   /** It will end the resource in time. */
   public boolean armedAt(MonoTime now) {
     return confirmed.fenceAt().isFinite() && now.isBefore(confirmed.fenceAt());
@@ -72,18 +96,18 @@ public record WatchdogState(
    * time.
    */
   public boolean pendingAt(MonoTime now) {
-    boolean awaited = need == Need.REQUIRED ? !missing() : need == Need.WANTED && problem.isEmpty();
+    boolean awaited = need.required() ? !missing() : need != Need.NONE && problem.isEmpty();
     return awaited && !armedAt(now);
   }
 
   /** Leading depends on it, and it could not be told the last time: no reason to run for leader. */
   public boolean doubtful() {
-    return need == Need.REQUIRED && problem.isPresent();
+    return need.required() && problem.isPresent();
   }
 
   /** Leading depends on it, and it cannot be used. */
   public boolean missing() {
-    return need == Need.REQUIRED && failures >= ENOUGH;
+    return need.required() && failures >= ENOUGH;
   }
 
   public WatchdogState telling(InFlight request, GuardOrders orders, MonoTime now) {

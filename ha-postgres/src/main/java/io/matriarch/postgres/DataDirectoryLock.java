@@ -1,4 +1,4 @@
-package io.matriarch.agent.member;
+package io.matriarch.postgres;
 
 import io.matriarch.postgres.control.NodeFiles;
 import java.io.IOException;
@@ -23,6 +23,7 @@ final class DataDirectoryLock implements AutoCloseable {
 
   private final Path file;
   private final FileChannel channel;
+  private boolean closed;
 
   private DataDirectoryLock(Path file, FileChannel channel) {
     this.file = file;
@@ -88,9 +89,13 @@ final class DataDirectoryLock implements AutoCloseable {
         cause);
   }
 
-  /** Must be called once. The file stays, because deleting it would race with the next member. */
+  /** Idempotent. The file stays, because deleting it would race with the next member. */
   @Override
-  public void close() {
+  public synchronized void close() {
+    if (closed) {
+      return;
+    }
+    closed = true;
     try {
       channel.close();
     } catch (IOException e) {
