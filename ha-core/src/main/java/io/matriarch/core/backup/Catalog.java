@@ -17,6 +17,8 @@ import java.util.Optional;
  * @param spans the times that can be restored; WAL is missing between them
  * @param broken WAL is missing after the last span too
  * @param lacksBackup a repository has no backup, or its newest is not among them
+ * @param rivalry describes another history in the archive that could be the cluster's as well; only
+ *     if no timeline was asked for
  */
 public record Catalog(
     long timeline,
@@ -25,7 +27,25 @@ public record Catalog(
     List<Span> spans,
     List<Rollback> rollbacks,
     boolean broken,
-    boolean lacksBackup) {
+    boolean lacksBackup,
+    Optional<String> rivalry) {
+
+  /** A catalog of a timeline that is known to be the right one. */
+  public Catalog(
+      long timeline,
+      List<Backup> backups,
+      Optional<Instant> lastFull,
+      List<Span> spans,
+      List<Rollback> rollbacks,
+      boolean broken,
+      boolean lacksBackup) {
+    this(timeline, backups, lastFull, spans, rollbacks, broken, lacksBackup, Optional.empty());
+  }
+
+  /** The same catalog with this {@link #rivalry}. */
+  public Catalog with(Optional<String> other) {
+    return new Catalog(timeline, backups, lastFull, spans, rollbacks, broken, lacksBackup, other);
+  }
 
   public enum Drill {
     UNTRIED,
@@ -170,6 +190,9 @@ public record Catalog(
   public RestorePoint pointAt(
       RestoreTarget target, Optional<String> named, Optional<Instant> sealed)
       throws ResourceException {
+    if (rivalry.isPresent()) {
+      throw new ResourceException(rivalry.get() + "; choose one with --timeline");
+    }
     if (target.kind() == RestoreTarget.Kind.LATEST && sealed.isPresent()) {
       return pointAt(RestoreTarget.at(sealed.get()), named, sealed);
     }

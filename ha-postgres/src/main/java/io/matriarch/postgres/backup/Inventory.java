@@ -1,6 +1,7 @@
 package io.matriarch.postgres.backup;
 
 import io.matriarch.core.backup.Catalog;
+import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.resource.ResourceException;
@@ -55,6 +56,26 @@ final class Inventory {
     }
   }
 
+  /**
+   * @param rivalry see {@link Catalog#rivalry}
+   */
+  record Choice(Lineage lineage, Optional<String> rivalry) {}
+
+  /** A lineage with the name of its last segment, and the time at which that was archived. */
+  private record Archived(Lineage lineage, String last, Instant at) {
+    /** The step by which this lineage leaves the other; empty if it is the other's ancestor. */
+    Optional<TimelineHistory.Branch> leaves(Archived other) {
+      int shared = lineage.shared(other.lineage).size();
+      return lineage.history().branches().stream().skip(Math.max(0, shared - 1)).findFirst();
+    }
+
+    String text() {
+      return "timeline "
+          + lineage.timeline()
+          + (at.equals(Instant.MIN) ? "" : " (last archived at " + RestorePoint.text(at) + ")");
+    }
+  }
+
   interface Times {
     Optional<Instant> archivedAt(String file)
         throws IOException, ResourceException, InterruptedException;
@@ -103,7 +124,8 @@ final class Inventory {
    * @param lastSegments of each timeline, the highest first
    * @param entries the oldest first; not empty
    */
-  static Lineage lastArchived(
+  static Choice lastArchived(
+      Segments segments,
       List<String> lastSegments,
       List<Entry> entries,
       Set<Position> takenBack,
@@ -111,7 +133,8 @@ final class Inventory {
       Times times)
       throws IOException, ResourceException, InterruptedException {
     List<Entry> backups = new ArrayList<>(entries);
-    Optional<Lineage> found = Optional.empty();
+    List<Archived> candidates = new ArrayList<>();
+    Optional<Archived> found = Optional.empty();
     Instant latest = Instant.MIN;
     for (String name : lastSegments) {
       long timeline = Segments.timeline(name);
@@ -126,17 +149,61 @@ final class Inventory {
         continue;
       }
       Instant at = times.archivedAt(name).orElse(Instant.MIN);
-      boolean left =
-          newest.filter(it -> !it.isOn(lineage) && at.isBefore(it.backup().start())).isPresent();
+      if (newest.filter(it -> !it.isOn(lineage) && at.isBefore(it.backup().start())).isPresent()) {
+        continue;
+      }
+      Archived candidate = new Archived(lineage, name, at);
+      candidates.add(candidate);
       // A former primary may archive its last segments after its successor has begun.
-      if (!left && at.isAfter(latest) && found.filter(it -> succeeds(it, timeline)).isEmpty()) {
+      if (at.isAfter(latest) && found.filter(it -> succeeds(it.lineage(), timeline)).isEmpty()) {
         latest = at;
-        found = Optional.of(lineage);
+        found = Optional.of(candidate);
       }
     }
-    return found.isPresent()
-        ? found.get()
-        : lineages.of(entries.get(entries.size() - 1).timeline());
+    if (found.isEmpty()) {
+      return new Choice(lineages.of(entries.get(entries.size() - 1).timeline()), Optional.empty());
+    }
+    Archived chosen = found.get();
+    List<String> rivals =
+        candidates.stream()
+            .filter(other -> !other.equals(chosen) && isRival(other, chosen, segments))
+            .map(Archived::text)
+            .toList();
+    return new Choice(
+        chosen.lineage(),
+        rivals.isEmpty()
+            ? Optional.empty()
+            : Optional.of(
+                "the archive has histories that have diverged, as after a restore by hand, and each could be the cluster's: %s and %s"
+                    .formatted(String.join(", ", rivals), chosen.text())));
+  }
+
+  /** Whether the other lineage could be the cluster's, and the chosen one that of a copy. */
+  private static boolean isRival(Archived other, Archived chosen, Segments segments) {
+    Optional<TimelineHistory.Branch> ours = chosen.leaves(other);
+    Optional<TimelineHistory.Branch> theirs = other.leaves(chosen);
+    if (ours.isEmpty()) {
+      // The chosen timeline has gone on after the other one began.
+      return theirs.isPresent();
+    }
+    if (isByAgent(ours.get())) {
+      return false;
+    }
+    // A failover abandons at most the rest of one segment, and has no recovery target.
+    long fork = ours.get().end().bytes();
+    long last = segments.start(other.last());
+    boolean wentOn =
+        last >= fork
+            || (last + segments.bytes() > fork
+                && !ours.get().reason().startsWith("no recovery target"));
+    boolean clusterStamps =
+        other.lineage().history().stamp().filter(it -> !it.isEmpty()).isPresent();
+    return theirs.isPresent() || wentOn || clusterStamps;
+  }
+
+  /** An agent marks a restore, and in a synchronous mode also a promotion. */
+  private static boolean isByAgent(TimelineHistory.Branch step) {
+    return !step.stamp().isEmpty() || ROLLBACK.matcher(step.reason()).matches();
   }
 
   /** Whether the lineage has grown from this timeline by failovers and switchovers alone. */

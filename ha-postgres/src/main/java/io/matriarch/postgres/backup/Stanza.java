@@ -195,17 +195,23 @@ record Stanza(PgBackRest tool, List<Info> all) {
       requireReadable();
       return new Catalog(timeline, List.of(), Optional.empty(), List.of(), List.of(), false, true);
     }
-    Inventory inventory =
-        new Inventory(
-            new Segments("", segmentBytes.orElse(entries.get(entries.size() - 1).segmentBytes())),
-            timeline > 0 ? lineage(timeline) : lastArchived(entries, takenBack));
+    Segments segments =
+        new Segments("", segmentBytes.orElse(entries.get(entries.size() - 1).segmentBytes()));
+    Inventory.Choice choice =
+        timeline > 0
+            ? new Inventory.Choice(lineage(timeline), Optional.empty())
+            : lastArchived(segments, entries, takenBack);
+    Inventory inventory = new Inventory(segments, choice.lineage());
     for (Info info : present()) {
       tool.segments(info, inventory::add);
     }
-    return inventory.catalog(entries, present().size(), archived, this::archivedAt);
+    return inventory
+        .catalog(entries, present().size(), archived, this::archivedAt)
+        .with(choice.rivalry());
   }
 
-  private Lineage lastArchived(List<Inventory.Entry> entries, Set<Position> takenBack)
+  private Inventory.Choice lastArchived(
+      Segments segments, List<Inventory.Entry> entries, Set<Position> takenBack)
       throws IOException, ResourceException, InterruptedException {
     NavigableMap<Long, String> last = new TreeMap<>();
     for (Info info : present()) {
@@ -214,6 +220,7 @@ record Stanza(PgBackRest tool, List<Info> all) {
           name -> last.merge(Segments.timeline(name), name, (a, b) -> a.compareTo(b) > 0 ? a : b));
     }
     return Inventory.lastArchived(
+        segments,
         last.descendingMap().values().stream().limit(RECENT_TIMELINES).toList(),
         entries,
         takenBack,

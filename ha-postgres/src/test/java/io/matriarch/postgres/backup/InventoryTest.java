@@ -270,17 +270,63 @@ class InventoryTest {
         "1\t0/300100\t" + (restored ? "restored to " + minute(3) + " from timeline 1" : "x");
     Lineage found =
         Inventory.lastArchived(
+                SEGMENTS,
+                Stream.of(last.split(" ", -1))
+                    .map(it -> SEGMENTS.name(it.charAt(0) - '0', (it.charAt(2) - '0') * MB))
+                    .toList(),
+                Stream.of(backups.split(" ", -1))
+                    .map(it -> backup(it.charAt(0) - '0', it.charAt(2) - '0'))
+                    .toList(),
+                // An aborted timeline that was never archived leaves its number to the next.
+                Set.of(new Position(2, aborted ? 0x300100 : 0x200100)),
+                number -> new Lineage(number, TimelineHistory.parse(number == 2 ? history : "")),
+                name -> Optional.of(minute(SEGMENTS.start(name) / MB)))
+            .lineage();
+    assertThat(found.timeline()).as(event).isEqualTo(wanted);
+  }
+
+  /**
+   * The backup is in segment 1. Histories are those of the timelines 2 and 3, with ; for a line's
+   * end. Last segments are TIMELINE:MINUTE. The outcome 0 means that the restore asks.
+   */
+  @ParameterizedTest
+  @CsvSource({
+    "a failover,                  1 0/300100 no recovery target, , 2:5 1:2, 2",
+    "its old primary has stopped, 1 0/300100 no recovery target, , 2:5 1:3, 2",
+    "a stamped failover,          # matriarch s;1 0/300100 no recovery target, , 2:5 1:9, 2",
+    "a test restore,              1 0/300000 no recovery target, , 2:5 1:3, 0",
+    "a test restore that ended,   1 0/300000 no recovery target, , 2:4 1:9, 0",
+    "a test restore to a time,    1 0/300100 before 2027, , 2:5 1:3, 0",
+    "a failover after a test,     1 0/300000 no recovery target, # matriarch s;1 0/400100 x, 3:8 2:5 1:3, 3",
+    "a test after a failover,     # matriarch s;1 0/400100 x, 1 0/300000 no recovery target, 3:8 2:5 1:3, 0",
+    "a test in a stamped cluster, # matriarch s;1 0/200100 x, # matriarch s;1 0/200100 x;2 0/400000 no recovery target, 3:8 2:3 1:1, 0",
+    "a rollback,                  1 0/300100 restored to 2027-01-31T12:00:00Z from timeline 1, , 2:6 1:5, 2",
+    "its original has gone on,    1 0/300100 restored to 2027-01-31T12:00:00Z from timeline 1, , 2:6 1:8, 0"
+  })
+  void aRestoreAsksIfTwoHistoriesCouldBeTheClusters(
+      String event, String second, String third, String last, long wanted) throws Exception {
+    List<String> histories = List.of("", "", second, String.valueOf(third));
+    Inventory.Choice choice =
+        Inventory.lastArchived(
+            SEGMENTS,
             Stream.of(last.split(" ", -1))
                 .map(it -> SEGMENTS.name(it.charAt(0) - '0', (it.charAt(2) - '0') * MB))
                 .toList(),
-            Stream.of(backups.split(" ", -1))
-                .map(it -> backup(it.charAt(0) - '0', it.charAt(2) - '0'))
-                .toList(),
-            // An aborted timeline that was never archived leaves its number to the next.
-            Set.of(new Position(2, aborted ? 0x300100 : 0x200100)),
-            number -> new Lineage(number, TimelineHistory.parse(number == 2 ? history : "")),
+            List.of(backup(1, 1)),
+            Set.of(),
+            number ->
+                new Lineage(
+                    number, TimelineHistory.parse(histories.get((int) number).replace(';', '\n'))),
             name -> Optional.of(minute(SEGMENTS.start(name) / MB)));
-    assertThat(found.timeline()).as(event).isEqualTo(wanted);
+
+    assertThat(choice.rivalry().isPresent() ? 0 : choice.lineage().timeline())
+        .as(event)
+        .isEqualTo(wanted);
+    if (wanted == 0) {
+      Catalog catalog = catalog(1, "", 0, "1:1 1:2", backup(1, 1)).with(choice.rivalry());
+      assertThatThrownBy(() -> point(catalog, "latest"))
+          .hasMessageContainingAll("timeline 2", "--timeline");
+    }
   }
 
   private static Catalog catalog(
