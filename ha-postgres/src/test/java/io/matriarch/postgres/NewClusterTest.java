@@ -21,7 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -190,12 +190,13 @@ class NewClusterTest {
   }
 
   /** A context that does this as soon as the restore names the command that ends its pause. */
-  private static TestTask atThePause(ThrowingCallable operator) {
+  private static TestTask atThePause(ThrowingConsumer<String> operator) {
     return new TestTask(Duration.ofMinutes(2)) {
       @Override
       public void stage(TaskStage stage) {
         if (stage.detail().contains("SELECT pg_wal_replay_resume()")) {
-          assertThatCode(operator).doesNotThrowAnyException();
+          assertThatCode(() -> operator.accept(stage.detail().replaceFirst(".*: psql ", "")))
+              .doesNotThrowAnyException();
         }
       }
     };
@@ -206,13 +207,19 @@ class NewClusterTest {
     Path backup = backup();
     TestNode a = restoring("a", backup, "pause");
 
-    TestTask leash = atThePause(() -> TestNode.signal("QUIT", Long.toString(a.pid())));
+    TestTask leash = atThePause(options -> TestNode.signal("QUIT", Long.toString(a.pid())));
     assertThatThrownBy(() -> a.resource.bootstrap(TestNode.permit(), a.cluster, leash))
         .isInstanceOf(TaskCancelled.class)
         .hasMessageStartingWith("the leash, the agent or an operator has stopped");
 
     a.resource.bootstrap(
-        TestNode.permit(), a.cluster, atThePause(() -> a.sql("SELECT pg_wal_replay_resume()")));
+        TestNode.permit(),
+        a.cluster,
+        atThePause(
+            options ->
+                assertThat(
+                        new ProcessBuilder("sh", "-c", psql() + " -X " + options).start().waitFor())
+                    .isZero()));
     assertThat(a.ask("SELECT count(*) FROM t")).isEqualTo("2");
 
     assertThatThrownBy(restoring("b", backup, "shutdown")::bootstrap)

@@ -15,6 +15,7 @@ import io.matriarch.postgres.control.DataPlace;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.parameters.BackupParameters;
 import io.matriarch.postgres.parameters.ConfigurationFiles;
+import io.matriarch.postgres.parameters.CopyLimits;
 import io.matriarch.postgres.parameters.SourceArchive;
 import io.matriarch.postgres.process.Workers;
 import io.matriarch.postgres.slots.LogicalSlots;
@@ -40,7 +41,7 @@ import java.util.stream.Stream;
 public final class FirstRestore {
   /** The parameters by which a server reaches its archive, and the publishers of subscriptions. */
   public static final String NOT_IN_A_COPY =
-      "archive_(mode|command|library|cleanup_command)|restore_command|recovery_end_command|max_logical_replication_workers";
+      CopyLimits.PARAMETERS + "|archive_mode|restore_command|recovery_end_command";
 
   private static final String AUTO_CONF = "postgresql.auto.conf";
   private static final List<String> MAIN_CONF =

@@ -152,7 +152,7 @@ public final class Repository implements BackupTool {
               .files()
               .baseThatSets(name, settings)
               .or(() -> Optional.ofNullable(sources.get(name)).map(Path::of))
-              .filter(it -> !it.equals(instance.files().main()));
+              .filter(it -> !instance.files().isOwn(it.toString()));
       if (file.isPresent()) {
         return Optional.of(
             "%s is set in %s; remove it there, and reload".formatted(name, file.get()));

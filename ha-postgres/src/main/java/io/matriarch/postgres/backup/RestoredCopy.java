@@ -20,6 +20,7 @@ import io.matriarch.postgres.os.ProgressMonitor;
 import io.matriarch.postgres.os.Scripts;
 import io.matriarch.postgres.os.Signals;
 import io.matriarch.postgres.parameters.BackupParameters;
+import io.matriarch.postgres.parameters.CopyLimits;
 import io.matriarch.postgres.parameters.SessionSettings;
 import io.matriarch.postgres.process.Workers;
 import io.matriarch.postgres.tasks.bootstrap.InitialRoles;
@@ -69,7 +70,6 @@ public final class RestoredCopy {
   private static final Duration BETWEEN_LOOKS = Duration.ofMillis(200);
   private static final int LOG_BYTES = 32 << 10;
   private static final String PROMOTED = "promoted";
-  private static final String SOCKETS = "matriarch-copy";
 
   /** The file with a point, and the LSN at which its replay stops early. */
   private static final String EARLIER = "earlier";
@@ -545,16 +545,13 @@ public final class RestoredCopy {
                     && !(inPlace && name.matches("shared_buffers|max_wal_size")));
     values.putAll(instance.settings().controlledForReplica(limits));
     values.put("cluster_name", "restored copy");
-    values.put("listen_addresses", "");
+    values.putAll(CopyLimits.ofPrivateServer(folder, instance.data()));
     values.put("port", Integer.toString(PORT));
-    values.put("unix_socket_directories", sockets().toString());
-    values.put("hba_file", folder.resolve("pg_hba.conf").toString());
     values.put("lc_messages", "C");
     values.put("wal_keep_size", "0");
     values.put("autovacuum", "off");
     values.put("restart_after_crash", "off");
     values.put("default_transaction_read_only", "on");
-    values.put("max_logical_replication_workers", "0");
     // Without a command, the new timeline's files wait until the restore is committed.
     values.put("archive_mode", inPlace ? "on" : "off");
     values.put("restore_command", Repository.tool(instance).restoreCommand(data()));
@@ -576,7 +573,6 @@ public final class RestoredCopy {
     allowNewTablespaces(false);
     Path file = folder.resolve("postgresql.conf");
     instance.data().write(file, BackupParameters.lines(values));
-    instance.data().write(folder.resolve("pg_hba.conf"), "local all all trust\n");
     instance.data().write(log(), "");
     return CommandRunner.start(
         instance
@@ -611,14 +607,6 @@ public final class RestoredCopy {
       throw new IOException(
           folder.getParent() + " ignores file modes; set backup.copy_dir to another volume");
     }
-  }
-
-  /** A socket's path holds 107 bytes. */
-  private Path sockets() throws IOException {
-    Path sockets =
-        folder.toString().matches("[\\w/.-]{1,90}") ? folder : Files.createTempDirectory(SOCKETS);
-    instance.data().create(sockets);
-    return sockets;
   }
 
   /** Runs {@code pg_amcheck}, which installs its extension and so needs a promoted copy. */
@@ -689,7 +677,7 @@ public final class RestoredCopy {
   private void removeSockets(Optional<PostmasterFile> stopped) {
     stopped
         .map(file -> new File(file.socketDirectory()))
-        .filter(sockets -> sockets.getName().startsWith(SOCKETS))
+        .filter(sockets -> sockets.getName().startsWith(CopyLimits.SOCKETS))
         .ifPresent(File::delete);
   }
 

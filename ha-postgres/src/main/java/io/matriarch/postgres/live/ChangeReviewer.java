@@ -146,7 +146,7 @@ public final class ChangeReviewer {
       }
       String running = now.shown(now.value());
       // A removed parameter may have a value in the base file, which the server does not tell.
-      boolean ours = now.file().equals(instance.files().main().toString());
+      boolean ours = instance.files().isOwn(now.file());
       String next = value.map(now::shown).orElse(ours ? "default" : running);
       if (!next.equals(running)) {
         restart.put(name, new ParameterChange(running, next));

@@ -61,6 +61,9 @@ public final class ConfigurationFiles {
   /** Has the {@code restore_command} that a replica method brought along. */
   private static final String METHODS_RESTORE_COMMAND = "pgsql_tmp.matriarch.restore_command";
 
+  /** PostgreSQL's default of {@link CopyLimits#WORKERS}. */
+  private static final String DEFAULT_WORKERS = "4";
+
   private static final String STANDBY_NAMES = "synchronous_standby_names";
   private static final String BY_PATRONI = "# It will be overwritten by Patroni!";
   private static final String SETTING = "\\s*%s\\s*=?\\s*'([^']*+(?:''[^']*+)*+)'.*";
@@ -165,12 +168,30 @@ public final class ConfigurationFiles {
 
   /** What the server reads. */
   public Path main() {
+    return DebianClusters.located(usualMain());
+  }
+
+  private Path usualMain() {
     return file(local.get().files().baseName() + ".conf");
+  }
+
+  /** Keeps the package of another version from deleting the data. The server must be stopped. */
+  public synchronized void detachFromOldPackage(int major) {
+    DebianClusters.detach(DebianClusters.ROOT, local.get().configDir(), data.path(), major);
   }
 
   /** What was there before; included by {@link #main}. */
   private Path base() {
     return file(local.get().files().baseName() + ".base.conf");
+  }
+
+  private Path included(EffectiveSettings settings) {
+    return settings.customConf().map(this::file).orElse(base());
+  }
+
+  /** Whether the agent writes this file of parameters, which the server names as a source. */
+  public boolean isOwn(String file) {
+    return file.equals(main().toString()) || file.endsWith(SourceFiles.SUFFIX);
   }
 
   /** Who may connect. */
@@ -222,14 +243,13 @@ public final class ConfigurationFiles {
   /** The included file, if it gives the parameter a value that is not blank. */
   public Optional<Path> baseThatSets(String parameter, EffectiveSettings settings)
       throws ResourceException {
-    Path file = settings.customConf().map(this::file).orElse(base());
+    Path file = included(settings);
     return value(lines(file), parameter).filter(text -> !text.isBlank()).map(any -> file);
   }
 
   private UsableSettings.Found found(EffectiveSettings settings) throws ResourceException {
     Map<String, String> written = written();
-    List<String> others =
-        new ArrayList<>(lines(settings.customConf().map(this::file).orElse(base())));
+    List<String> others = new ArrayList<>(lines(included(settings)));
     others.addAll(lines(data.path().resolve(AUTO_CONF)));
     others.removeIf(line -> line.isEmpty() || line.trim().startsWith("#"));
     return new UsableSettings.Found(
@@ -376,8 +396,10 @@ public final class ConfigurationFiles {
       restoreMissing();
       keepBase(settings);
       boolean changed = false;
-      String stream = conf.stream(major);
-      for (Map.Entry<Path, String> file : sourceFiles.files(stream).entrySet()) {
+      String workers =
+          IncludedFiles.value(included(settings), CopyLimits.WORKERS).orElse(DEFAULT_WORKERS);
+      for (Map.Entry<Path, String> file :
+          sourceFiles.files(conf.ofMember(major, workers)).entrySet()) {
         changed |= replace(file.getKey(), file.getValue(), always);
       }
       if (replace(main(), conf.text(), always)) {
@@ -553,7 +575,8 @@ public final class ConfigurationFiles {
   }
 
   private Path copyOf(Path file) {
-    return data.path().resolve(file.getFileName() + ".backup");
+    Path usual = file.equals(main()) ? usualMain() : file;
+    return data.path().resolve(usual.getFileName() + ".backup");
   }
 
   /**

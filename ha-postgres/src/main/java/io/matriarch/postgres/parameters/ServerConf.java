@@ -37,6 +37,16 @@ record ServerConf(
   /** Nothing else tells a standby leader without a stream from a replica that follows no leader. */
   static final String FOLLOWS_ARCHIVE = "# The standby leader follows the archive.";
 
+  /** Begins a comment that shows the member's value of a parameter that a copy must not use. */
+  static final String OF_MEMBER = "#member: ";
+
+  private static final String DISABLED_IN_A_COPY =
+      """
+
+      # A restored copy must not write into this cluster's archive or consume its subscriptions.
+      # The member's own values are in the file that is included below, which backups leave out.
+      """;
+
   /** Where recovery would end early; a member never does. */
   private static final List<String> RECOVERY_TARGETS =
       List.of(
@@ -58,7 +68,8 @@ record ServerConf(
           + " ] && exit 1; case %f in *.history) [ -e "
           + ConfigurationFiles.NO_ARCHIVED_HISTORY
           + " ] && exit 1;; esac; ";
-  private static final Pattern SETTING = Pattern.compile("([\\w.]+) = '(.*)'", Pattern.DOTALL);
+  private static final Pattern SETTING =
+      Pattern.compile("(?:" + OF_MEMBER + ")?([\\w.]+) = '(.*)'", Pattern.DOTALL);
   private static final Pattern ESCAPE = Pattern.compile("[\\\\'](.)");
 
   String text() {
@@ -67,6 +78,9 @@ record ServerConf(
     others.keySet().removeAll(EffectiveSettings.RECOVERY);
     others.put("hba_file", file("hba_file", "pg_hba.conf").toString());
     others.put("ident_file", file("ident_file", "pg_ident.conf").toString());
+    Map<String, String> recovery = recovery();
+    others.keySet().removeAll(limited().keySet());
+    recovery.keySet().removeAll(limited().keySet());
     String base = settings.customConf().orElse(config.files().baseName() + ".base.conf");
     return HEADER
         + "include '"
@@ -75,11 +89,38 @@ record ServerConf(
         + lines(others)
         + "\n# recovery.conf\n"
         + (source.equals(Optional.of(ReplicationSource.ARCHIVE)) ? FOLLOWS_ARCHIVE + "\n" : "")
-        + lines(recovery())
+        + lines(recovery)
+        + copyLimits()
         + SourceFiles.include(
             config.configDir().equals(config.dataDir())
                 ? SourceFiles.INSIDE
                 : config.dataDir().resolve(SourceFiles.INSIDE).toString());
+  }
+
+  /** The configured values of the parameters that are disabled in a copy. */
+  private Map<String, String> limited() {
+    Map<String, String> limited = new TreeMap<>(parameters);
+    limited.keySet().removeIf(name -> CopyLimits.disabled(name).isEmpty());
+    return limited;
+  }
+
+  /** The same, and always {@link CopyLimits#WORKERS}, whose default lets subscriptions run. */
+  private Map<String, String> limited(String workers) {
+    Map<String, String> limited = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    limited.putAll(limited());
+    limited.putIfAbsent(CopyLimits.WORKERS, workers);
+    return limited;
+  }
+
+  /** The comment after each value keeps {@link #parameters} from taking it for the member's. */
+  private String copyLimits() {
+    StringBuilder text = new StringBuilder(DISABLED_IN_A_COPY);
+    limited().forEach((name, value) -> text.append(OF_MEMBER).append(lines(Map.of(name, value))));
+    for (String name : limited("").keySet()) {
+      text.append(
+          "%s = '%s' # in a copy\n".formatted(name, CopyLimits.disabled(name).orElseThrow()));
+    }
+    return text.toString();
   }
 
   /** A relative name is one below the configuration's directory. */
@@ -100,9 +141,13 @@ record ServerConf(
     return recovery;
   }
 
-  /** The lines that {@link SourceFiles} keeps. */
-  String stream(int major) {
-    Map<String, String> stream = new LinkedHashMap<>();
+  /**
+   * The lines that {@link SourceFiles} keeps.
+   *
+   * @param workers the value of {@link CopyLimits#WORKERS} unless one is configured
+   */
+  String ofMember(int major, String workers) {
+    Map<String, String> stream = new LinkedHashMap<>(limited(workers));
     stream.put(
         "primary_conninfo",
         source

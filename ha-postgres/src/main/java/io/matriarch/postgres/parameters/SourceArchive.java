@@ -21,10 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a restored cluster from writing into the archive that it came from, where its timeline
- * would mislead the source's next restore. A command counts as leading there if it shares its text,
- * a stanza or a folder with a command of the backup or of the restore. These signs are kept as
- * short digests, since commands may hold secrets. Thread safe.
+ * Applies the {@link CopyLimits} to a restored cluster, unless {@code archive_owner} names it. Its
+ * timeline in the archive that it came from would mislead the source's next restore. A command
+ * counts as leading there if it shares its text, a stanza or a folder with a command of the backup
+ * or of the restore. These signs are kept as short digests, since commands may hold secrets. Thread
+ * safe.
  */
 public final class SourceArchive {
   /** Shows a server's signs to a member that is not made by copying its files. */
@@ -35,8 +36,13 @@ public final class SourceArchive {
   /** Stands for signs that cannot be read, and matches every command. */
   private static final String UNKNOWN = "unknown";
 
+  /** The sign of data whose subscriptions are the source's. */
+  private static final String SUBSCRIPTIONS = "subscriptions";
+
   private static final Pattern WRITES =
-      Pattern.compile("(?i)\\s*archive_(command|library|cleanup_command)\\b.*");
+      Pattern.compile("(?i)\\s*" + CopyLimits.ARCHIVING + "\\b.*");
+  private static final Pattern SUBSCRIBES =
+      Pattern.compile("(?i)\\s*" + CopyLimits.WORKERS + "\\b.*");
   private static final Pattern IDLE =
       Pattern.compile("\\s*(|:|cd \\.|exit 0|(\\S*/)?(true|false))\\s*");
   private static final Pattern PLACE =
@@ -57,7 +63,8 @@ public final class SourceArchive {
   public void note(Stream<String> restoring, EffectiveSettings settings, DataDirectory data)
       throws IOException {
     List<String> commands = new ArrayList<>(restoring.map(DataDirectory::line).toList());
-    for (String line : restoredLines()) {
+    for (String restored : restoredLines()) {
+      String line = restored.replaceFirst("^" + ServerConf.OF_MEMBER, "");
       Matcher setting = SETTING.matcher(line);
       if (setting.matches()) {
         ConfigurationFiles.value(List.of(line), setting.group(1)).ifPresent(commands::add);
@@ -77,6 +84,24 @@ public final class SourceArchive {
     }
   }
 
+  /** After {@link #note}: the data have subscriptions, or may have, and these must not run. */
+  public void noteSubscriptions(EffectiveSettings settings, DataDirectory data) throws IOException {
+    if (!isOwner(settings) && !holdsSubscriptions(signs())) {
+      keep((signs() + " " + SUBSCRIPTIONS).strip(), data);
+    }
+  }
+
+  private static boolean holdsSubscriptions(String signs) {
+    return signs.contains(SUBSCRIPTIONS);
+  }
+
+  /** For a backup that somebody has restored into the data directory, before its first start. */
+  public void noteUnlessOwn(EffectiveSettings settings, DataDirectory data) throws IOException {
+    if (signs().isEmpty()) {
+      noteForReplica(Optional.empty(), settings, data);
+    }
+  }
+
   /**
    * For the data of a replica method, which may have restored a backup of the source.
    *
@@ -92,6 +117,7 @@ public final class SourceArchive {
           .filter(name -> !name.equals(DataDirectory.line(scope(settings))))
           .isPresent()) {
         note(Stream.empty(), settings, data);
+        noteSubscriptions(settings, data);
       }
     } else if (!shown.get().equals(signs())) {
       keep(shown.get(), data);
@@ -123,13 +149,14 @@ public final class SourceArchive {
         DataDirectory.raw(
             DataDirectory.lines(auto).stream()
                 .filter(WRITES.asMatchPredicate().negate())
+                .filter(line -> !holdsSubscriptions(signs) || !SUBSCRIBES.matcher(line).matches())
                 .toList()));
     data.writeSynced(file(), signs);
   }
 
   /**
    * Empties the parameters that lead to the source's archive, and those that only included files
-   * set.
+   * set. Disables the source's subscriptions.
    */
   void withhold(Map<String, String> parameters, EffectiveSettings settings) {
     String signs = signs();
@@ -140,6 +167,10 @@ public final class SourceArchive {
     if (isOwner(settings)) {
       return;
     }
+    if (holdsSubscriptions(signs)) {
+      parameters.keySet().removeIf(SUBSCRIBES.asMatchPredicate());
+      parameters.put(CopyLimits.WORKERS, "0");
+    }
     parameters.replaceAll(
         (name, value) -> WRITES.matcher(name).matches() && leadsThere(value, signs) ? "" : value);
     parameters.putIfAbsent("archive_command", "");
@@ -149,12 +180,23 @@ public final class SourceArchive {
     }
   }
 
-  /** One line for each configured parameter that is withheld. */
+  /** One line for each parameter that is withheld. */
   public List<String> complaints(EffectiveSettings settings) {
     String signs = signs();
-    if (signs.isEmpty()
-        || isOwner(settings)
-        || !Values.bool(settings.parameters().get("archive_mode")).orElse(true)) {
+    if (signs.isEmpty() || isOwner(settings)) {
+      return List.of();
+    }
+    List<String> lines = new ArrayList<>(archiveComplaints(settings, signs));
+    if (holdsSubscriptions(signs)) {
+      lines.add(
+          "this cluster is a restored copy, so it runs no subscriptions, which would take rows from the original. If it replaces the original, run: matriarchctl edit-config -s archive_owner=%s, and restart"
+              .formatted(scope(settings)));
+    }
+    return lines;
+  }
+
+  private static List<String> archiveComplaints(EffectiveSettings settings, String signs) {
+    if (!Values.bool(settings.parameters().get("archive_mode")).orElse(true)) {
       return List.of();
     }
     return writers(settings)

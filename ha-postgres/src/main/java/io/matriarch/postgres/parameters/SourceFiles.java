@@ -14,12 +14,16 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Where {@code primary_conninfo} and {@code primary_slot_name} are kept, so that a copy of the data
- * directory does not stream under the member's name. {@code postgresql.conf} includes a file that
- * backups leave out, and that one includes a file outside of the data directory.
+ * Where {@code primary_conninfo}, {@code primary_slot_name} and the parameters of {@link
+ * CopyLimits} are kept, so that a copy of the data directory does not act as the member. {@code
+ * postgresql.conf} includes a file that backups leave out, and that one includes a file outside of
+ * the data directory.
  */
 public final class SourceFiles {
-  static final String INSIDE = "pgsql_tmp.matriarch.source.conf";
+  /** The names of both files end like this. */
+  public static final String SUFFIX = ".source.conf";
+
+  static final String INSIDE = "pgsql_tmp.matriarch" + SUFFIX;
 
   private static final String INCLUDE = "include_if_exists";
   private static final Pattern OWN_LINE =
@@ -36,9 +40,9 @@ public final class SourceFiles {
     this.data = data;
   }
 
-  /** The file that has the two settings. */
+  /** The file that has the settings. */
   public static Path outside(Path dataDir) {
-    return NodeFiles.of(dataDir, dataDir.getFileName() + ".source.conf");
+    return NodeFiles.of(dataDir, dataDir.getFileName() + SUFFIX);
   }
 
   static String include(String file) {

@@ -105,6 +105,13 @@ public final class Connections {
     return here(local.get().access().replicationSocket(), replication(within));
   }
 
+  /** As superuser, for the commands of logical replication in a database of our own server. */
+  public Connection localLogical(String database, Duration within) throws SQLException {
+    Properties properties = replication(local.get().superuser(), "database", within);
+    properties.setProperty(DATABASE, database);
+    return here(local.get().access().socket(), properties);
+  }
+
   private Connection here(boolean unix, Properties properties) throws SQLException {
     if (running.get().filter(PostmasterFile::isStopping).isPresent()) {
       // The server would start a process and complete a TLS handshake only to give this answer.
@@ -116,11 +123,9 @@ public final class Connections {
 
   /** Empty if TCP must be used. An abstract socket has no file, and a file may get deleted. */
   private Optional<Path> socket(boolean wanted) {
-    if (!wanted) {
-      return Optional.empty();
-    }
     return running
         .get()
+        .filter(server -> wanted || server.host().isEmpty())
         .flatMap(PostmasterFile::socket)
         .filter(path -> path.toString().getBytes(StandardCharsets.UTF_8).length <= LONGEST_SOCKET)
         .filter(Files::exists);
@@ -238,8 +243,12 @@ public final class Connections {
   }
 
   private Properties replication(Duration within) {
-    Properties properties = properties(local.get().replication(), "matriarch", within);
-    properties.setProperty("replication", "true");
+    return replication(local.get().replication(), "true", within);
+  }
+
+  private Properties replication(Credentials role, String mode, Duration within) {
+    Properties properties = properties(role, "matriarch", within);
+    properties.setProperty("replication", mode);
     properties.setProperty("assumeMinServerVersion", "13");
     properties.setProperty("preferQueryMode", "simple");
     return properties;

@@ -44,9 +44,30 @@ class ConfigurationFilesTest {
   void aReplicaIsToldItsSourceAndItsSlot() {
     ReplicationSource source = new ReplicationSource(NodeName.of("a"), "10.0.0.1", 5433);
 
-    String text = conf(Optional.of(source)).stream(15);
+    String text = conf(Optional.of(source)).ofMember(15, "4");
 
     assertThat(text).contains(" host=10.0.0.1 port=5433 ").contains("primary_slot_name = 'b_1'");
+  }
+
+  @Test
+  void onlyTheMembersOwnFileLetsTheServerArchiveAndSubscribe() {
+    ServerConf conf =
+        new ServerConf(
+            config,
+            settings,
+            Map.of("archive_command", "push it"),
+            Optional.empty(),
+            Optional.empty(),
+            true);
+
+    assertThat(conf.text())
+        .contains("\narchive_command = '' #", "\nmax_logical_replication_workers = '0' #")
+        .doesNotContain("\narchive_command = 'push");
+    assertThat(conf.ofMember(15, "8"))
+        .contains("archive_command = 'push it'\n", "max_logical_replication_workers = '8'\n");
+    assertThat(ServerConf.parameters(conf.text().lines().toList()))
+        .containsEntry("archive_command", "push it")
+        .doesNotContainKey("max_logical_replication_workers");
   }
 
   @Test

@@ -13,6 +13,7 @@ import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.settings.Section;
 import io.matriarch.postgres.backup.FirstRestore;
+import io.matriarch.postgres.parameters.CopyLimits;
 import io.matriarch.postgres.tasks.data.Directories;
 import io.matriarch.server.store.Disk;
 import io.matriarch.server.store.Refusal;
@@ -94,7 +95,7 @@ final class FromBackup {
       paramLabel = "N",
       description =
           "With --from-backup: recover along this timeline. Default: the timeline that was "
-              + "archived last.")
+              + "archived last. Required if the archive has two histories that could both be the cluster's.")
   Optional<Long> timeline = Optional.empty();
 
   @Option(
@@ -224,7 +225,7 @@ final class FromBackup {
       }
     }
     // A subscription would take the original's changes from its publisher.
-    below(server, "parameters").put("max_logical_replication_workers", 0);
+    below(server, "parameters").put(CopyLimits.WORKERS, 0);
     return dynamic;
   }
 

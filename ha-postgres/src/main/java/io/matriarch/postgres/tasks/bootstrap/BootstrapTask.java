@@ -13,9 +13,9 @@ import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.control.WorkMark.Work;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.os.CommandResult;
-import io.matriarch.postgres.os.Signals.Signal;
 import io.matriarch.postgres.parameters.EffectiveSettings;
 import io.matriarch.postgres.parameters.ServerRole;
+import io.matriarch.postgres.parameters.SourceArchive;
 import io.matriarch.postgres.process.Postmaster;
 import io.matriarch.postgres.tasks.data.FailedCreation;
 import io.matriarch.postgres.tasks.data.FirstPassword;
@@ -93,17 +93,16 @@ public final class BootstrapTask {
       EffectiveSettings settings = instance.configure(clusterConfig);
       appendHba(settings);
       instance.files().write(settings, ServerRole.PRIMARY, Optional.empty(), major);
-      if (custom.isPresent()) {
-        custom.get().prepareRecovery();
-      }
+      Map<String, String> privately =
+          custom.isPresent() ? custom.get().prepareRecovery() : Map.of();
       task.passPointOfNoReturn(permit);
       launched = true;
-      Map<String, String> values = settings.controlled();
       if (custom.isPresent()) {
-        values = new FirstRecovery(instance, start, stop, task).run(permit, fences);
+        new FirstRecovery(instance, start, stop, privately, task).run(permit, fences);
+        noteSubscriptions(settings, task);
         initially(InitialRoles::setSuperuser, task);
       } else {
-        start.launch(values, fences, task);
+        start.launch(settings.controlled(), fences, task);
       }
       Optional<Script> script = instance.config().newCluster().postBootstrap();
       if (script.isPresent()) {
@@ -111,8 +110,13 @@ public final class BootstrapTask {
       }
       initially(InitialRoles::create, task);
       if (custom.isPresent()) {
-        custom.get().restoreHba();
-        settle(settings, !values.equals(settings.controlled()), fences, task);
+        stop.stop(StopMode.FAST, task);
+        custom.get().removePrivateFiles();
+        // After recovery the server gets its real addresses, rules and values.
+        instance
+            .files()
+            .write(instance.configure(clusterConfig), ServerRole.PRIMARY, Optional.empty(), major);
+        start.launch(settings.controlled(), fences, task);
       }
       instance.workMark().remove();
       instance.callbacks().started(Role.PRIMARY);
@@ -206,21 +210,14 @@ public final class BootstrapTask {
     }
   }
 
-  /** After recovery the server gets its real rules and values. */
-  private void settle(EffectiveSettings settings, boolean anew, long fences, TaskContext task)
-      throws ResourceException, TaskCancelled, InterruptedException {
-    instance
-        .files()
-        .write(
-            settings,
-            ServerRole.PRIMARY,
-            Optional.empty(),
-            instance.programs().major(task.deadline()));
-    if (anew) {
-      stop.stop(StopMode.FAST, task);
-      start.launch(settings.controlled(), fences, task);
-    } else {
-      instance.postmaster().signal(Signal.HUP);
+  private void noteSubscriptions(EffectiveSettings settings, TaskContext task)
+      throws IOException, TaskCancelled {
+    try (Connection connection = connect(task)) {
+      if (CustomCluster.hasSubscriptions(connection)) {
+        new SourceArchive(instance.data().path()).noteSubscriptions(settings, instance.data());
+      }
+    } catch (SQLException e) {
+      throw new IOException("the restored subscriptions cannot be read: " + e.getMessage(), e);
     }
   }
 

@@ -9,29 +9,47 @@ import io.matriarch.postgres.CustomBootstrap;
 import io.matriarch.postgres.control.DataDirectory;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.os.CommandResult;
+import io.matriarch.postgres.parameters.CopyLimits;
 import io.matriarch.postgres.parameters.EffectiveSettings;
 import io.matriarch.postgres.parameters.SourceArchive;
+import io.matriarch.postgres.tasks.data.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
  * The first data of a cluster by a program of the operator's, e.g. restored from a backup. They may
- * hold anybody's roles and rules, so only local connections are trusted until ours are in place.
- * One thread.
+ * hold anybody's roles and rules, so the server is private until ours are in place. One thread.
  */
 final class CustomCluster {
   private static final String AUTO_CONF = "postgresql.auto.conf";
 
+  /** The private server's folder in the data directory. Backups leave it out. */
+  private static final String PRIVATE = "pgsql_tmp.matriarch.private";
+
+  /** For data that come without rules, as a backup of a server in Debian's layout does. */
+  private static final String DEFAULT_HBA =
+      """
+      local all all peer
+      host all all 127.0.0.1/32 scram-sha-256
+      host all all ::1/128 scram-sha-256
+      local replication all peer
+      host replication all 127.0.0.1/32 scram-sha-256
+      host replication all ::1/128 scram-sha-256
+      """;
+
   private final Instance instance;
   private final CustomBootstrap method;
-  private Optional<byte[]> foundHba = Optional.empty();
+  private Map<String, String> privately = Map.of();
   private List<String> foundAutoConf = List.of();
 
   CustomCluster(Instance instance, CustomBootstrap method) {
@@ -75,13 +93,20 @@ final class CustomCluster {
             instance.data());
     foundAutoConf = instance.data().lines(AUTO_CONF);
     Files.deleteIfExists(path("promote"));
+    if (Stream.of(instance.files().hba(), path("pg_hba.conf"), path("pg_hba.conf.backup"))
+        .noneMatch(Files::exists)) {
+      instance.data().writeSynced(instance.files().hba(), DEFAULT_HBA);
+    }
   }
 
-  /** To be called when our own configuration has been written, before the first start. */
-  void prepareRecovery() throws IOException {
-    Path hba = instance.files().hba();
-    foundHba = Files.exists(hba) ? Optional.of(Files.readAllBytes(hba)) : Optional.empty();
-    instance.data().write(hba, "local all all trust\nhost all all samehost trust\n");
+  /**
+   * To be called when our own configuration has been written, before the first start.
+   *
+   * @return the parameters that make the server private
+   */
+  Map<String, String> prepareRecovery() throws IOException {
+    instance.data().create(path(PRIVATE));
+    privately = CopyLimits.ofPrivateServer(path(PRIVATE), instance.data());
     if (!method.recoveryConf().isEmpty()) {
       instance.data().removeStandbySignal();
       Map<String, String> settings = new LinkedHashMap<>(method.recoveryConf());
@@ -97,6 +122,7 @@ final class CustomCluster {
     } else {
       instance.data().removeStandbySignal();
     }
+    return privately;
   }
 
   private void writeAutoConf(List<String> lines) throws IOException {
@@ -107,11 +133,18 @@ final class CustomCluster {
     return value.replace("\\", "\\\\").replace("'", "''");
   }
 
-  /** Puts back who may connect; our own rules, where configured, are written by who called. */
-  void restoreHba() throws IOException {
-    if (foundHba.isPresent()) {
-      instance.data().write(instance.files().hba(), foundHba.get());
+  /** Whether the recovered data have brought subscriptions along. */
+  static boolean hasSubscriptions(Connection connection) throws SQLException {
+    try (Statement statement = connection.createStatement();
+        ResultSet rows = statement.executeQuery("SELECT 1 FROM pg_catalog.pg_subscription")) {
+      return rows.next();
     }
+  }
+
+  /** To be called when the private server has stopped. */
+  void removePrivateFiles() throws IOException {
+    Directories.delete(Path.of(privately.get("unix_socket_directories")));
+    Directories.delete(path(PRIVATE));
   }
 
   private Path path(String file) {

@@ -9,6 +9,7 @@ import io.matriarch.core.resource.TaskContext;
 import io.matriarch.core.resource.TaskStage;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.os.Poll;
+import io.matriarch.postgres.parameters.BackupParameters;
 import io.matriarch.postgres.tasks.lifecycle.ControlWatch;
 import io.matriarch.postgres.tasks.lifecycle.RecoveryLimit;
 import io.matriarch.postgres.tasks.lifecycle.StartTask;
@@ -37,6 +38,7 @@ final class FirstRecovery {
   private final StartTask start;
   private final StopTask stop;
   private final TaskContext task;
+  private final Map<String, String> privately;
 
   /** The highest limits seen. A new start replays some WAL again, so none may fall. */
   private final Map<String, Integer> limits = new TreeMap<>();
@@ -44,22 +46,27 @@ final class FirstRecovery {
   private MonoTime nextLook = MonoTime.MIN;
   private MonoTime nextWarning = MonoTime.MIN;
 
-  FirstRecovery(Instance instance, StartTask start, StopTask stop, TaskContext task) {
+  FirstRecovery(
+      Instance instance,
+      StartTask start,
+      StopTask stop,
+      Map<String, String> privately,
+      TaskContext task) {
+    this.privately = privately;
     this.instance = instance;
     this.start = start;
     this.stop = stop;
     this.task = task;
   }
 
-  /** Returns the values on the primary's command line. */
-  Map<String, String> run(Permit permit, long fences)
+  void run(Permit permit, long fences)
       throws ResourceException, TaskCancelled, InterruptedException {
     while (true) {
       Map<String, String> values = needed();
       try {
         launch(values, fences);
         if (awaitPrimary(values)) {
-          return values;
+          return;
         }
       } catch (ResourceException e) {
         if (instance.postmaster().notices().contains("shutdown at recovery target")) {
@@ -84,7 +91,9 @@ final class FirstRecovery {
         .read(task.deadline())
         .limits()
         .forEach((name, value) -> limits.merge(name, value, Math::max));
-    return instance.settings().controlledForReplica(limits);
+    Map<String, String> values = new TreeMap<>(instance.settings().controlledForReplica(limits));
+    values.putAll(privately);
+    return values;
   }
 
   private void launch(Map<String, String> values, long fences)
@@ -147,16 +156,28 @@ final class FirstRecovery {
   private Optional<String> standstill(RecoveryLimit replay) {
     if (isPaused()) {
       return Optional.of(
-          "the restore is paused, as recovery_target_action asks by default; to go on, run SELECT pg_wal_replay_resume() on this machine");
+          "the restore is paused, as recovery_target_action asks by default; to go on, run "
+              + psql("SELECT pg_wal_replay_resume()"));
     }
     if (!replay.isOver()) {
       return Optional.empty();
     }
     return Optional.of(
         instance.data().hasStandbySignal()
-            ? "the restore waits for more WAL as a standby; to end it here, run SELECT pg_promote() on this machine"
+            ? "the restore waits for more WAL as a standby; to end it here, run "
+                + psql("SELECT pg_promote()")
             : "the restore makes no progress; check its restore_command: "
                 + instance.postmaster().complaint());
+  }
+
+  private String psql(String statement) {
+    return "this as root or PostgreSQL's user on this machine: psql -h %s -p %s -U %s -d %s -c '%s'"
+        .formatted(
+            privately.get("unix_socket_directories"),
+            instance.config().port(),
+            BackupParameters.word(instance.config().superuser().user()),
+            BackupParameters.word(instance.config().database()),
+            statement);
   }
 
   private boolean isPaused() {

@@ -24,6 +24,7 @@ import io.matriarch.postgres.parameters.LastGoodSettings.Failure;
 import io.matriarch.postgres.parameters.LastGoodSettings.FallBack;
 import io.matriarch.postgres.parameters.PreloadLibraries;
 import io.matriarch.postgres.parameters.ServerRole;
+import io.matriarch.postgres.parameters.SourceArchive;
 import io.matriarch.postgres.process.Postmaster;
 import io.matriarch.postgres.tasks.data.InterruptedWork;
 import java.io.IOException;
@@ -95,6 +96,10 @@ public final class StartTask {
     new PendingStamp(instance).clear();
     ControlFile control = instance.control().read(task.deadline());
     EffectiveSettings settings = instance.configure(request.clusterConfig());
+    if (request.source().isEmpty() && instance.data().isUnusedBackup()) {
+      noteCopy(settings);
+      settings = instance.configure(request.clusterConfig());
+    }
     boolean replicaData =
         instance.data().hasStandbySignal()
             || control.isReplica()
@@ -104,6 +109,7 @@ public final class StartTask {
     int major = instance.programs().major(task.deadline());
     instance.files().libraries().tryAll();
     instance.files().write(settings, ServerRole.of(asReplica), request.source(), major);
+    instance.files().detachFromOldPackage(major);
     if (!asReplica
         && settings.hideUnconfirmed()
         && !instance.files().standbyNames(settings).orElse("").isEmpty()) {
@@ -153,6 +159,15 @@ public final class StartTask {
       promote.promote(permit.get(), "", task);
     }
     failure.ifPresent(fell -> task.stage(TaskStage.fellBack(fell.line())));
+  }
+
+  /** A backup of another cluster may have been restored by hand. */
+  private void noteCopy(EffectiveSettings settings) throws ResourceException {
+    try {
+      new SourceArchive(instance.data().path()).noteUnlessOwn(settings, instance.data());
+    } catch (IOException e) {
+      throw new ResourceException("cannot mark the data as a restored copy: " + Disk.reason(e), e);
+    }
   }
 
   /**

@@ -31,8 +31,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Finds what keeps this running member from an upgrade, and what would not survive. Used once. */
@@ -57,10 +55,6 @@ final class MemberCheck {
   private static final long SHORT_REPLAY_BYTES = 64L << 20;
 
   private static final Duration CATCH_UP = Duration.ofSeconds(5);
-
-  /** Debian's directories of a cluster, with the version of the package that they belong to. */
-  private static final Pattern OF_A_PACKAGE =
-      Pattern.compile(".*/(?:etc|var/lib)/postgresql/(\\d+)/[^/]+");
 
   private static final long HEAP_BYTES_PER_RELATION = 2048;
   private static final long OTHER_HEAP_BYTES = 24L << 20;
@@ -164,7 +158,6 @@ final class MemberCheck {
       room();
     }
     archiveSettings();
-    packageNote(instance, version).ifPresent(notes::add);
     if (instance.data().hasStandbySignal()) {
       refusals.addAll(catalogs.ask(HELD_REPLAY));
       replay();
@@ -237,20 +230,6 @@ final class MemberCheck {
     } catch (SQLException e) {
       throw new ResourceException("cannot see how far replay is: " + e.getMessage(), e);
     }
-  }
-
-  /** A purge drops the clusters in the package's directories, whichever version their data have. */
-  static Optional<String> packageNote(Instance instance, int version) {
-    return Stream.of(instance.files().main().getParent(), instance.data().path())
-        .map(path -> OF_A_PACKAGE.matcher(path.toString()))
-        .filter(Matcher::matches)
-        .map(place -> place.group(1))
-        .filter(owner -> !owner.equals(Integer.toString(version)))
-        .findFirst()
-        .map(
-            owner ->
-                "the live data stay in %s, and purging postgresql-%s or running pg_dropcluster can delete them; use apt remove, never apt purge"
-                    .formatted(instance.data().path(), owner));
   }
 
   static String notArchived(String file) {
@@ -487,7 +466,7 @@ final class MemberCheck {
          WHERE name IS NOT NULL AND sourcefile <> current_setting('config_file')
         """)) {
       String[] fields = row.split("\n", 3);
-      if (OldArchive.reachesArchive(fields[0], fields[2])) {
+      if (OldArchive.reachesArchive(fields[0], fields[2]) && !instance.files().isOwn(fields[1])) {
         refusals.add(
             "%s in %s would reach the old archive; move it to postgresql.parameters"
                 .formatted(fields[0], fields[1]));

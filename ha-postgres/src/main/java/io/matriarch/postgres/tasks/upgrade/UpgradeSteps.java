@@ -566,7 +566,6 @@ public final class UpgradeSteps implements RestoreSteps {
             }
           }
           MemberCheck.archiveNote(instance).ifPresent(notes::add);
-          MemberCheck.packageNote(instance, order.version()).ifPresent(notes::add);
           return notes;
         });
   }
