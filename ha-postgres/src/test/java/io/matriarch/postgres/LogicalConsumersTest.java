@@ -141,6 +141,50 @@ class LogicalConsumersTest {
     assertThat(b.ask(FAILOVER_SLOTS)).isEqualTo("feed");
   }
 
+  @Test
+  void aListedSlotThatIsInUseBecomesAFailoverSlotAndItsCopyIsNeverMissing() throws Exception {
+    String newest = System.getenv("MATRIARCH_NEWEST_POSTGRES_BIN");
+    assumeTrue(newest != null, "no PostgreSQL 17 or newer");
+    nodes(true);
+    a.with(config -> config.binDir(Path.of(newest))).bootstrap();
+    b.with(config -> config.binDir(Path.of(newest))).cloneFrom(a);
+    a.sql("SELECT pg_create_logical_replication_slot('old', 'test_decoding')");
+    b.cluster = cluster(true, "old");
+    b.resource.configure(b.cluster, false, TestNode.call());
+    restartForCopy();
+    assertThat(b.ask(FAILOVER_SLOTS)).isNullOrEmpty();
+    consumer(a, "old", LogSequenceNumber.INVALID_LSN);
+
+    a.cluster = b.cluster;
+    a.resource.configure(a.cluster, false, TestNode.call());
+    until(
+        () -> {
+          a.retainFor("b");
+          return "old".equals(a.ask(FAILOVER_SLOTS));
+        });
+
+    b.adopt().configure(b.cluster, false, TestNode.call());
+    restartForCopy(() -> assertThat(b.look().slots()).containsKey("old"));
+    assertThat(b.ask(FAILOVER_SLOTS)).isEqualTo("old");
+    PGReplicationStream feed = consumer(a, "old", LogSequenceNumber.INVALID_LSN);
+    waitFor(a, "b");
+    b.stop(StopMode.FAST);
+    assertHeldBack(feed, "standby is away");
+    b.startFollowing(a);
+    assertThat(next(feed)).isEqualTo("standby is away");
+  }
+
+  private void restartForCopy(Runnable... meanwhile) throws Exception {
+    until(
+        () -> {
+          b.resource.retainFor(follower(a, false), Map.of("old", 0L), TestNode.call());
+          Stream.of(meanwhile).forEach(Runnable::run);
+          return b.look().restartNeeded();
+        });
+    b.resource.restart(
+        new StartRequest(Optional.empty(), Optional.of(a.asSource()), b.cluster), new TestTask());
+  }
+
   private void assertHeldBack(PGReplicationStream feed, String message) throws Exception {
     emit(a, message);
     until(

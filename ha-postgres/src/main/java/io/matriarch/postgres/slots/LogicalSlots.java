@@ -13,11 +13,13 @@ import io.matriarch.postgres.parameters.ServerRole;
 import io.matriarch.postgres.parameters.SlotSettings;
 import io.matriarch.postgres.parameters.SlotSettings.Logical;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -28,6 +30,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import org.postgresql.PGConnection;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,12 +59,21 @@ public final class LogicalSlots implements AutoCloseable {
           || lpad(to_hex((lsn::bigint & 4294967295) / c.bytes_per_wal_segment), 8, '0')
       """;
 
+  /** A consumer that reads by SQL releases its slot by itself. */
+  private static final String END_CONSUMER =
+      """
+      SELECT pg_terminate_backend(r.pid)
+        FROM pg_replication_slots s JOIN pg_stat_replication r ON r.pid = s.active_pid
+       WHERE s.slot_name = ?
+      """;
+
   /** A slot's state file, and the slot as the source showed it just after the file was read. */
   private record Copy(String stateHex, LogicalSlot slot, ReplicationSource source) {}
 
   private final Instance instance;
   private final Map<String, MonoTime> copiedAt = new ConcurrentHashMap<>();
   private final Map<String, Copy> fetched = new ConcurrentHashMap<>();
+  private final Map<String, MonoTime> interruptedAt = new ConcurrentHashMap<>();
   private volatile Map<String, Copy> toInstall = Map.of();
   private volatile Connection busy;
   private volatile boolean besidePatroni;
@@ -141,7 +153,12 @@ public final class LogicalSlots implements AutoCloseable {
               instance
                   .data()
                   .write(unfinished.resolve("state"), HexFormat.of().parseHex(copy.stateHex()));
-              Disk.move(unfinished, unfinished.resolveSibling(name));
+              Path slot = unfinished.resolveSibling(name);
+              if (Files.exists(slot)) {
+                Disk.move(unfinished.resolve("state"), slot.resolve("state"));
+              } else {
+                Disk.move(unfinished, slot);
+              }
             }
           } catch (IOException | ResourceException e) {
             LOG.warn("logical slot {}: cannot write its copy: {}", name, Disk.reason(e));
@@ -224,6 +241,11 @@ public final class LogicalSlots implements AutoCloseable {
     return instance.settings().synchronous().mode() != Mode.OFF && hasFailoverSlots();
   }
 
+  /** Whether configured slots are to be failover slots. */
+  private boolean wantsFailover() throws SQLException {
+    return serverSyncs() || !besidePatroni && hasFailoverSlots();
+  }
+
   private boolean hasFailoverSlots() throws SQLException {
     return ask("SELECT 1 WHERE current_setting('server_version_num')::int >= 170000").isPresent();
   }
@@ -262,11 +284,10 @@ public final class LogicalSlots implements AutoCloseable {
           name,
           "is missing on the primary, so its consumer misses changes; create it with pg_create_logical_replication_slot and resynchronize the consumer");
     } else if (slot.isEmpty()) {
-      boolean failover = serverSyncs() || !besidePatroni && serverHoldsBack();
       inDatabase(
           kind,
           "SELECT pg_create_logical_replication_slot(?, ?"
-              + (failover ? ", failover => true)" : ")"),
+              + (wantsFailover() ? ", failover => true)" : ")"),
           name,
           kind.plugin());
       noteCreated(List.of(name), instance.settings().slots());
@@ -276,14 +297,53 @@ public final class LogicalSlots implements AutoCloseable {
       warn(name, "was not ready for a failover yet; decoding may fail for lack of catalog rows");
     } else if (!slot.get().kind().equals(kind)) {
       warn(name, "exists with another database or plugin than configured; it is kept as it is");
-    } else if (besidePatroni && slot.get().failover() && !serverSyncs()) {
-      warn(name, "is a failover slot, which Patroni does not copy; set sync_replication_slots");
+    } else if (slot.get().failover() != wantsFailover()) {
+      if (!slot.get().failover() || !serverHoldsBack()) {
+        alter(slot.get(), !slot.get().failover());
+      } else {
+        warn(name, "is a failover slot, which Patroni does not copy; set sync_replication_slots");
+      }
     } else if (!slot.get().failover() && serverHoldsBack()) {
       warn(
           name,
-          "is no failover slot, so its consumer can get commits that no standby has; set failover = true on the slot or its subscription"
-              + (besidePatroni ? ", and sync_replication_slots for Patroni" : ""));
+          "is no failover slot, because Patroni would not copy one, so its consumer can get commits that no standby has; set sync_replication_slots");
     }
+  }
+
+  /**
+   * PostgreSQL alters only a slot that is not in use. A connected consumer is disconnected for that
+   * if the change protects it, and otherwise the slot waits for a round in which it is idle.
+   */
+  private void alter(LogicalSlot slot, boolean failover) throws SQLException {
+    String name = slot.name();
+    MonoTime now = instance.ticker().now();
+    if (slot.active()) {
+      if (!(serverHoldsBack() || serverSyncs())
+          || !now.hasReached(interruptedAt.getOrDefault(name, MonoTime.MIN).plus(BETWEEN_COPIES))) {
+        return;
+      }
+      interruptedAt.put(name, now);
+      LOG.info(
+          "logical slot {}: disconnecting its consumer once, to make it a failover slot", name);
+    }
+    try (Connection server = instance.connections().localLogical(slot.kind().database(), CONNECT);
+        Statement statement = server.createStatement()) {
+      int backend = server.unwrap(PGConnection.class).getBackendPID();
+      server.setNetworkTimeout(Runnable::run, (int) CONNECT.toMillis());
+      if (slot.active()) {
+        ask(END_CONSUMER, name);
+      }
+      try {
+        // The command waits until the slot is released, and then takes it before the consumer.
+        statement.execute("ALTER_REPLICATION_SLOT \"%s\" (FAILOVER %s)".formatted(name, failover));
+      } catch (SQLException e) {
+        ask("SELECT pg_terminate_backend(?::int)", backend);
+        throw e;
+      }
+    }
+    info(
+        name,
+        failover ? "is now a failover slot" : "is no failover slot now, so that Patroni copies it");
   }
 
   private void onReplica(String name, Optional<LogicalSlot> own, Map<String, Copy> ready)
@@ -314,8 +374,12 @@ public final class LogicalSlots implements AutoCloseable {
         fetch(name, remote, source.get(), ready);
       } else if (!own.get().valid()
           || !own.get().kind().equals(theirs.kind())
-          || (own.get().failover() != theirs.failover() && mayCopy(name))) {
+          || (own.get().failover() && !theirs.failover() && mayCopy(name))) {
         drop(own.get());
+      } else if (theirs.failover() && !own.get().failover() && mayCopy(name) && serverHoldsBack()) {
+        // A standby cannot alter its copy, which stays in use until the new one replaces it.
+        advance(own.get(), theirs);
+        fetch(name, remote, source.get(), ready);
       } else {
         fetched.remove(name);
         advance(own.get(), theirs);
@@ -346,7 +410,9 @@ public final class LogicalSlots implements AutoCloseable {
       return;
     }
     int needed =
-        Integer.parseInt(ask("SELECT count(*) FROM pg_replication_slots").orElseThrow())
+        Integer.parseInt(
+                ask("SELECT count(*) FROM pg_replication_slots WHERE slot_name <> ?", name)
+                    .orElseThrow())
             + ready.size()
             + 1;
     if (needed > Integer.parseInt(controlled("max_replication_slots"))) {
