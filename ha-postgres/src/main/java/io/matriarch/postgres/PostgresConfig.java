@@ -86,9 +86,10 @@ public record PostgresConfig(
   private static final String TEMPLATE_REMEDY = "write it in the place of the version's number";
 
   public PostgresConfig {
-    if (StandbyNames.isReserved(name.value())) {
+    Optional<String> problem = StandbyNames.problem(name);
+    if (problem.isPresent()) {
       throw new IllegalArgumentException(
-          "name: '" + name + "' has its own meaning in synchronous_standby_names; choose another");
+          "name: '" + name + "' " + problem.get() + "; choose another");
     }
     if (port < 1 || port > 65535) {
       throw new IllegalArgumentException("port " + port + " is not between 1 and 65535");
@@ -262,9 +263,7 @@ public record PostgresConfig(
    */
   public static Supplier<PostgresConfig> read(
       NodeName name, String scope, List<String> listenAddresses, int port, Section file) {
-    if (StandbyNames.isReserved(name.value())) {
-      file.refuse("name", "has its own meaning in synchronous_standby_names", "choose another");
-    }
+    StandbyNames.problem(name).ifPresent(problem -> file.refuse("name", problem, "choose another"));
     Section section = file.section("postgresql", "add it with listen, data_dir and authentication");
     Path dataDir = Path.of(section.required("data_dir", "name the data directory").orElse(""));
     Optional<Path> binDir = section.given("bin_dir").map(Path::of);

@@ -1,13 +1,18 @@
 package io.matriarch.postgres;
 
+import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.model.Call;
+import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.peer.PeerGateway;
 import io.matriarch.core.resource.ReplicatedResource;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.DataState;
 import io.matriarch.postgres.control.DataDirectory;
 import io.matriarch.postgres.os.OsUser;
+import io.matriarch.postgres.parameters.StandbyNames;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -42,6 +47,29 @@ final class StartupCheck {
     if (taken) {
       throw new StartRefusedException(
           "Can't start; there is already a node named '%s' running".formatted(namesake.name()));
+    }
+  }
+
+  /** PostgreSQL and the list of synchronous standbys do not tell such names apart. */
+  static void nameDiffersInMoreThanCase(NodeName name, ClusterView view)
+      throws StartRefusedException {
+    for (MemberRecord other : view.members().values()) {
+      if (view.member(name).isEmpty() && other.name().value().equalsIgnoreCase(name.value())) {
+        throw new StartRefusedException(
+            "name: '%s' differs only in case from the member '%s'; choose another"
+                .formatted(name, other.name()));
+      }
+    }
+  }
+
+  /** A member that cannot become a synchronous standby would never take over. */
+  static void nameFitsSynchronousMode(NodeName name, ClusterConfig config)
+      throws StartRefusedException {
+    if (config.synchronous().mode() != SynchronousReplication.Mode.OFF
+        && StandbyNames.isTooLong(name)) {
+      throw new StartRefusedException(
+          "name: '%s' is too long for a synchronous standby; choose one of at most 63 ASCII characters"
+              .formatted(name));
     }
   }
 

@@ -41,9 +41,9 @@ abstract class LeashContract {
 
   private final Ticker clock = new SystemTicker();
   private Path program;
-  private Path socket;
+  Path socket;
   private Leash leash;
-  private TestNode a;
+  TestNode a;
 
   abstract Path program(Path cache) throws Exception;
 

@@ -7,17 +7,24 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Timing;
+import io.matriarch.core.model.SyncStandbys;
+import io.matriarch.core.wire.SyncCodec;
+import io.matriarch.core.wire.SyncCodec.Sync;
 import io.matriarch.postgres.leash.Leash;
+import io.matriarch.postgres.parameters.StandbyNames;
 import io.matriarch.testkit.store.InMemoryConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("A node that is described by code")
 class PostgresNodeBuilderTest {
@@ -61,6 +68,25 @@ class PostgresNodeBuilderTest {
     assertRefused(node -> node.listen("127.0.0.1", 0), "port 0 is not between 1 and 65535");
     assertThatThrownBy(() -> PostgresNode.builder("orders", "node1").configuration("ttl: 20"))
         .hasMessage("configuration: is not a JSON object; write e.g. {\"ttl\": 30}");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"db,2", " db", "db ", "db\n", "d\0b", ".", "..", "*", "db\\x41"})
+  void aNameThatTheStoreCannotHoldIsRefused(String name) {
+    assertThatThrownBy(complete(name)::build)
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageEndingWith("; choose another");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"db 2", "10.0.0.1:5432", "nöde", "it's \"db\"", "any", "a\\b"})
+  void everyOtherNameSurvivesTheListsOfStandbys(String name) {
+    complete(name).build().close();
+
+    Sync sync = new Sync("leader", List.of(name), 0);
+    assertThat(SyncCodec.decode(SyncCodec.encode(sync))).contains(sync);
+    SyncStandbys standbys = new SyncStandbys(false, 1, SyncStandbys.names(List.of(name)));
+    assertThat(StandbyNames.parse(StandbyNames.text(standbys))).contains(standbys);
   }
 
   @Test
@@ -138,7 +164,11 @@ class PostgresNodeBuilderTest {
   }
 
   private PostgresNodeBuilder complete() {
-    return PostgresNode.builder("orders", "node1")
+    return complete("node1");
+  }
+
+  private PostgresNodeBuilder complete(String name) {
+    return PostgresNode.builder("orders", name)
         .store(store)
         .dataDirectory(folder.resolve("data"))
         .programs(folder)

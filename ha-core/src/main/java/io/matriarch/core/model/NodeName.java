@@ -1,5 +1,7 @@
 package io.matriarch.core.model;
 
+import java.util.Optional;
+
 /**
  * Name of a node, unique inside its cluster.
  *
@@ -22,6 +24,24 @@ public record NodeName(String value) implements Comparable<NodeName> {
    */
   public static NodeName of(String value) {
     return new NodeName(value);
+  }
+
+  /**
+   * {@return why a member of a cluster must not have this name; empty if it may} The store lists
+   * the synchronous standbys in one text, separated by commas. A name that is read from the store
+   * is not subject to this rule.
+   */
+  public Optional<String> problemAsMember() {
+    if (value.contains(",")) {
+      return Optional.of("contains a comma, which separates names in the store");
+    } else if (value.chars().anyMatch(Character::isISOControl)) {
+      return Optional.of("contains a control character, such as a line break");
+    } else if (!value.equals(value.strip())) {
+      return Optional.of("begins or ends with a space, which the store does not keep");
+    } else if (value.equals(".") || value.equals("..")) {
+      return Optional.of("has its own meaning in the store's paths");
+    }
+    return Optional.empty();
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.matriarch.postgres.os;
 
+import java.util.Collection;
 import java.util.Map;
 
 /** What PostgreSQL's programs may see of this process's environment. */
@@ -18,6 +19,7 @@ public final class Environment {
         .removeIf(
             name ->
                 name.startsWith("PATRONI_")
+                    || name.equals("MATRIARCH_TOKEN")
                     || name.startsWith("KUBERNETES_")
                     || name.startsWith("PG") && !name.matches("(PG_OOM_ADJUST|PGBACKREST)_.*")
                     || name.equals("NOTIFY_SOCKET"));
@@ -40,6 +42,20 @@ public final class Environment {
         .removeIf(name -> name.startsWith("PATRONI_") || name.equals("NOTIFY_SOCKET"));
     restoreLocale(environment);
     removeUser(environment, otherUser);
+  }
+
+  /**
+   * Removes the variables from which a program has taken these passwords. A variable whose name
+   * does not speak of a secret stays, because a weak password may equal a harmless value.
+   */
+  public static void removePasswords(
+      Map<String, String> environment, Collection<String> passwords) {
+    environment
+        .entrySet()
+        .removeIf(
+            variable ->
+                variable.getKey().matches("(?i)(?!PG).*(PASS|SECRET).*")
+                    && passwords.contains(variable.getValue()));
   }
 
   /** Java may need another one than was set, which {@code initdb} gives to a new cluster. */

@@ -1,5 +1,6 @@
 package io.matriarch.postgres.parameters;
 
+import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.SyncStandbys;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -19,6 +20,8 @@ public final class StandbyNames {
   /** What nobody is called, so that every commit waits. */
   private static final String NOBODY = "__patroni_strict_sync_replica_placeholder__";
 
+  private static final int LONGEST = 63;
+
   private static final Pattern VALUE =
       Pattern.compile(
           "\\s*(?:(?:(?<kind>any|first)\\s+)?(?<count>\\d{1,9})\\s*\\((?<some>.*)\\)|(?<list>.*))\\s*",
@@ -34,6 +37,21 @@ public final class StandbyNames {
   /** {@return whether the server would not take the name for that of one replica} */
   public static boolean isReserved(String member) {
     return member.equalsIgnoreCase(NOBODY) || member.equals("*");
+  }
+
+  /** {@return why no member may have this name; empty if one may} */
+  public static Optional<String> problem(NodeName name) {
+    if (isReserved(name.value())) {
+      return Optional.of("has its own meaning in synchronous_standby_names");
+    } else if (ESCAPED.matcher(name.value()).find()) {
+      return Optional.of("contains \\x, with which PostgreSQL escapes other characters in a name");
+    }
+    return name.problemAsMember();
+  }
+
+  /** {@return whether PostgreSQL truncates the name, so that no commit can wait for this member} */
+  public static boolean isTooLong(NodeName name) {
+    return streamed(name.value()).length() > LONGEST;
   }
 
   /** {@return what the server makes of this text; absent if it would refuse it} */

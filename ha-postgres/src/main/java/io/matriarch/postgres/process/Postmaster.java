@@ -10,6 +10,7 @@ import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.control.PostmasterFile;
 import io.matriarch.postgres.os.CommandResult;
 import io.matriarch.postgres.os.CommandRunner;
+import io.matriarch.postgres.os.Environment;
 import io.matriarch.postgres.os.OsUser;
 import io.matriarch.postgres.os.Poll;
 import io.matriarch.postgres.os.Scripts;
@@ -28,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The server's main process: found, launched, signalled, fenced. Thread safe. It runs in a session
@@ -223,8 +225,13 @@ public final class Postmaster {
               List.of(
                   "sh", "-c", "exec >> \"$0\" 2>&1; " + Scripts.APART, log.open(user).toString()));
       whole.addAll(command);
-      return runner
-          .builder(whole, environment(), config.dataDir())
+      ProcessBuilder server = runner.builder(whole, environment(), config.dataDir());
+      Environment.removePasswords(
+          server.environment(),
+          Stream.of(config.superuser(), config.replication(), config.rewind())
+              .flatMap(role -> role.password().stream())
+              .toList());
+      return server
           .redirectInput(Redirect.from(new File("/dev/null")))
           .redirectOutput(Redirect.DISCARD)
           .redirectError(Redirect.DISCARD);

@@ -277,6 +277,8 @@ class ServerConfigTest {
           database: postgres    | copy_patience: 0         | postgresql.copy_patience: '0' is too small; use at least 1
           database: postgres    | a: {command: b, no_leader: 7} | postgresql.a.no_leader: '7' is not a boolean; use true or false
           name: node-1          | name: '*'                | name: '*' has its own meaning in synchronous_standby_names; choose another
+          name: node-1          | name: 'db,2'             | name: 'db,2' contains a comma, which separates names in the store; choose another
+          name: node-1          | name: '..'               | name: '..' has its own meaning in the store's paths; choose another
           ttl: 30               | ttl: thirty              | bootstrap.dcs.ttl: 'thirty' is not a number; use an integer
           ttl: 30               | pause: perhaps           | bootstrap.dcs.pause: 'perhaps' is not a boolean; use true or false
           data-checksums        | pgdata: /x               | bootstrap.initdb: sets 'pgdata', which the node sets itself; remove it

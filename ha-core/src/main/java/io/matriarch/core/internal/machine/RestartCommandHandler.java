@@ -197,6 +197,8 @@ final class RestartCommandHandler {
     }
     Instant at = scheduled.at().toInstant();
     if (!draft.situation().reached(scheduled.at())
+        || draft.resource.report().isEmpty() // An agent that has just started knows neither.
+        || draft.store.view().isEmpty()
         || draft.config.paused()
         || draft.tasks.running().isPresent()) {
       return;

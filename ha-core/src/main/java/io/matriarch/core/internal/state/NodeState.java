@@ -5,6 +5,7 @@ import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.internal.plan.Decision;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.ScheduledRestart;
 import io.matriarch.core.store.StoreTraits;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
@@ -142,6 +143,11 @@ public record NodeState(
   /** The same node with a guard outside of its process. */
   public NodeState watchedBy(WatchdogState.Need need) {
     return withWatchdog(WatchdogState.of(need));
+  }
+
+  /** The same node with a restart that an earlier process has accepted. */
+  public NodeState restartingAt(ScheduledRestart restart) {
+    return withRequests(requests.withScheduledRestart(Optional.of(restart)));
   }
 
   /** The same node with a store and a resource that can do this. */
