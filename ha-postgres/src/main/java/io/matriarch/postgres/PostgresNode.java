@@ -7,6 +7,7 @@ import io.matriarch.core.api.ExitReason;
 import io.matriarch.core.api.HaNode;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.model.LeaderRecord;
+import io.matriarch.core.model.MemberTls;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
@@ -141,6 +142,18 @@ public final class PostgresNode implements AutoCloseable {
   /** {@return the latest snapshot; cheap} */
   public NodeStatus status() {
     return ha.status();
+  }
+
+  /**
+   * Returns the certificate with which clients verify the cluster's PostgreSQL servers. Write it to
+   * a file, and connect with {@code sslmode=verify-full} and {@code sslrootcert=FILE}. It is the
+   * same on all members, and stays the same when passwords change. Any thread; does not block.
+   *
+   * @return the certificate of the cluster's certificate authority in PEM format; empty before this
+   *     member has first started its server, and if you have always set {@code ssl} yourself
+   */
+  public Optional<String> caCertificate() {
+    return resource.tls().published().map(MemberTls::certificate);
   }
 
   /** {@return the node itself, with all that it can be asked; what a REST API serves} */

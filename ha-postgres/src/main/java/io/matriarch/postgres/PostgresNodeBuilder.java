@@ -11,6 +11,7 @@ import io.matriarch.core.config.Timing;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.Endpoint;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Tags;
@@ -27,6 +28,7 @@ import io.matriarch.postgres.leash.MissingLeash;
 import io.matriarch.postgres.predecessor.ConfigHistoryFile;
 import io.matriarch.postgres.predecessor.DynamicConfigCache;
 import io.matriarch.postgres.predecessor.Incarnation;
+import io.matriarch.postgres.tls.AutomaticTls;
 import io.matriarch.postgres.watchdog.Watchdogs;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,9 +41,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -727,6 +732,7 @@ public final class PostgresNodeBuilder {
       guard(node, leash);
       HaNode ha = node.build();
       takenOver = true;
+      resource.tls().join(cluster, hosts(), () -> AutomaticTls.View.of(ha.status()));
       resource.afterEachLook(() -> incarnation.keep(ha.status()));
       changes.first(
           () -> {
@@ -735,6 +741,15 @@ public final class PostgresNodeBuilder {
             history.keep(ha.configHistory());
           });
       return new PostgresNode(ha, resource, changes, peers, apiUrl, tags, lock);
+    }
+
+    /** The names and addresses for the server's certificate. */
+    private Set<String> hosts() {
+      Set<String> hosts = new TreeSet<>(server.listenAddresses());
+      Stream.concat(Stream.of(connUrl), proxy.stream())
+          .forEach(url -> Endpoint.of(url).ifPresent(place -> hosts.add(place.host())));
+      hosts.removeAll(Set.of("*", "0.0.0.0", "::"));
+      return hosts;
     }
 
     private void guard(HaNodeBuilder node, Optional<Watchdog> leash) {

@@ -135,7 +135,7 @@ final class PostgresReporter {
     this.unconfirmed = new UnconfirmedCommits(instance);
 
     this.waits = new WaitsInForce(instance);
-    this.certificates = new CertificateWatch(instance.admin());
+    this.certificates = new CertificateWatch(instance.admin(), instance.files().tls());
   }
 
   ResourceReport look(Call call) {

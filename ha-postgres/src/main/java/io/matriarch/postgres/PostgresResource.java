@@ -31,6 +31,7 @@ import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
 import io.matriarch.core.resource.UpgradableResource;
 import io.matriarch.core.resource.UpgradableResource.Steps;
+import io.matriarch.core.wire.TlsCodec;
 import io.matriarch.postgres.archive.ArchiveGate;
 import io.matriarch.postgres.archive.ArchiveKeeper;
 import io.matriarch.postgres.check.Inspection;
@@ -63,6 +64,8 @@ import io.matriarch.postgres.timeline.Comparison;
 import io.matriarch.postgres.timeline.ForeignTimelines;
 import io.matriarch.postgres.timeline.LocalTimeline;
 import io.matriarch.postgres.timeline.TornRecord;
+import io.matriarch.postgres.tls.AutomaticTls;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -182,7 +185,21 @@ public final class PostgresResource
     } else if (report.running() == RunPhase.STOPPED) {
       instance.state().seenAsPrimary(false);
     }
-    return report;
+    return withTls(report);
+  }
+
+  private ResourceReport withTls(ResourceReport report) {
+    tls().learn();
+    Map<String, Object> more = new LinkedHashMap<>();
+    tls().published().ifPresent(own -> more.put(ResourceReport.TLS, TlsCodec.encode(own)));
+    if (report.running() == RunPhase.RUNNING && instance.files().tls().isDue()) {
+      more.put(ResourceReport.CONFIGURATION_DUE, true);
+    }
+    return more.isEmpty() ? report : report.toBuilder().attributes(more).build();
+  }
+
+  AutomaticTls tls() {
+    return instance.tls();
   }
 
   @Override

@@ -16,6 +16,7 @@ import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.resource.UpgradeMark.Stage;
 import io.matriarch.postgres.parameters.StandbyNames;
 import io.matriarch.postgres.sql.Connections;
+import io.matriarch.postgres.tls.SourceTrust;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -392,7 +393,7 @@ class MajorUpgradeTest {
 
   private static void inShop(TestNode node, String sql) throws SQLException {
     try (Connection session =
-            new Connections(() -> node.config, Optional::empty)
+            new Connections(() -> node.config, Optional::empty, SourceTrust.AS_CONFIGURED)
                 .local("shop", "test", Duration.ofSeconds(30));
         Statement statement = session.createStatement()) {
       statement.execute("SET search_path = public; " + sql);

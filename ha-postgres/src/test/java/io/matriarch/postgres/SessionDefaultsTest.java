@@ -8,6 +8,7 @@ import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.postgres.sql.Connections;
 import io.matriarch.postgres.sql.StatusQuery;
+import io.matriarch.postgres.tls.SourceTrust;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -68,7 +69,8 @@ class SessionDefaultsTest {
     run(a, OF_DATABASE_AND_ROLES);
     a.adopt();
     await().atMost(ThreeNodes.SOON).until(() -> a.look().role() == Role.PRIMARY);
-    Connections connections = new Connections(() -> a.config, Optional::empty);
+    Connections connections =
+        new Connections(() -> a.config, Optional::empty, SourceTrust.AS_CONFIGURED);
     assertThat(ask(connections, TIMEOUTS)).as("before the version is known").isEqualTo("0");
     assertThat(ask(connections, TIMEOUTS)).as("afterwards").isEqualTo("0");
     assertThat(ask(connections, "SELECT " + StatusQuery.SYNCHRONOUS_COMMIT)).isEqualTo("on");
@@ -97,7 +99,8 @@ class SessionDefaultsTest {
   }
 
   private static void run(TestNode node, String sql) throws SQLException {
-    try (Connection session = open(new Connections(() -> node.config, Optional::empty));
+    try (Connection session =
+            open(new Connections(() -> node.config, Optional::empty, SourceTrust.AS_CONFIGURED));
         Statement statement = session.createStatement()) {
       statement.execute("SET statement_timeout = 0");
       statement.execute(sql);

@@ -20,6 +20,7 @@ import io.matriarch.postgres.os.CommandResult;
 import io.matriarch.postgres.os.CommandRunner;
 import io.matriarch.postgres.os.OsUser;
 import io.matriarch.postgres.sql.Connections;
+import io.matriarch.postgres.tls.SourceTrust;
 import io.matriarch.testkit.server.SameRows;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -189,7 +190,8 @@ final class TestNode {
 
   /** Logs in as its configuration says, with certificates too. */
   SameRows.Member asMember() {
-    Connections connections = new Connections(() -> config, Optional::empty);
+    Connections connections =
+        new Connections(() -> config, Optional::empty, SourceTrust.AS_CONFIGURED);
     return new SameRows.Member(
         name, database -> connections.local(database, "same rows", Duration.ofSeconds(3)));
   }

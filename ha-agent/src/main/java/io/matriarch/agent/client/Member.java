@@ -3,6 +3,7 @@ package io.matriarch.agent.client;
 import io.matriarch.core.model.Endpoint;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.MemberTls;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.ParameterChange;
 import io.matriarch.core.model.RunState;
@@ -197,6 +198,14 @@ public final class Member {
   /** {@return the member's site (its zone or data center), if one is configured} */
   public Optional<String> site() {
     return fields.site();
+  }
+
+  /**
+   * {@return the certificate of the cluster's own certificate authority, in PEM format} It is empty
+   * if the member has no copy of that authority, or if the client does not read the store.
+   */
+  public Optional<String> caCertificate() {
+    return fields.tls().map(MemberTls::certificate);
   }
 
   /** {@return the member's tags} */

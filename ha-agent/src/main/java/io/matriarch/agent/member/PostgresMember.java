@@ -10,6 +10,7 @@ import io.matriarch.core.net.OwnThread;
 import io.matriarch.postgres.PostgresNode;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
@@ -111,6 +112,14 @@ public final class PostgresMember implements AutoCloseable {
    */
   public ClusterClient cluster() {
     return client;
+  }
+
+  /**
+   * {@return the certificate with which clients verify the cluster's PostgreSQL servers, in PEM
+   * format} {@link PostgresNode#caCertificate} says when it is empty. Does not block.
+   */
+  public Optional<String> caCertificate() {
+    return node.caCertificate();
   }
 
   /** {@return the node that this member runs, for metrics and less common calls} Does not block. */

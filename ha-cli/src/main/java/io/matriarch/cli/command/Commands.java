@@ -15,6 +15,7 @@ final class Commands {
     ALL.put("list", ListCommand::new);
     ALL.put("topology", TopologyCommand::new);
     ALL.put("dsn", DsnCommand::new);
+    ALL.put("ca-certificate", CaCertificateCommand::new);
     ALL.put("query", QueryCommand::new);
     ALL.put("remove", RemoveCommand::new);
     ALL.put("reload", ReloadCommand::new);

@@ -66,7 +66,7 @@ final class DsnCommand implements Runnable {
                     String.join(", ", members.stream().map(it -> it.name().value()).toList()),
                     tls
                         ? "copy ca.crt to the application"
-                        : "sslmode=verify-full if the servers have certificates",
+                        : "sslmode=verify-full with the servers' CA, which matriarchctl ca-certificate prints",
                     string.limit()));
   }
 }

@@ -34,6 +34,7 @@ import java.util.TreeMap;
  * @param native_ true if the member is one of ours rather than another implementation
  * @param epochs what its copy remembers; empty if the member knows nothing of epochs
  * @param site the zone or data center that it runs in; empty if it publishes none
+ * @param tls the cluster's own certificate authority; empty if the member has no copy of it
  */
 public record MemberRecord(
     NodeName name,
@@ -56,7 +57,8 @@ public record MemberRecord(
     boolean paused,
     boolean native_,
     Optional<Epochs> epochs,
-    Optional<String> site) {
+    Optional<String> site,
+    Optional<MemberTls> tls) {
 
   /** Keeps copies. */
   public MemberRecord {
@@ -64,6 +66,78 @@ public record MemberRecord(
         pendingRestartReason.isEmpty()
             ? Collections.emptySortedMap()
             : Collections.unmodifiableSortedMap(new TreeMap<>(pendingRestartReason));
+  }
+
+  /**
+   * A member that publishes nothing about TLS.
+   *
+   * @param name as in the record
+   * @param connUrl as in the record
+   * @param apiUrl as in the record
+   * @param state as in the record
+   * @param role as in the record
+   * @param version as in the record
+   * @param tags as in the record
+   * @param position as in the record
+   * @param received as in the record
+   * @param replayed as in the record
+   * @param replicationState as in the record
+   * @param timeline as in the record
+   * @param checkpointPending as in the record
+   * @param pendingRestart as in the record
+   * @param pendingRestartReason as in the record
+   * @param scheduledRestart as in the record
+   * @param proxyUrl as in the record
+   * @param paused as in the record
+   * @param native_ as in the record
+   * @param epochs as in the record
+   * @param site as in the record
+   */
+  public MemberRecord(
+      NodeName name,
+      String connUrl,
+      String apiUrl,
+      RunState state,
+      Role role,
+      String version,
+      Tags tags,
+      OptionalLong position,
+      OptionalLong received,
+      OptionalLong replayed,
+      Optional<String> replicationState,
+      OptionalLong timeline,
+      boolean checkpointPending,
+      boolean pendingRestart,
+      SortedMap<String, ParameterChange> pendingRestartReason,
+      Optional<ScheduledRestart> scheduledRestart,
+      String proxyUrl,
+      boolean paused,
+      boolean native_,
+      Optional<Epochs> epochs,
+      Optional<String> site) {
+    this(
+        name,
+        connUrl,
+        apiUrl,
+        state,
+        role,
+        version,
+        tags,
+        position,
+        received,
+        replayed,
+        replicationState,
+        timeline,
+        checkpointPending,
+        pendingRestart,
+        pendingRestartReason,
+        scheduledRestart,
+        proxyUrl,
+        paused,
+        native_,
+        epochs,
+        site,
+        Optional.empty());
   }
 
   /**
@@ -274,6 +348,7 @@ public record MemberRecord(
         paused,
         native_,
         epochs,
-        Optional.of(other));
+        Optional.of(other),
+        tls);
   }
 }

@@ -172,6 +172,19 @@ public record ResourceReport(
    */
   public static final String FAILED_START_PARAMETERS = "failed_start_parameters";
 
+  /**
+   * Name of the attribute that the node publishes as its member's {@link
+   * io.matriarch.core.model.MemberTls}. The value is a JSON object in the format of the member key.
+   */
+  public static final String TLS = "tls";
+
+  /**
+   * Name of the attribute of a resource that asks for {@link ConfigurableResource#configure}
+   * although the cluster's configuration has not changed. The node repeats the call for as long as
+   * the reports have the attribute.
+   */
+  public static final String CONFIGURATION_DUE = "configuration_due";
+
   /** Keeps copies. */
   public ResourceReport {
     slots = Collections.unmodifiableSortedMap(new TreeMap<>(slots));

@@ -13,6 +13,7 @@ import java.util.OptionalLong;
 public final class MemberCodec {
   private static final String NATIVE = "matriarch";
   private static final String EPOCHS = "epochs";
+  private static final String TLS = "tls";
 
   private MemberCodec() {}
 
@@ -52,6 +53,7 @@ public final class MemberCodec {
         .ifPresent(restart -> fields.put("scheduled_restart", RestartCodec.encode(restart)));
     putTrue(fields, "pause", member.paused());
     member.epochs().ifPresent(epochs -> fields.put(EPOCHS, EpochsCodec.encode(epochs)));
+    member.tls().ifPresent(tls -> fields.put(TLS, TlsCodec.encode(tls)));
     if (member.native_()) {
       fields.put(NATIVE, Versions.OURS);
     }
@@ -95,7 +97,8 @@ public final class MemberCodec {
         Values.bool(fields.get("pause")).orElse(false),
         fields.containsKey(NATIVE),
         EpochsCodec.decode(fields.get(EPOCHS)),
-        Fields.site(fields.get("site")));
+        Fields.site(fields.get("site")),
+        TlsCodec.decode(fields.get(TLS)));
   }
 
   private static void putText(Map<String, Object> fields, String key, String value) {

@@ -121,9 +121,14 @@ final class RemoteTrials {
       return keptOut;
     }
     PostgresConfig config = instance.config();
-    Dsn dsn = new Dsn(primary.host(), primary.port(), config.database(), config.superuser());
+    Dsn dsn =
+        new Dsn(
+            primary.host(),
+            primary.port(),
+            config.database(),
+            instance.tls().secure(config.superuser(), primary));
     String options = SessionSettings.options(SessionSettings.OLDEST, within);
-    try (Connection server = dsn.connect(within, Map.of("options", options));
+    try (Connection server = dsn.connectToMember(within, Map.of("options", options));
         Statement statement = server.createStatement();
         ResultSet sessions = statement.executeQuery(CLIENTS)) {
       return admitted(sessions, hba);

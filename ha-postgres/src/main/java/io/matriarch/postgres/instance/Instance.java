@@ -21,6 +21,7 @@ import io.matriarch.postgres.parameters.LastGoodSettings;
 import io.matriarch.postgres.parameters.LocalConfig;
 import io.matriarch.postgres.parameters.PassFile;
 import io.matriarch.postgres.parameters.ServerRole;
+import io.matriarch.postgres.parameters.TlsSettings;
 import io.matriarch.postgres.parameters.UsableSettings;
 import io.matriarch.postgres.process.CommitWait;
 import io.matriarch.postgres.process.Postmaster;
@@ -29,7 +30,9 @@ import io.matriarch.postgres.scripts.Callbacks;
 import io.matriarch.postgres.scripts.TaskScripts;
 import io.matriarch.postgres.sql.AdminConnection;
 import io.matriarch.postgres.sql.Connections;
+import io.matriarch.postgres.tls.AutomaticTls;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -70,7 +73,9 @@ public record Instance(
     ServerPrograms programs = ServerPrograms.forData(local, runner);
     Postmaster postmaster =
         new Postmaster(config, () -> PassFile.environment(local.get()), runner, user, ticker, hint);
-    Connections connections = new Connections(local, postmaster::address);
+    AutomaticTls tls = new AutomaticTls(local, data, InstantSource.system());
+    UsableSettings usable = new UsableSettings(local, data, programs, runner, ticker);
+    Connections connections = new Connections(local, postmaster::address, tls);
     AdminConnection admin = new AdminConnection(connections, ticker);
     Scripts scripts = new Scripts(user, ticker);
     PassFile passFile = new PassFile(local, data);
@@ -96,10 +101,11 @@ public record Instance(
             local,
             data,
             passFile,
-            new UsableSettings(local, data, programs, runner, ticker),
+            usable,
             new LastGoodSettings(local, data, programs, runner),
             postmaster::knowsItsEnvironment,
-            adoptedPrimary),
+            adoptedPrimary,
+            new TlsSettings(local, tls, usable)),
         passFile,
         state,
         new CommitWait(postmaster::pid, admin, ticker),
@@ -107,6 +113,10 @@ public record Instance(
         new Callbacks(hooks, config.scope(), scripts),
         new TaskScripts(hooks, scripts, ticker),
         hint);
+  }
+
+  public AutomaticTls tls() {
+    return files.tls().automatic();
   }
 
   /** The node's own configuration as it is now. */

@@ -1,6 +1,7 @@
 package io.matriarch.postgres.live;
 
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.postgres.parameters.TlsSettings;
 import io.matriarch.postgres.sql.AdminConnection;
 import io.matriarch.postgres.sql.ServerStatus;
 import java.io.IOException;
@@ -19,17 +20,21 @@ import java.util.Map;
 public final class CertificateWatch {
   private static final String FILES =
       """
-      SELECT current_setting('data_directory'), setting FROM pg_settings
+      SELECT current_setting('data_directory'), setting, current_setting('hba_file') FROM pg_settings
        WHERE name IN ('ssl_cert_file', 'ssl_key_file', 'ssl_ca_file', 'ssl_crl_file', 'ssl_crl_dir')
          AND setting <> '' AND current_setting('ssl') = 'on'
       """;
 
   private final AdminConnection admin;
+  private final TlsSettings tls;
   private String askedFor = "";
   private List<Path> files = List.of();
   private Map<Path, String> seen = Map.of();
 
-  public CertificateWatch(AdminConnection admin) {
+  private record Loaded(Path file, Path hba) {}
+
+  public CertificateWatch(AdminConnection admin, TlsSettings tls) {
+    this.tls = tls;
     this.admin = admin;
   }
 
@@ -41,8 +46,16 @@ public final class CertificateWatch {
   public boolean haveChanged(ServerStatus status, MonoTime deadline) throws SQLException {
     String load = status.startedAt() + " " + status.loadedAt();
     if (!load.equals(askedFor)) {
-      files =
-          admin.query(deadline, FILES, row -> Path.of(row.getString(1)).resolve(row.getString(2)));
+      List<Loaded> loaded =
+          admin.query(
+              deadline,
+              FILES,
+              row ->
+                  new Loaded(
+                      Path.of(row.getString(1)).resolve(row.getString(2)),
+                      Path.of(row.getString(3))));
+      files = loaded.stream().map(Loaded::file).toList();
+      tls.loaded(files, loaded.stream().map(Loaded::hba).findFirst());
       askedFor = load;
     }
     Map<Path, String> now = new HashMap<>();

@@ -82,6 +82,7 @@ public final class ConfigurationFiles {
   private final BooleanSupplier adoptedPrimary;
   private final PreloadLibraries libraries;
   private final SourceFiles sourceFiles;
+  private final TlsSettings tls;
   private Optional<ReplicationSource> fetch = Optional.empty();
 
   /**
@@ -95,7 +96,9 @@ public final class ConfigurationFiles {
       UsableSettings check,
       LastGoodSettings lastGood,
       BooleanSupplier services,
-      BooleanSupplier adoptedPrimary) {
+      BooleanSupplier adoptedPrimary,
+      TlsSettings tls) {
+    this.tls = tls;
     this.adoptedPrimary = adoptedPrimary;
     this.local = local;
     this.data = data;
@@ -110,6 +113,10 @@ public final class ConfigurationFiles {
   /** Which of {@code shared_preload_libraries} are written. */
   public PreloadLibraries libraries() {
     return libraries;
+  }
+
+  public TlsSettings tls() {
+    return tls;
   }
 
   public LastGoodSettings lastGood() {
@@ -256,7 +263,7 @@ public final class ConfigurationFiles {
         written,
         written.isEmpty() ? List.of() : HbaGate.opened(lines(hba())),
         value(others, UsableSettings.LIBRARY_PATH),
-        others.stream().anyMatch(MAY_SET_TLS.asPredicate()),
+        tls.isActive() || others.stream().anyMatch(MAY_SET_TLS.asPredicate()),
         others.stream().anyMatch(MAY_SET_VALIDATOR.asPredicate()));
   }
 
@@ -398,8 +405,11 @@ public final class ConfigurationFiles {
       boolean changed = false;
       String workers =
           IncludedFiles.value(included(settings), CopyLimits.WORKERS).orElse(DEFAULT_WORKERS);
-      for (Map.Entry<Path, String> file :
-          sourceFiles.files(conf.ofMember(major, workers)).entrySet()) {
+      tls.follow(source);
+      String own =
+          conf.ofMember(major, workers, tls.asWritten())
+              + tls.lines(role, parameters, included(settings), data.path().resolve(AUTO_CONF));
+      for (Map.Entry<Path, String> file : sourceFiles.files(own).entrySet()) {
         changed |= replace(file.getKey(), file.getValue(), always);
       }
       if (replace(main(), conf.text(), always)) {
@@ -613,7 +623,8 @@ public final class ConfigurationFiles {
   public String connInfo(ReplicationSource source, int major) {
     return source.servers().isEmpty()
         ? ""
-        : ConnInfo.replication(local.get(), source, major, services.getAsBoolean());
+        : ConnInfo.replication(
+            local.get(), tls.asWritten(), source, major, services.getAsBoolean());
   }
 
   /** Whom the file that is there tells the server to follow, whoever wrote it. */

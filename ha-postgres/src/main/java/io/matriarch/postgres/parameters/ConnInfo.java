@@ -4,6 +4,7 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.postgres.Credentials;
 import io.matriarch.postgres.PostgresConfig;
+import io.matriarch.postgres.tls.SourceTrust;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,18 +36,26 @@ public final class ConnInfo {
    * @param services whether the server knows the service file
    */
   public static String replication(
-      PostgresConfig config, ReplicationSource source, int major, boolean services) {
+      PostgresConfig config,
+      SourceTrust trust,
+      ReplicationSource source,
+      int major,
+      boolean services) {
     // The remote cluster may have a synchronous standby of this member's name. No member has a
     // slash.
     String name =
         (source.kind() == ReplicationSource.Kind.MEMBER ? "" : "standby/") + config.name();
-    return stream(config, source, major, services, name);
+    return stream(config, trust, source, major, services, name);
   }
 
   /** Likewise for a fetch, whose stream must confirm no commit. */
   static String fetch(
-      PostgresConfig config, ReplicationSource source, int major, boolean services) {
-    return stream(config, source, major, services, "fetch/" + config.name());
+      PostgresConfig config,
+      SourceTrust trust,
+      ReplicationSource source,
+      int major,
+      boolean services) {
+    return stream(config, trust, source, major, services, "fetch/" + config.name());
   }
 
   /** Whether this is the connection string of a fetch. */
@@ -55,8 +64,13 @@ public final class ConnInfo {
   }
 
   private static String stream(
-      PostgresConfig config, ReplicationSource source, int major, boolean services, String name) {
-    Credentials role = config.replication();
+      PostgresConfig config,
+      SourceTrust trust,
+      ReplicationSource source,
+      int major,
+      boolean services,
+      String name) {
+    Credentials role = trust.secure(config.replication(), source);
     Map<String, String> pairs = new LinkedHashMap<>();
     pairs.put("dbname", config.database());
     pairs.put("user", role.user());
@@ -71,6 +85,7 @@ public final class ConnInfo {
     }
     pairs.put("application_name", StandbyNames.streamed(name));
     putProtection(pairs, config, role, major);
+    refuseCleartext(pairs, role, major);
     return format(pairs);
   }
 
@@ -108,17 +123,33 @@ public final class ConnInfo {
     }
   }
 
+  /** A server that is not verified must not learn the password by simply asking for it. */
+  private static void refuseCleartext(Map<String, String> pairs, Credentials role, int major) {
+    if (major >= 16 && !SourceTrust.verifies(role)) {
+      pairs.put("require_auth", "!password");
+    }
+  }
+
   /** How {@code pg_basebackup} connects; files for secrets are named by the environment. */
-  public static String backup(PostgresConfig config, ReplicationSource source, int major) {
-    Map<String, String> pairs =
-        program(config, config.replication(), source, major, PassFile.REPLICATION);
+  public static String backup(
+      PostgresConfig config, SourceTrust trust, ReplicationSource source, int major) {
+    Credentials role = trust.secure(config.replication(), source);
+    Map<String, String> pairs = program(config, role, source, major, PassFile.REPLICATION);
+    refuseCleartext(pairs, role, major);
     pairs.remove("dbname");
     return format(pairs);
   }
 
-  /** How a program of the operator's connects in order to copy. */
-  public static String copy(PostgresConfig config, ReplicationSource source, int major) {
-    return format(program(config, config.replication(), source, major, PassFile.REPLICATION));
+  /** How a program of the operator's connects in order to copy. Its libpq may be an old one. */
+  public static String copy(
+      PostgresConfig config, SourceTrust trust, ReplicationSource source, int major) {
+    return format(
+        program(
+            config,
+            trust.secure(config.replication(), source),
+            source,
+            major,
+            PassFile.REPLICATION));
   }
 
   /**
@@ -137,8 +168,11 @@ public final class ConnInfo {
    * How {@code pg_rewind} connects; only to a primary. It notices within a minute that nobody is
    * there any more.
    */
-  public static String rewind(PostgresConfig config, ReplicationSource source, int major) {
-    Map<String, String> pairs = program(config, config.rewind(), source, major, PassFile.REWIND);
+  public static String rewind(
+      PostgresConfig config, SourceTrust trust, ReplicationSource source, int major) {
+    Credentials role = trust.secure(config.rewind(), source);
+    Map<String, String> pairs = program(config, role, source, major, PassFile.REWIND);
+    refuseCleartext(pairs, role, major);
     pairs.put("target_session_attrs", "read-write");
     pairs.put("keepalives_idle", "30");
     pairs.put("keepalives_interval", "10");

@@ -3,6 +3,7 @@ package io.matriarch.postgres.parameters;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.postgres.PostgresConfig;
 import io.matriarch.postgres.control.DataDirectory;
+import io.matriarch.postgres.tls.SourceTrust;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -146,14 +147,14 @@ record ServerConf(
    *
    * @param workers the value of {@link CopyLimits#WORKERS} unless one is configured
    */
-  String ofMember(int major, String workers) {
+  String ofMember(int major, String workers, SourceTrust trust) {
     Map<String, String> stream = new LinkedHashMap<>(limited(workers));
     stream.put(
         "primary_conninfo",
         source
             .filter(s -> !s.servers().isEmpty())
-            .map(s -> ConnInfo.replication(config, s, major, services))
-            .or(() -> fetch.map(s -> ConnInfo.fetch(config, s, major, services)))
+            .map(s -> ConnInfo.replication(config, trust, s, major, services))
+            .or(() -> fetch.map(s -> ConnInfo.fetch(config, trust, s, major, services)))
             .orElse(""));
     stream.put("primary_slot_name", source.map(this::slotAt).orElse(""));
     return lines(stream);

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -39,6 +40,8 @@ public final class UsableSettings {
   private final LibraryCheck libraryCheck;
   private final HbaCheck hbaCheck;
   private final Ticker ticker;
+  private final ServerPrograms programs;
+  private final Map<String, Boolean> builtWithTls = new ConcurrentHashMap<>();
   private volatile List<String> ignoredParameters = List.of();
   private volatile List<String> ignoredRules = List.of();
   private volatile boolean parametersPostponed;
@@ -52,6 +55,7 @@ public final class UsableSettings {
       Ticker ticker) {
     this.local = local;
     this.ticker = ticker;
+    this.programs = programs;
     this.parameterCheck = new ParameterCheck(data, programs, runner, ticker);
     this.libraryCheck = new LibraryCheck(data, programs, runner, ticker);
     this.hbaCheck = new HbaCheck(data, programs, runner, ticker);
@@ -126,6 +130,16 @@ public final class UsableSettings {
     }
     ignoredParameters = logged(ignored, ignoredParameters);
     return usable;
+  }
+
+  /** Whether the server was built with SSL, as nearly all are. Each program is asked only once. */
+  boolean supportsTls() throws InterruptedException {
+    String place = programs.place();
+    if (!builtWithTls.containsKey(place)) {
+      builtWithTls.put(
+          place, ask(() -> parameterCheck.faults(Map.of(SSL, "on"))).orElse(List.of()).isEmpty());
+    }
+    return builtWithTls.get(place);
   }
 
   private interface Check<T> {

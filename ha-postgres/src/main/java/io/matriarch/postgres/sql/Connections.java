@@ -5,6 +5,7 @@ import io.matriarch.postgres.Credentials;
 import io.matriarch.postgres.PostgresConfig;
 import io.matriarch.postgres.control.PostmasterFile;
 import io.matriarch.postgres.parameters.SessionSettings;
+import io.matriarch.postgres.tls.SourceTrust;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -51,6 +52,7 @@ public final class Connections {
 
   private final Supplier<PostgresConfig> local;
   private final Supplier<Optional<PostmasterFile>> running;
+  private final SourceTrust trust;
 
   /** Of the server that answered last. Options must be chosen before a server tells its version. */
   private volatile int lastMajor = SessionSettings.OLDEST;
@@ -59,7 +61,11 @@ public final class Connections {
    * @param running where the local server says that it listens, which is not where it is to listen
    *     after its next start
    */
-  public Connections(Supplier<PostgresConfig> local, Supplier<Optional<PostmasterFile>> running) {
+  public Connections(
+      Supplier<PostgresConfig> local,
+      Supplier<Optional<PostmasterFile>> running,
+      SourceTrust trust) {
+    this.trust = trust;
     this.local = local;
     this.running = running;
   }
@@ -102,12 +108,15 @@ public final class Connections {
 
   /** For the replication protocol, to our own server. */
   public Connection localReplication(Duration within) throws SQLException {
-    return here(local.get().access().replicationSocket(), replication(within));
+    return here(
+        local.get().access().replicationSocket(),
+        replication("true", properties(local.get().replication(), "matriarch", within)));
   }
 
   /** As superuser, for the commands of logical replication in a database of our own server. */
   public Connection localLogical(String database, Duration within) throws SQLException {
-    Properties properties = replication(local.get().superuser(), "database", within);
+    Properties properties =
+        replication("database", properties(local.get().superuser(), "matriarch", within));
     properties.setProperty(DATABASE, database);
     return here(local.get().access().socket(), properties);
   }
@@ -116,6 +125,10 @@ public final class Connections {
     if (running.get().filter(PostmasterFile::isStopping).isPresent()) {
       // The server would start a process and complete a TLS handshake only to give this answer.
       throw new SQLException("the database system is shutting down", CANNOT_CONNECT_NOW);
+    }
+    if (trust.servesOwnCertificate()) {
+      // These bytes stay on the machine, so a handshake is made only if a rule demands TLS.
+      properties.putIfAbsent("sslmode", "allow");
     }
     socket(unix).ifPresent(path -> through(path, properties));
     return connect(localHost(), localPort(), properties);
@@ -160,7 +173,7 @@ public final class Connections {
 
   /** To another member, as the role that {@code pg_rewind} uses. */
   public Connection remote(ReplicationSource source, Duration within) throws SQLException {
-    Properties properties = properties(local.get().rewind(), "matriarch", within);
+    Properties properties = toOther(local.get().rewind(), source, within);
     return connect(source, properties);
   }
 
@@ -168,9 +181,9 @@ public final class Connections {
   public Connection toEndWalSenders(ReplicationSource source, Duration within) throws SQLException {
     Connection connection;
     try {
-      connection = connect(source, properties(local.get().superuser(), "matriarch", within));
+      connection = connect(source, toOther(local.get().superuser(), source, within));
     } catch (SQLException notLetIn) {
-      connection = connect(source, properties(local.get().replication(), "matriarch", within));
+      connection = connect(source, toOther(local.get().replication(), source, within));
     }
     connection.setNetworkTimeout(Runnable::run, (int) within.toMillis());
     return connection;
@@ -178,7 +191,7 @@ public final class Connections {
 
   /** For the replication protocol, to another member. */
   public Connection replication(ReplicationSource source, Duration within) throws SQLException {
-    return connect(source, replication(within));
+    return connect(source, replication("true", toOther(local.get().replication(), source, within)));
   }
 
   /** The major version of another server; empty if it does not answer. */
@@ -242,12 +255,19 @@ public final class Connections {
     }
   }
 
-  private Properties replication(Duration within) {
-    return replication(local.get().replication(), "true", within);
+  private Properties toOther(Credentials configured, ReplicationSource source, Duration within) {
+    Credentials role = trust.secure(configured, source);
+    Properties properties = properties(role, "matriarch", within);
+    properties.putAll(refusingCleartext(role));
+    return properties;
   }
 
-  private Properties replication(Credentials role, String mode, Duration within) {
-    Properties properties = properties(role, "matriarch", within);
+  /** A server that is not verified must not learn the password by simply asking for it. */
+  static Map<String, String> refusingCleartext(Credentials role) {
+    return SourceTrust.verifies(role) ? Map.of() : Map.of("requireAuth", "!password");
+  }
+
+  private static Properties replication(String mode, Properties properties) {
     properties.setProperty("replication", mode);
     properties.setProperty("assumeMinServerVersion", "13");
     properties.setProperty("preferQueryMode", "simple");

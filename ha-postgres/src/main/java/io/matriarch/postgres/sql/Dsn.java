@@ -118,6 +118,17 @@ public record Dsn(String host, int port, String database, Credentials role) {
     return new Driver().connect(url(), properties);
   }
 
+  /**
+   * As {@link #connect(Duration, Map)}, for an address that was read from the store. A server that
+   * asks for the password in cleartext gets it only if the role's {@code sslmode} verifies it.
+   */
+  public Connection connectToMember(Duration within, Map<String, String> driver)
+      throws SQLException {
+    Map<String, String> all = new HashMap<>(driver);
+    all.putAll(Connections.refusingCleartext(role));
+    return connect(within, all);
+  }
+
   private String url() {
     String literal = isSocket() ? "localhost" : host.contains(":") ? "[" + host + "]" : host;
     return "jdbc:postgresql://%s:%d/%s"

@@ -7,6 +7,7 @@ import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.postgres.PostgresConfig;
 import io.matriarch.postgres.control.DataDirectory;
 import io.matriarch.postgres.os.OsUser;
+import io.matriarch.postgres.tls.SourceTrust;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +45,7 @@ class ConfigurationFilesTest {
   void aReplicaIsToldItsSourceAndItsSlot() {
     ReplicationSource source = new ReplicationSource(NodeName.of("a"), "10.0.0.1", 5433);
 
-    String text = conf(Optional.of(source)).ofMember(15, "4");
+    String text = conf(Optional.of(source)).ofMember(15, "4", SourceTrust.AS_CONFIGURED);
 
     assertThat(text).contains(" host=10.0.0.1 port=5433 ").contains("primary_slot_name = 'b_1'");
   }
@@ -63,7 +64,7 @@ class ConfigurationFilesTest {
     assertThat(conf.text())
         .contains("\narchive_command = '' #", "\nmax_logical_replication_workers = '0' #")
         .doesNotContain("\narchive_command = 'push");
-    assertThat(conf.ofMember(15, "8"))
+    assertThat(conf.ofMember(15, "8", SourceTrust.AS_CONFIGURED))
         .contains("archive_command = 'push it'\n", "max_logical_replication_workers = '8'\n");
     assertThat(ServerConf.parameters(conf.text().lines().toList()))
         .containsEntry("archive_command", "push it")
@@ -87,7 +88,8 @@ class ConfigurationFilesTest {
             null,
             null,
             () -> true,
-            () -> false);
+            () -> false,
+            null);
 
     assertThat(files.commandLine("postgres", settings.controlled()))
         .startsWith(

@@ -6,6 +6,7 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.postgres.Credentials;
 import io.matriarch.postgres.PostgresConfig;
+import io.matriarch.postgres.tls.SourceTrust;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -21,7 +22,7 @@ class ConnInfoTest {
 
   @Test
   void theReplicationConnectionNamesItsPassFileAndNeverThePassword() {
-    assertThat(ConnInfo.replication(config, source, 15, true))
+    assertThat(ConnInfo.replication(config, SourceTrust.AS_CONFIGURED, source, 15, true))
         .isEqualTo(
             "dbname=postgres user=repl passfile='/run/pg pass' host=10.0.0.1 port=5433"
                 + " sslmode=prefer application_name='it\\'s b' gssencmode=prefer"
@@ -30,12 +31,15 @@ class ConnInfoTest {
 
   @Test
   void newerServersAreToldHowToNegotiateEncryption() {
-    assertThat(ConnInfo.replication(config, source, 17, true)).endsWith(" sslnegotiation=postgres");
+    assertThat(ConnInfo.replication(config, SourceTrust.AS_CONFIGURED, source, 17, true))
+        .endsWith(" sslnegotiation=postgres require_auth=!password");
   }
 
   @Test
   void theAddressIsFoundInWhateverOrderAndQuotes() {
-    assertThat(ConnInfo.address(ConnInfo.replication(config, source, 15, true)))
+    assertThat(
+            ConnInfo.address(
+                ConnInfo.replication(config, SourceTrust.AS_CONFIGURED, source, 15, true)))
         .contains("10.0.0.1:5433");
     assertThat(ConnInfo.address("user = 'a b' host='fe80::1'")).contains("fe80::1:5432");
     assertThat(ConnInfo.address("")).isEmpty();
@@ -68,14 +72,14 @@ class ConnInfoTest {
             .krbsrvname("pg")
             .build();
 
-    assertThat(ConnInfo.replication(secured, source, 13, true))
+    assertThat(ConnInfo.replication(secured, SourceTrust.AS_CONFIGURED, source, 13, true))
         .isEqualTo(
             "dbname=postgres user=repl passfile=/p host=10.0.0.1 port=5433 sslmode=verify-full"
                 + " sslcert=/c sslkey=/k service=matriarch_replication application_name=b"
                 + " krbsrvname=pg gssencmode=disable channel_binding=require");
-    assertThat(ConnInfo.replication(secured, source, 14, false))
+    assertThat(ConnInfo.replication(secured, SourceTrust.AS_CONFIGURED, source, 14, false))
         .contains("sslkey=/k sslpassword=key-secret sslcrldir=/d application_name=b");
-    assertThat(ConnInfo.backup(secured, source, 15))
+    assertThat(ConnInfo.backup(secured, SourceTrust.AS_CONFIGURED, source, 15))
         .isEqualTo(
             "user=repl host=10.0.0.1 port=5433 service=matriarch_replication sslmode=verify-full"
                 + " sslcert=/c sslkey=/k sslcrldir=/d krbsrvname=pg gssencmode=disable"

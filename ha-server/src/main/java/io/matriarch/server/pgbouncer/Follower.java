@@ -276,7 +276,7 @@ public final class Follower implements AutoCloseable {
         () -> {
           try {
             Connection connection =
-                dsn.connect(within, Map.of("ApplicationName", "matriarch pgbouncer"));
+                dsn.connectToMember(within, Map.of("ApplicationName", "matriarch pgbouncer"));
             if (!opened.complete(connection)) {
               Console.discard(connection);
             }

@@ -70,7 +70,7 @@ final class Poller implements AutoCloseable {
         }
         Dsn dsn = new Dsn(server.get().host(), server.get().port(), login.database(), login.role());
         try (Connection connection =
-            dsn.connect(ANSWER_WITHIN, Map.of("ApplicationName", APPLICATION))) {
+            dsn.connectToMember(ANSWER_WITHIN, Map.of("ApplicationName", APPLICATION))) {
           do {
             for (Task task : tasks) {
               task.poll(connection);

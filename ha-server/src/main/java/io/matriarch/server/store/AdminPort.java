@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.matriarch.agent.config.HostPort;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.settings.Section;
+import io.matriarch.core.tls.Certificates;
 import io.matriarch.core.tls.TlsContexts;
 import java.io.DataInputStream;
 import java.io.IOException;

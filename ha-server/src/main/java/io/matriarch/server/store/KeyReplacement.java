@@ -1,6 +1,7 @@
 package io.matriarch.server.store;
 
 import io.matriarch.core.settings.Section;
+import io.matriarch.core.tls.Certificates;
 import io.matriarch.core.tls.Identity;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,5 +1,6 @@
 package io.matriarch.server.store;
 
+import io.matriarch.core.tls.Certificates;
 import io.matriarch.core.tls.Identity;
 import io.matriarch.core.tls.PemFile;
 import io.matriarch.core.tls.TlsContexts;

@@ -4,6 +4,7 @@ import io.matriarch.agent.config.HostPort;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.Endpoint;
 import io.matriarch.core.settings.Section;
+import io.matriarch.core.tls.Certificates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

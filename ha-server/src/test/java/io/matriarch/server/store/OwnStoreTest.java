@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.matriarch.agent.config.HostPort;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.settings.Section;
+import io.matriarch.core.tls.Certificates;
 import io.matriarch.core.tls.Identity;
 import io.matriarch.core.tls.PemFile;
 import io.matriarch.core.tls.TlsContexts;

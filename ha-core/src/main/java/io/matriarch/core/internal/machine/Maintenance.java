@@ -228,7 +228,12 @@ final class Maintenance {
   private static void configure(Draft draft) {
     ResourceState resource = draft.resource;
 
-    boolean changed = !resource.configured().equals(Optional.of(draft.config.text()));
+    boolean changed =
+        !resource.configured().equals(Optional.of(draft.config.text()))
+            || resource
+                .report()
+                .filter(report -> report.attributes().containsKey(ResourceReport.CONFIGURATION_DUE))
+                .isPresent();
     if (!changed
         || UpgradeTasks.next(draft.situation()).isPresent()
         || !draft.situation().dataOfThisCluster()

@@ -82,6 +82,7 @@ public final class MemberAnnouncer implements WritePlanner {
         old.paused(),
         old.native_(),
         old.epochs(),
-        old.site());
+        old.site(),
+        old.tls());
   }
 }

@@ -34,6 +34,7 @@ import io.matriarch.core.resource.ResourceReport.DataState;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.settings.LastGoodConfig;
 import io.matriarch.core.upgrade.RunCodec;
+import io.matriarch.core.wire.TlsCodec;
 import io.matriarch.core.wire.Versions;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -90,7 +91,8 @@ public final class MemberRecordFactory {
         state.capabilities().epochs()
             ? Optional.of(new Situation(state, state.now()).toldEpochs())
             : Optional.empty(),
-        state.settings().site());
+        state.settings().site(),
+        report.flatMap(seen -> TlsCodec.decode(seen.attributes().get(ResourceReport.TLS))));
   }
 
   /**

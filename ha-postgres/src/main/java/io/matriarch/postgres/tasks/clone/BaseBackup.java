@@ -100,7 +100,7 @@ final class BaseBackup {
                 "--progress",
                 "--verbose",
                 "--no-password",
-                "--dbname=" + ConnInfo.backup(instance.config(), source, major)));
+                "--dbname=" + ConnInfo.backup(instance.config(), instance.tls(), source, major)));
     command.addAll(BaseBackupOptions.usable(options, major));
     Map<String, String> environment = new HashMap<>(ConnInfo.environment(instance.config()));
     environment.put("PGOPTIONS", SessionSettings.ofProgram(major));

@@ -163,7 +163,7 @@ final class CustomCopy {
           "connstring",
           source
               .filter(from -> !from.servers().isEmpty())
-              .map(from -> ConnInfo.copy(instance.config(), from, major))
+              .map(from -> ConnInfo.copy(instance.config(), instance.tls(), from, major))
               .orElse(""));
     }
     return parameters;

@@ -109,7 +109,7 @@ final class Rewind {
                 instance.data().path().toString(),
                 "--progress",
                 "--source-server",
-                ConnInfo.rewind(instance.config(), request.source(), major)));
+                ConnInfo.rewind(instance.config(), instance.tls(), request.source(), major)));
     if (settings.restores()) {
       restoreOptions(major).forEach(command::add);
     }

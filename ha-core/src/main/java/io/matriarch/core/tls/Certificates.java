@@ -1,8 +1,7 @@
-package io.matriarch.server.store;
+package io.matriarch.core.tls;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.matriarch.core.tls.Identity;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -42,7 +41,7 @@ import javax.security.auth.x500.X500Principal;
  * registers it: with version 1.87 the agent grew by 11 MiB and the store's server by 17. In a class
  * loader of its own it still added 14 MiB to the store's server, which renews the certificates.
  */
-final class Certificates {
+public final class Certificates {
   private static final int SEQUENCE = 0x30;
   private static final int OCTETS = 4;
   private static final String TRUE = "0101ff";
@@ -62,13 +61,13 @@ final class Certificates {
 
   private Certificates() {}
 
-  static KeyPair newKey() throws GeneralSecurityException {
+  public static KeyPair newKey() throws GeneralSecurityException {
     KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
     generator.initialize(256);
     return generator.generateKeyPair();
   }
 
-  static Identity authority(String name, Instant now) throws GeneralSecurityException {
+  public static Identity authority(String name, Instant now) throws GeneralSecurityException {
     KeyPair key = newKey();
     X500Principal subject = subject(name);
     byte[] extensions =
@@ -89,7 +88,7 @@ final class Certificates {
         key.getPrivate());
   }
 
-  static X509Certificate issue(
+  public static X509Certificate issue(
       Identity authority, String name, Set<String> hosts, PublicKey key, Instant now)
       throws GeneralSecurityException, IOException {
     X509Certificate issuer = authority.chain().get(0);
@@ -115,8 +114,8 @@ final class Certificates {
   /**
    * A certificate is renewed after a third of its life, which leaves months to notice a failure.
    */
-  static boolean isDue(X509Certificate certificate, String name, Set<String> hosts, Instant now)
-      throws IOException {
+  public static boolean isDue(
+      X509Certificate certificate, String name, Set<String> hosts, Instant now) throws IOException {
     return now.isBefore(certificate.getNotBefore().toInstant())
         || now.plus(LIFE.multipliedBy(2).dividedBy(3))
             .isAfter(certificate.getNotAfter().toInstant())
@@ -129,14 +128,14 @@ final class Certificates {
    * Whether {@link #issue} has made it. An operator may sign with the same authority, but other
    * programs write other serial numbers, and identify the subject's key.
    */
-  static boolean isIssued(X509Certificate certificate, Certificate authority) {
+  public static boolean isIssued(X509Certificate certificate, Certificate authority) {
     return certificate.getSerialNumber().bitLength() == SERIAL_BITS
         && certificate.getExtensionValue("2.5.29." + SUBJECT_KEY) == null
         && isSigned(certificate, authority);
   }
 
   /** Whether a certificate can carry this name or address. Looks nothing up. */
-  static boolean canName(String host) {
+  public static boolean canName(String host) {
     if (host.matches("[0-9a-fA-F.]*:[0-9a-fA-F.:]*")) {
       try {
         return InetAddress.getAllByName("[" + host + "]").length > 0;
@@ -149,7 +148,7 @@ final class Certificates {
         : host.length() < 254 && host.matches("(\\*\\.)?[\\w-]+(\\.[\\w-]+)*");
   }
 
-  static boolean isSigned(Certificate certificate, Certificate authority) {
+  public static boolean isSigned(Certificate certificate, Certificate authority) {
     try {
       certificate.verify(authority.getPublicKey());
       return true;
@@ -159,15 +158,15 @@ final class Certificates {
   }
 
   /** The first 16 bytes of the key's SHA-256. */
-  static byte[] fingerprint(PublicKey key) throws GeneralSecurityException {
+  public static byte[] fingerprint(PublicKey key) throws GeneralSecurityException {
     return Arrays.copyOf(MessageDigest.getInstance("SHA-256").digest(key.getEncoded()), 16);
   }
 
-  static String pem(X509Certificate certificate) throws GeneralSecurityException {
+  public static String pem(X509Certificate certificate) throws GeneralSecurityException {
     return pem("CERTIFICATE", certificate.getEncoded());
   }
 
-  static String pem(PrivateKey key) {
+  public static String pem(PrivateKey key) {
     return pem("PRIVATE KEY", key.getEncoded());
   }
 
