@@ -57,6 +57,6 @@ reach_version() {
     'all(.members[]; .state == "streaming" or (.role | endswith("leader")) or .name == $spare)' >/dev/null ||
     { tell "waiting for all replicas to stream"; return 1; }
   tell "upgrading from PostgreSQL $version to $wanted"
-  if answer=$(agent "${address_of[$leader]}" ha/upgrade --json "{\"action\": \"start\", \"version\": $wanted}"); then begun=$answer; else tell "$answer"; fi
+  if answer=$(order POST "${address_of[$leader]}" ha/upgrade <<<"{\"action\": \"start\", \"version\": $wanted}"); then begun=$answer; else tell "$answer"; fi
   return 1
 }

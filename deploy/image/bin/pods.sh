@@ -13,10 +13,26 @@ kubernetes() {
     "https://$(bracketed "$KUBERNETES_SERVICE_HOST"):$KUBERNETES_SERVICE_PORT/$1/namespaces/$(<"$account/namespace")/$2"
 }
 
-# agent ADDRESS PATH CURL-ARGUMENT...
-agent() {
-  request "Basic $(printf %s "$PATRONI_RESTAPI_USERNAME:$PATRONI_RESTAPI_PASSWORD" | base64 -w 0)" "${@:3}" \
-    "http://$(bracketed "$1"):8008/$2"
+# agent ADDRESS PATH CURL-ARGUMENT...: reads a route that needs no credentials.
+agent() { curl -gsS --fail-with-body --noproxy '*' --connect-timeout 3 -m 60 "${@:3}" "http://$(bracketed "$1"):8008/$2"; }
+
+# signed METHOD ADDRESS PATH: sends the input as a signed request, and prints the answer followed by its status code.
+# A pod gets the password itself only if its member key says that it cannot check signatures, as Patroni's does.
+signed() {
+  local signs answer
+  signs=$(kubernetes api/v1 pods -G --data-urlencode "labelSelector=$POD_SELECTOR" </dev/null | jq --arg address "$2" '
+    all(.items[] | select(.status.podIP == $address) | .metadata.annotations.status // empty | fromjson; .signs == true)')
+  answer=$("${BASH_SOURCE[0]%/*}"/roll-out-java send "$1" "http://$(bracketed "$2"):8008" "$3" "${signs:-true}") || return 1
+  printf %s "$answer"
+  [[ $answer == *2[0-9][0-9] ]]
+}
+
+# order METHOD ADDRESS PATH: the same without the status code.
+order() {
+  local answer status=0
+  answer=$(signed "$@") || status=$?
+  printf '%s\n' "${answer%???}"
+  return "$status"
 }
 
 # A line for each pod, the oldest first: name, address, state, revision. The state "lost" means that the pod should
@@ -53,5 +69,5 @@ await_candidate() {
 # switch_over NAME ADDRESS CANDIDATE: from this leader, asking the agent at this address. A named candidate need not ask
 # the others before it takes over.
 switch_over() {
-  await_candidate "$@" && agent "$2" switchover -w '\n' --json "{\"leader\": \"$1\", \"candidate\": \"$3\"}"
+  await_candidate "$@" && order POST "$2" switchover <<<"{\"leader\": \"$1\", \"candidate\": \"$3\"}"
 }

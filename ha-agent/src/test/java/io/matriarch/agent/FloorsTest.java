@@ -19,6 +19,7 @@ class FloorsTest {
           "input",
           "tls",
           "config",
+          "signing",
           "peers",
           "client",
           "status",

@@ -1,6 +1,8 @@
 package io.matriarch.postgres;
 
+import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.settings.Section;
+import io.matriarch.core.tls.ClusterKey;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -73,6 +75,16 @@ public record Credentials(String user, Optional<String> password, Map<String, St
    */
   public Credentials connecting(Map<String, String> options) {
     return new Credentials(user, password, options);
+  }
+
+  /**
+   * {@return the key that this role's password gives in a cluster; empty without a password} Does
+   * not block.
+   *
+   * @param cluster the salt of the key
+   */
+  public Optional<ClusterKey> clusterKey(ClusterId cluster) {
+    return password.filter(text -> !text.isEmpty()).map(text -> ClusterKey.derive(text, cluster));
   }
 
   /** Reads one role of {@code postgresql.authentication}. */

@@ -724,6 +724,7 @@ public final class PostgresNodeBuilder {
               .store(keys)
               .resource(resource)
               .peers(peers)
+              .clusterKey(() -> resource.clusterKey(cluster))
               .ticker(ticker)
               .initialConfig(cache.read())
               .configHistory(history.read())

@@ -1,6 +1,7 @@
 package io.matriarch.postgres;
 
 import io.matriarch.core.model.Call;
+import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.MemberRecord;
@@ -32,6 +33,7 @@ import io.matriarch.core.resource.TaskContext;
 import io.matriarch.core.resource.UpgradableResource;
 import io.matriarch.core.resource.UpgradableResource.Steps;
 import io.matriarch.core.wire.TlsCodec;
+import io.matriarch.core.tls.ClusterKey;
 import io.matriarch.postgres.archive.ArchiveGate;
 import io.matriarch.postgres.archive.ArchiveKeeper;
 import io.matriarch.postgres.check.Inspection;
@@ -450,6 +452,11 @@ public final class PostgresResource
     } catch (ResourceException e) {
       LOG.warn("{}", e.getMessage());
     }
+  }
+
+  /** Returns the key of the replication password that is configured now. */
+  Optional<ClusterKey> clusterKey(ClusterId cluster) {
+    return instance.config().replication().clusterKey(cluster);
   }
 
   /** Work that is done after each look, so at least once a loop. */

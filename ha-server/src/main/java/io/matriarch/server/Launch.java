@@ -68,6 +68,7 @@ final class Launch {
       // Looked up first, since the address may arrive between a failed start and a later look.
       Optional<String> missingAddress = LocalChecks.missingAddress(config);
       NodeProxy proxy = new NodeProxy(config.agent(), config.ownStore(), ticker, reloader);
+      proxy.beginWith(config.postgres().replication().clusterKey(config.agent().cluster()));
       try (RestServer rest = serve(config, proxy);
           PgBouncerPart pgbouncer = new PgBouncerPart(config.agent().cluster(), ticker)) {
         LOG.info(

@@ -18,6 +18,7 @@ import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.resource.UpgradableResource;
 import io.matriarch.core.store.StoreServers;
+import io.matriarch.core.tls.ClusterKey;
 import io.matriarch.server.setup.Survey;
 import io.matriarch.server.store.OwnStore;
 import java.nio.file.Path;
@@ -41,6 +42,7 @@ final class NodeProxy implements NodeView {
   private final Reloader reloader;
   private final CompletableFuture<Void> attached = new CompletableFuture<>();
   private volatile Optional<HaNode> node = Optional.empty();
+  private volatile Optional<ClusterKey> firstKey = Optional.empty();
   private volatile AgentConfig reloaded;
 
   NodeProxy(AgentConfig config, Optional<OwnStore> ownStore, Ticker ticker, Reloader reloader) {
@@ -54,6 +56,16 @@ final class NodeProxy implements NodeView {
   void attach(HaNode started) {
     node = Optional.of(started);
     attached.complete(null);
+  }
+
+  /** Sets the key that counts until the node is attached. */
+  void beginWith(Optional<ClusterKey> key) {
+    firstKey = key;
+  }
+
+  @Override
+  public Optional<ClusterKey> clusterKey() {
+    return node.map(HaNode::clusterKey).orElse(firstKey);
   }
 
   /** The cluster's ttl now; empty before the node is there. */

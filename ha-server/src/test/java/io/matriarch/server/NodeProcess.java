@@ -55,7 +55,7 @@ final class NodeProcess {
     return """
         scope: demo
         name: a
-        restapi: {listen: "127.0.0.1:%d"}
+        restapi: {listen: "127.0.0.1:%d", allowlist: [127.0.0.1]}
         zookeeper: {hosts: "127.0.0.1:%d"}
         postgresql:
           listen: 127.0.0.1:%d

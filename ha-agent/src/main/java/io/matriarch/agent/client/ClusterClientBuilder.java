@@ -2,6 +2,7 @@ package io.matriarch.agent.client;
 
 import io.matriarch.agent.config.BasicCredentials;
 import io.matriarch.agent.peers.Caller;
+import io.matriarch.agent.signing.Signer;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.Endpoint;
 import io.matriarch.core.model.NodeName;
@@ -33,6 +34,7 @@ public final class ClusterClientBuilder {
   private String namespace = "service";
   private Optional<String> scope = Optional.empty();
   private Optional<BasicCredentials> credentials = Optional.empty();
+  private Optional<String> replicationPassword = Optional.empty();
   private Optional<PemFile> authorities = Optional.empty();
   private Optional<PemFile> certificate = Optional.empty();
   private Optional<PemFile> key = Optional.empty();
@@ -119,15 +121,27 @@ public final class ClusterClientBuilder {
   }
 
   /**
-   * Sets the credentials for HTTP basic authentication. The client sends them with every request,
-   * including requests to the addresses that members publish.
+   * Sets the credentials of the REST API. The client signs its requests with the password. It sends
+   * the password itself only to a member that cannot check signatures, such as Patroni.
    *
    * @param username the user name from the members' {@code restapi.authentication}
    * @param password the password from the members' {@code restapi.authentication}
    * @return this builder
    */
   public ClusterClientBuilder credentials(String username, String password) {
+    if (password == null) {
+      throw new IllegalArgumentException("credentials: the password is null; pass a value");
+    }
     credentials = Optional.of(new BasicCredentials(username, password));
+    return this;
+  }
+
+  /**
+   * Sets the password of the replication role. Members whose REST API has no credentials accept
+   * changes that are signed with this password. The client never sends the password itself.
+   */
+  public ClusterClientBuilder replicationPassword(String password) {
+    replicationPassword = Optional.of(password).filter(text -> !text.isEmpty());
     return this;
   }
 
@@ -197,8 +211,10 @@ public final class ClusterClientBuilder {
    *     unusable
    */
   public ClusterClient build() {
+    Signer signer = new Signer();
+    replicationPassword.ifPresent(signer::useReplicationPassword);
     RestCalls rest =
-        new RestCalls(new Caller(tls.or(this::fromFiles), credentials), scope, timeout);
+        new RestCalls(new Caller(tls.or(this::fromFiles), credentials), signer, scope, timeout);
     Source opened =
         source
             .orElseThrow(

@@ -202,7 +202,7 @@ public final class Outcome {
             ? "status code " + status.getAsInt()
             : String.join("; ", reasons))
         + (status.orElse(0) == 401
-            ? "; give the client the credentials that the members have under restapi.authentication"
+            ? "; give the client the credentials that the members have under restapi.authentication, or the replication password if they have none"
             : "");
   }
 }

@@ -3,8 +3,10 @@ package io.matriarch.agent.client;
 import io.matriarch.agent.peers.Caller;
 import io.matriarch.agent.peers.Peers;
 import io.matriarch.agent.peers.Reply;
+import io.matriarch.agent.signing.Signer;
 import io.matriarch.core.config.ChangeReview;
 import io.matriarch.core.config.Json;
+import io.matriarch.core.model.Endpoint;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.model.NodeName;
@@ -42,9 +44,9 @@ final class RestCalls {
     }
   }
 
-  RestCalls(Caller caller, Optional<String> scope, Duration timeout) {
+  RestCalls(Caller caller, Signer signer, Optional<String> scope, Duration timeout) {
     scope.ifPresent(this.scope::set);
-    this.peers = Peers.ofClient(caller, this::scope, timeout);
+    this.peers = Peers.ofClient(caller, signer, this::scope, timeout);
     this.timeout = timeout;
   }
 
@@ -98,10 +100,10 @@ final class RestCalls {
   }
 
   /** Goes on to the next address only if the request has certainly not arrived. */
-  Outcome send(List<String> addresses, Request request) {
+  Outcome send(ClusterState cluster, List<String> addresses, Request request) {
     List<String> failures = new ArrayList<>();
     for (String address : addresses.stream().filter(each -> !each.isEmpty()).distinct().toList()) {
-      Outcome outcome = send(address, request);
+      Outcome outcome = send(address, request, cannotCheck(cluster, address));
       if (!outcome.isUndelivered()) {
         return outcome;
       }
@@ -117,7 +119,21 @@ final class RestCalls {
   }
 
   Outcome send(String address, Request request) {
-    return outcome(await(address, () -> peers.call(address, request.encoded())));
+    return send(address, request, false);
+  }
+
+  private Outcome send(String address, Request request, boolean cannotCheck) {
+    return outcome(await(address, () -> peers.call(address, request.encoded(), cannotCheck)));
+  }
+
+  /** An address that no member publishes, such as a load balancer's, may lead to any member. */
+  private static boolean cannotCheck(ClusterState cluster, String address) {
+    List<Member> there =
+        cluster.members().stream()
+            .filter(member -> Endpoint.of(member.apiUrl()).equals(Endpoint.of(address)))
+            .toList();
+    return (there.isEmpty() ? cluster.members() : there)
+        .stream().anyMatch(member -> !member.fields().signs());
   }
 
   void prepareFor(Member member) {

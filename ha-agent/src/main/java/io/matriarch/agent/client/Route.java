@@ -41,6 +41,6 @@ record Route(Source source, RestCalls rest, Optional<Member> via) {
   Outcome send(ClusterState cluster, RestCalls.Request request) {
     return via.isPresent()
         ? rest.send(via.get(), request)
-        : rest.send(source.addresses(cluster), request);
+        : rest.send(cluster, source.addresses(cluster), request);
   }
 }

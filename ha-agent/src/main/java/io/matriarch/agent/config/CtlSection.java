@@ -7,8 +7,7 @@ import java.util.Optional;
  * How the REST APIs of other members are asked. Prints no secrets.
  *
  * @param authentication absent: that of the own API
- * @param insecure tools for operators do not verify the members' certificates; nodes verify them if
- *     and only if they have a certificate themselves
+ * @param insecure the members' certificates are not verified, unless {@code certfile} is set
  * @param cacert who signs the members' certificates
  * @param certfile own certificate to be shown, PEM
  * @param keyfile its private key, PEM; absent: it stands in {@code certfile}

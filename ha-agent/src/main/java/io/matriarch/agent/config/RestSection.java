@@ -13,7 +13,8 @@ import java.util.Optional;
  * @param listen where to listen; an empty host or {@code *} means everywhere
  * @param connect where others reach it
  * @param authentication what requests that change something must bring along
- * @param allowlist from where they may come: addresses, networks and host names; empty: anywhere
+ * @param allowlist from where they may come: addresses, networks and host names; empty: anywhere,
+ *     if they bring credentials, a client certificate or a signature
  * @param allowlistIncludeMembers the members' own hosts belong to the list, which then counts even
  *     if it is empty
  * @param tls absent: plain HTTP
@@ -46,7 +47,7 @@ public record RestSection(
     httpsHeaders = Collections.unmodifiableMap(new LinkedHashMap<>(httpsHeaders));
   }
 
-  /** Plain HTTP, open to everybody. */
+  /** Plain HTTP. Everybody may read, and changes must be signed with the cluster key. */
   public static RestSection open(HostPort listen, HostPort connect) {
     return new RestSection(
         listen,

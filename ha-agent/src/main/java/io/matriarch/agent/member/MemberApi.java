@@ -8,10 +8,7 @@ import io.matriarch.agent.config.RestSection;
 import io.matriarch.agent.config.TlsSection;
 import io.matriarch.agent.rest.PeerAccess;
 import io.matriarch.agent.tls.TlsFileException;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.Optional;
 
 /**
@@ -19,7 +16,7 @@ import java.util.Optional;
  *
  * @param listen the address that the API binds
  * @param published the address that the other members call
- * @param credentials what requests that change something must send; the same on all members
+ * @param credentials what requests that change something must prove; the same on all members
  * @param tls empty for plain HTTP
  */
 record MemberApi(
@@ -30,23 +27,6 @@ record MemberApi(
 
   /** The PEM files of this member, and of the authority that signs all members' certificates. */
   record Tls(Path certificate, Path key, Path authority) {}
-
-  /** Returns an address through which another machine may reach the API. May look names up. */
-  Optional<HostPort> addressBeyondLoopback() {
-    return Optional.of(listen)
-        .filter(address -> !isLoopback(address))
-        .or(() -> Optional.of(published).filter(address -> !isLoopback(address)));
-  }
-
-  private static boolean isLoopback(HostPort address) {
-    try {
-      return !address.everywhere()
-          && Arrays.stream(InetAddress.getAllByName(address.host()))
-              .allMatch(InetAddress::isLoopbackAddress);
-    } catch (UnknownHostException unknown) {
-      return false;
-    }
-  }
 
   RestSection section() {
     RestSection open = RestSection.open(listen, published);

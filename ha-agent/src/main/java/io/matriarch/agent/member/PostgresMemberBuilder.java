@@ -172,9 +172,9 @@ public final class PostgresMemberBuilder {
   }
 
   /**
-   * Protects the requests of the REST API that change something, such as a switchover. Health
-   * checks and other reads stay open. Credentials are required unless the API listens only on
-   * loopback; without them, every user of this machine can control the cluster.
+   * Sets credentials with which an operator can use {@code curl}, {@code patronictl} and the web
+   * dashboard to change the cluster. Without credentials, the REST API accepts only changes that
+   * are signed with the replication password. Health checks and other reads need no credentials.
    *
    * @param user for HTTP basic authentication; without a colon
    * @param password the same on all members; never printed
@@ -368,6 +368,7 @@ public final class PostgresMemberBuilder {
     rest.callMembersAs(access);
     ClusterClient client =
         api.authorize(ClusterClient.builder())
+            .replicationPassword(node.serverConfig().replication().password().orElse(""))
             .namespace(built.status().cluster().namespace())
             .store(connection, cluster)
             .build();
@@ -377,20 +378,11 @@ public final class PostgresMemberBuilder {
   }
 
   private MemberApi api() {
-    MemberApi api =
-        new MemberApi(
-            new HostPort(host, apiPort),
-            new HostPort(advertised.orElse(host), apiPort),
-            credentials,
-            tls);
-    Optional<HostPort> exposed = api.addressBeyondLoopback();
-    if (credentials.isEmpty() && exposed.isPresent()) {
-      throw wrong(
-          ("apiCredentials: is missing, so everyone who reaches the REST API at %s could control"
-                  + " the cluster; call apiCredentials(user, password)")
-              .formatted(exposed.get()));
-    }
-    return api;
+    return new MemberApi(
+        new HostPort(host, apiPort),
+        new HostPort(advertised.orElse(host), apiPort),
+        credentials,
+        tls);
   }
 
   private String required(String method, String what, String value) {

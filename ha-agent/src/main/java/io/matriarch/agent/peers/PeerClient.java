@@ -1,6 +1,9 @@
 package io.matriarch.agent.peers;
 
 import io.matriarch.agent.input.BoundedBody;
+import io.matriarch.agent.signing.Message;
+import io.matriarch.agent.signing.Signer;
+import io.matriarch.agent.signing.Verifier;
 import io.matriarch.core.net.HostNames;
 import io.matriarch.core.net.JdkThreads;
 import io.matriarch.core.net.OwnThread;
@@ -12,11 +15,13 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
@@ -33,12 +38,13 @@ public final class PeerClient implements AutoCloseable {
    * The ways in which the users of this class differ.
    *
    * @param connect the wait for a connection, if that is shorter than the request's
-   * @param authorizesReads a GET carries the credentials too
+   * @param authorizesReads a GET is signed too if its route asks for that
    */
   record Options(
       int threads, int longestAnswerBytes, Optional<Duration> connect, boolean authorizesReads) {}
 
   private final Options options;
+  private final Signer signer;
   private final ThreadPoolExecutor threads;
   private final Set<CompletableFuture<?>> underWay = ConcurrentHashMap.newKeySet();
   private final HostNames names = new HostNames();
@@ -50,12 +56,14 @@ public final class PeerClient implements AutoCloseable {
   private boolean released;
 
   /** For the questions of elections. */
-  public PeerClient(Caller caller) {
-    this(caller, new Options(2, LONGEST_ANSWER, Optional.empty(), false));
+  public PeerClient(Caller caller, Signer signer) {
+    this(caller, signer, new Options(2, LONGEST_ANSWER, Optional.empty(), false));
   }
 
-  PeerClient(Caller caller, Options options) {
+  PeerClient(Caller caller, Signer signer, Options options) {
     JdkThreads.startTimer();
+    this.signer = signer;
+    signer.use(caller.credentials());
     this.caller = caller;
     this.options = options;
     this.threads = threads(options.threads());
@@ -68,6 +76,7 @@ public final class PeerClient implements AutoCloseable {
   /** Asks with these credentials and certificates from now on. */
   public synchronized void reconfigure(Caller next) {
     caller = next;
+    signer.use(next.credentials());
     clients.clear();
   }
 
@@ -84,13 +93,21 @@ public final class PeerClient implements AutoCloseable {
   /** The same with further headers. */
   public CompletableFuture<HttpResponse<byte[]>> get(
       URI address, Map<String, String> headers, Duration timeout) {
-    return send("GET", address, headers, Optional.empty(), timeout);
+    return send("GET", address, headers, Optional.empty(), timeout, false);
   }
 
-  /** The same with a document, and with the own credentials. */
+  /**
+   * The same with a document, and with proof of the own credentials.
+   *
+   * @param cannotCheck the member cannot check signatures, and gets the password if it asks for it
+   */
   public CompletableFuture<HttpResponse<byte[]>> post(
-      URI address, Map<String, String> headers, String json, Duration timeout) {
-    return send("POST", address, headers, Optional.of(json), timeout);
+      URI address,
+      Map<String, String> headers,
+      String json,
+      Duration timeout,
+      boolean cannotCheck) {
+    return send("POST", address, headers, Optional.of(json), timeout, cannotCheck);
   }
 
   CompletableFuture<HttpResponse<byte[]>> send(
@@ -98,21 +115,66 @@ public final class PeerClient implements AutoCloseable {
       URI address,
       Map<String, String> headers,
       Optional<String> json,
-      Duration timeout) {
+      Duration timeout,
+      boolean cannotCheck) {
+    HttpRequest.Builder request = request(method, headers, json, timeout);
+    Optional<Signer.Attempts> attempts =
+        !method.equals("GET") || options.authorizesReads()
+            ? Optional.of(attempts(method, address, headers, json, cannotCheck))
+            : Optional.empty();
+    return send(address, request::uri, attempts);
+  }
+
+  private static HttpRequest.Builder request(
+      String method, Map<String, String> headers, Optional<String> json, Duration timeout) {
     HttpRequest.Builder request = HttpRequest.newBuilder().timeout(timeout);
-    boolean reads = method.equals("GET");
-    if (!reads) {
+    if (!method.equals("GET")) {
       request.method(
           method,
           json.map(HttpRequest.BodyPublishers::ofString)
               .orElseGet(HttpRequest.BodyPublishers::noBody));
     }
-    if (!reads || options.authorizesReads()) {
-      caller().authorization().ifPresent(header -> request.header("Authorization", header));
-    }
     json.ifPresent(any -> request.header("Content-Type", "application/json"));
     headers.forEach(request::header);
-    return send(address, request::uri);
+    return request;
+  }
+
+  private Signer.Attempts attempts(
+      String method,
+      URI address,
+      Map<String, String> headers,
+      Optional<String> json,
+      boolean cannotCheck) {
+    Map<String, String> anyCase = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    anyCase.putAll(headers);
+    Message message =
+        new Message(
+            method,
+            URI.create(address.toASCIIString()),
+            name -> Optional.ofNullable(anyCase.get(name)),
+            json.orElse("").getBytes(StandardCharsets.UTF_8));
+    return signer.begin(String.valueOf(address.getRawAuthority()), message, cannotCheck);
+  }
+
+  /** Sends the request until the server has the proof that it asks for, or none is left to try. */
+  private static <T> HttpResponse<T> authenticated(
+      HttpClient client,
+      HttpRequest request,
+      HttpResponse.BodyHandler<T> body,
+      Signer.Attempts attempts)
+      throws IOException, InterruptedException {
+    while (true) {
+      HttpRequest.Builder attempt = HttpRequest.newBuilder(request, (name, value) -> true);
+      attempts.headers().forEach(attempt::header);
+      HttpResponse<T> response = client.send(attempt.build(), body);
+      if (!attempts.again(
+          response.statusCode(), response.headers().firstValue(Verifier.CHALLENGE))) {
+        return response;
+      }
+      if (response.body() instanceof InputStream unread) {
+        unread.close();
+      }
+    }
   }
 
   /**
@@ -122,19 +184,20 @@ public final class PeerClient implements AutoCloseable {
    * @throws IOException also for another status than 200
    */
   public InputStream download(
-      URI published, Map<String, String> headers, String json, Duration longestSilence)
+      URI published,
+      Map<String, String> headers,
+      String json,
+      Duration longestSilence,
+      boolean cannotCheck)
       throws IOException {
     URI address = PeerUrl.forHttpClient(names.toDial(published));
-    HttpRequest.Builder request =
-        HttpRequest.newBuilder(address)
-            .timeout(longestSilence)
-            .header("Content-Type", "application/json")
-            .POST(HttpRequest.BodyPublishers.ofString(json));
-    caller().authorization().ifPresent(header -> request.header("Authorization", header));
-    headers.forEach(request::header);
     try {
       HttpResponse<InputStream> response =
-          client(address.toString()).send(request.build(), any -> new StreamedBody(longestSilence));
+          authenticated(
+              client(address.toString()),
+              request("POST", headers, Optional.of(json), longestSilence).uri(address).build(),
+              any -> new StreamedBody(longestSilence),
+              attempts("POST", published, headers, Optional.of(json), cannotCheck));
       if (response.statusCode() != 200) {
         response.body().close();
         throw new IOException("it answers with HTTP " + response.statusCode());
@@ -149,7 +212,9 @@ public final class PeerClient implements AutoCloseable {
   /** A host name that the client refuses is looked up before. */
   @SuppressWarnings("CollectionUndefinedEquality") // requests are told apart by identity
   private CompletableFuture<HttpResponse<byte[]>> send(
-      URI published, Function<URI, HttpRequest.Builder> request) {
+      URI published,
+      Function<URI, HttpRequest.Builder> request,
+      Optional<Signer.Attempts> attempts) {
     URI address = names.toDial(published);
     Optional<HttpRequest> direct =
         address.getHost() != null || address.getRawAuthority() == null
@@ -164,7 +229,8 @@ public final class PeerClient implements AutoCloseable {
                         client,
                         direct.isPresent()
                             ? direct.get()
-                            : request.apply(PeerUrl.forHttpClient(address)).build()))
+                            : request.apply(PeerUrl.forHttpClient(address)).build(),
+                        attempts))
             .toCompletableFuture();
     underWay.add(answer);
     answer.whenComplete(
@@ -177,13 +243,17 @@ public final class PeerClient implements AutoCloseable {
     return answer;
   }
 
-  private HttpResponse<byte[]> exchange(HttpClient client, HttpRequest request)
+  private HttpResponse<byte[]> exchange(
+      HttpClient client, HttpRequest request, Optional<Signer.Attempts> attempts)
       throws IOException, InterruptedException {
     if (threads.isShutdown()) {
       throw new IOException("the client has been closed");
     }
     try {
-      return client.send(request, BoundedBody.ofAtMost(options.longestAnswerBytes()));
+      HttpResponse.BodyHandler<byte[]> body = BoundedBody.ofAtMost(options.longestAnswerBytes());
+      return attempts.isPresent()
+          ? authenticated(client, request, body, attempts.get())
+          : client.send(request, body);
     } catch (IOException e) {
       // The client throws a copy, which is not always of the same class.
       throw e.getCause() instanceof IOException original ? original : e;

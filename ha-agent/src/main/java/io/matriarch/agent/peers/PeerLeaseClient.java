@@ -1,8 +1,13 @@
 package io.matriarch.agent.peers;
 
+import io.matriarch.agent.signing.Message;
+import io.matriarch.agent.signing.Signer;
 import io.matriarch.core.model.Endpoint;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.net.HostNames;
 import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -42,11 +47,13 @@ public final class PeerLeaseClient implements AutoCloseable {
   /** The one that was used last comes first. */
   private final Deque<Idle> idle = new ArrayDeque<>();
 
+  private final Signer signer;
   private Caller access;
 
   private record Idle(String apiUrl, PeerLeaseConnection connection, long sinceNanos) {}
 
-  public PeerLeaseClient(Caller access) {
+  public PeerLeaseClient(Caller access, Signer signer) {
+    this.signer = signer;
     this.access = access;
   }
 
@@ -58,7 +65,8 @@ public final class PeerLeaseClient implements AutoCloseable {
 
   /** See {@link io.matriarch.core.peer.PeerLeaseGateway#exchange}. */
   public synchronized CompletionStage<Optional<String>> exchange(
-      String apiUrl, String message, Duration timeout) {
+      MemberRecord member, String message, Duration timeout) {
+    String apiUrl = member.apiUrl();
     Optional<Endpoint> place = Endpoint.of(apiUrl);
     if (place.isEmpty()) {
       return CompletableFuture.completedFuture(Optional.of("no usable api_url"));
@@ -68,20 +76,28 @@ public final class PeerLeaseClient implements AutoCloseable {
     }
     CompletableFuture<Optional<String>> answer = new CompletableFuture<>();
     answer.completeOnTimeout(Optional.empty(), timeout.toNanos(), TimeUnit.NANOSECONDS);
-    threads.execute(() -> send(apiUrl, place.get(), message, answer));
+    byte[] body = message.getBytes(StandardCharsets.UTF_8);
+    // The message names its addressee itself.
+    Message signed = new Message("POST", URI.create(PATH), name -> Optional.empty(), body);
+    Signer.Attempts attempts = signer.begin(apiUrl, signed, !member.signs());
+    threads.execute(() -> send(apiUrl, place.get(), message, attempts, answer));
     underWay.merge(apiUrl, 1, Integer::sum);
     return answer;
   }
 
   private void send(
-      String apiUrl, Endpoint place, String message, CompletableFuture<Optional<String>> answer) {
+      String apiUrl,
+      Endpoint place,
+      String message,
+      Signer.Attempts attempts,
+      CompletableFuture<Optional<String>> answer) {
     Optional<String> text = Optional.empty();
     try {
       PeerLeaseConnection connection = connection(apiUrl, place);
       // Closing ends whatever this thread waits for.
       CompletableFuture<Void> watch = answer.thenRun(connection::close);
       try {
-        text = connection.post(message, names);
+        text = connection.post(message, attempts, names);
       } finally {
         release(apiUrl, connection, watch.cancel(false) && text.isPresent());
       }

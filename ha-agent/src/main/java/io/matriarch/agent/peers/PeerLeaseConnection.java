@@ -1,5 +1,7 @@
 package io.matriarch.agent.peers;
 
+import io.matriarch.agent.signing.Signer;
+import io.matriarch.agent.signing.Verifier;
 import io.matriarch.core.model.Endpoint;
 import io.matriarch.core.net.HostNames;
 import java.io.BufferedInputStream;
@@ -13,6 +15,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -27,6 +30,8 @@ final class PeerLeaseConnection {
   private static final Pattern STATUS = Pattern.compile("HTTP/1\\.[01] (\\d{3})");
   private static final Pattern LENGTH = Pattern.compile("(?im)^content-length: *(\\d{1,9}) *$");
   private static final Pattern LAST = Pattern.compile("(?im)^(connection: *close|HTTP/1\\.0)");
+  private static final Pattern CHALLENGE =
+      Pattern.compile("(?im)^" + Verifier.CHALLENGE + ": *(.*)$");
 
   private final SocketChannel channel = SocketChannel.open();
   private final String host;
@@ -49,17 +54,26 @@ final class PeerLeaseConnection {
    *
    * @throws IOException no whole answer has come
    */
-  Optional<String> post(String message, HostNames names) throws IOException {
+  Optional<String> post(String message, Signer.Attempts attempts, HostNames names)
+      throws IOException {
     if (!channel.isConnected()) {
       connect(InetAddress.getByName(names.toDial(host)));
     }
     // In one piece: a second segment could wait for the acknowledgement of the first.
-    out.write(request(message).getBytes(StandardCharsets.UTF_8));
+    out.write(request(message, attempts.headers()).getBytes(StandardCharsets.UTF_8));
     String head = readHead();
     Matcher status = STATUS.matcher(head);
     Matcher length = LENGTH.matcher(head);
     int code = status.lookingAt() ? Integer.parseInt(status.group(1)) : 0;
     int bytes = length.find() ? Integer.parseInt(length.group(1)) : Integer.MAX_VALUE;
+    if (code == 401 && attempts.again(code, challenge(head))) {
+      if (bytes > PeerLeaseClient.LONGEST || LAST.matcher(head).find()) {
+        close();
+        return Optional.empty(); // The next message carries the proof.
+      }
+      in.skipNBytes(bytes);
+      return post(message, attempts, names);
+    }
     if (code != 200 || bytes > PeerLeaseClient.LONGEST) {
       close();
       // A proxy says 502 or 504 of a member that is silent.
@@ -74,6 +88,10 @@ final class PeerLeaseConnection {
       close();
     }
     return Optional.of(new String(body, StandardCharsets.UTF_8));
+  }
+
+  private static Optional<String> challenge(String head) {
+    return CHALLENGE.matcher(head).results().findFirst().map(found -> found.group(1));
   }
 
   private void connect(InetAddress address) throws IOException {
@@ -93,14 +111,16 @@ final class PeerLeaseConnection {
     out = socket.getOutputStream();
   }
 
-  private String request(String message) {
+  private String request(String message, Map<String, String> proof) {
+    StringBuilder headers = new StringBuilder();
+    proof.forEach((name, value) -> headers.append("\r\n").append(name).append(": ").append(value));
     return "POST "
         + PeerLeaseClient.PATH
         + " HTTP/1.1\r\nHost: "
         + (host.contains(":") ? "[" + host + "]" : host)
         + ":"
         + port
-        + access.authorization().map(value -> "\r\nAuthorization: " + value).orElse("")
+        + headers
         + "\r\nContent-Type: application/json\r\nContent-Length: "
         + message.getBytes(StandardCharsets.UTF_8).length
         + "\r\n\r\n"

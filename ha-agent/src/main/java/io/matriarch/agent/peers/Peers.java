@@ -1,5 +1,6 @@
 package io.matriarch.agent.peers;
 
+import io.matriarch.agent.signing.Signer;
 import io.matriarch.core.model.Endpoint;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MemberStatus;
@@ -68,24 +69,25 @@ public final class Peers implements AutoCloseable {
     this.scope = scope;
   }
 
-  /** An agent reads only open routes, so it sends its credentials with commands alone. */
-  public static Peers ofAgent(Caller caller, Supplier<String> scope) {
+  /** An agent reads only open routes, so it signs its commands alone. */
+  public static Peers ofAgent(Caller caller, Signer signer, Supplier<String> scope) {
     PeerClient.Options options =
         new PeerClient.Options(THREADS, PeerClient.LONGEST_ANSWER, Optional.of(CONNECT), false);
-    return new Peers(new PeerClient(caller, options), () -> Optional.of(scope.get()));
+    return new Peers(new PeerClient(caller, signer, options), () -> Optional.of(scope.get()));
   }
 
   /**
-   * A client sends its credentials with every request.
+   * A client also signs a read if its route asks for that.
    *
    * @param timeout of its usual request. Connecting times out before: only then is it known that
    *     nothing was sent
    */
-  public static Peers ofClient(Caller caller, Supplier<Optional<String>> scope, Duration timeout) {
+  public static Peers ofClient(
+      Caller caller, Signer signer, Supplier<Optional<String>> scope, Duration timeout) {
     Duration connect = Collections.min(List.of(CONNECT, timeout.dividedBy(2)));
     PeerClient.Options options =
         new PeerClient.Options(THREADS, LONGEST_FOR_CLIENT_BYTES, Optional.of(connect), true);
-    return new Peers(new PeerClient(caller, options), scope);
+    return new Peers(new PeerClient(caller, signer, options), scope);
   }
 
   public Caller caller() {
@@ -135,15 +137,20 @@ public final class Peers implements AutoCloseable {
   }
 
   public CompletableFuture<Reply> call(MemberRecord member, Request request) {
-    return call(member.apiUrl(), Optional.of(member.name().value()), request);
+    return call(member.apiUrl(), Optional.of(member.name().value()), request, !member.signs());
   }
 
-  /** Calls the member that has this address, whatever its name. */
-  public CompletableFuture<Reply> call(String address, Request request) {
-    return call(address, Optional.empty(), request);
+  /**
+   * Calls the member that has this address, whatever its name.
+   *
+   * @param cannotCheck that member cannot check signatures, and gets the password if it asks for it
+   */
+  public CompletableFuture<Reply> call(String address, Request request, boolean cannotCheck) {
+    return call(address, Optional.empty(), request, cannotCheck);
   }
 
-  private CompletableFuture<Reply> call(String address, Optional<String> name, Request request) {
+  private CompletableFuture<Reply> call(
+      String address, Optional<String> name, Request request, boolean cannotCheck) {
     Addressee meant = new Addressee(name, scope.get());
     client.prepareFor(address);
     CompletableFuture<HttpResponse<byte[]>> sent;
@@ -154,7 +161,8 @@ public final class Peers implements AutoCloseable {
               uri(address, request),
               meant.headers(),
               request.json(),
-              request.within());
+              request.within(),
+              cannotCheck);
     } catch (IllegalArgumentException unusable) {
       return CompletableFuture.completedFuture(
           Reply.notSent(

@@ -3,7 +3,9 @@ package io.matriarch.agent.rest;
 import io.matriarch.agent.config.BasicCredentials;
 import io.matriarch.agent.config.RestSection;
 import io.matriarch.agent.config.TlsSection;
+import io.matriarch.agent.signing.Verifier;
 import io.matriarch.core.model.ClusterView;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Base64;
@@ -14,19 +16,27 @@ import java.util.function.Supplier;
 final class AccessControl {
   private static final String SCHEME = "Basic ";
   private static final String CHALLENGE = "Basic realm=\"Patroni\"";
+  private static final String NO_PASSWORD = "no auth header received";
+  private static final String WRONG_PASSWORD = "not authenticated";
+  private static final String SIGNED_ONLY =
+      "this member accepts only changes that are signed with the replication password; run"
+          + " matriarchctl with the member's configuration file, or admit patronictl and curl with"
+          + " restapi.authentication or restapi.allowlist";
 
   private final RestSection section;
   private final Allowlist allowlist;
   private final Supplier<Optional<ClusterView>> lastView;
+  private final Verifier verifier;
 
-  AccessControl(RestSection section, Supplier<Optional<ClusterView>> lastView) {
+  AccessControl(RestSection section, Supplier<Optional<ClusterView>> lastView, Verifier verifier) {
+    this.verifier = verifier;
     this.section = section;
     this.allowlist = Allowlist.of(section.allowlist(), section.allowlistIncludeMembers());
     this.lastView = lastView;
   }
 
   /** The refusal, or empty if the request may go on. May block to look up host names. */
-  Optional<Answer> refusal(Request request, Route.Guard guard) {
+  Optional<Answer> refusal(Request request, Route.Guard guard) throws IOException {
     if (guard == Route.Guard.OPEN) {
       return Optional.empty();
     }
@@ -42,29 +52,83 @@ final class AccessControl {
     if (lacksCertificate(request)) {
       return Optional.of(Answer.text(403, "client certificate required"));
     }
-    Optional<Answer> refusal =
-        section
-            .authentication()
-            .flatMap(credentials -> refusal(request.header("Authorization"), credentials));
-    if (page && section.authentication().isEmpty()) {
-      return Optional.of(Answer.text(403, "the page only shows; set restapi.authentication"));
+    if (page) {
+      // A challenge would make the browser ask for the password itself, and cache it.
+      return section.authentication().isEmpty()
+          ? Optional.of(Answer.text(403, "the page only shows; set restapi.authentication"))
+          : passwordRefusal(request).map(any -> Answer.text(403, "wrong user name or password"));
     }
-    // A challenge would make the browser ask for the password itself, and cache it.
-    return page ? refusal.map(any -> Answer.text(403, "wrong user name or password")) : refusal;
+    if (section.authentication().isEmpty() && admitsWithoutSecret()) {
+      return Optional.empty();
+    }
+    boolean betweenMembers = guard == Route.Guard.FAILSAFE;
+    if (signs(request)) {
+      Verifier.Verdict verdict = verifier.verify(request.message(), betweenMembers);
+      return verdict == Verifier.Verdict.VALID ? Optional.empty() : Optional.of(challenge(verdict));
+    }
+    if (section.authentication().isPresent()) {
+      return passwordRefusal(request);
+    }
+    return betweenMembers && isFromMemberThatCannotSign(request)
+        ? Optional.empty()
+        : Optional.of(refused(SIGNED_ONLY));
   }
 
-  /** Whether the request has passed a check that the configuration asks for. */
+  /**
+   * Whether a read comes from somebody who could also change the configuration.
+   *
+   * @throws RefusedRequest with a challenge, if the caller can sign but has not yet done so
+   */
   boolean trusts(Request request) {
-    boolean checked =
-        section.authentication().isPresent()
-            || !section.allowlist().isEmpty()
-            || request.hasClientCertificate();
-    return checked && refusal(request, Route.Guard.GUARDED).isEmpty();
+    try {
+      Optional<Answer> refusal = refusal(request, Route.Guard.GUARDED);
+      if (refusal.filter(answer -> answer.headers().containsKey(Verifier.CHALLENGE)).isPresent()) {
+        throw new RefusedRequest(refusal.get());
+      }
+      return refusal.isEmpty();
+    } catch (IOException clientIsGone) {
+      return false;
+    }
   }
 
-  /** Whether {@link #refusal} may look up host names for a message of fast failover. */
-  boolean mayBlock() {
-    return !section.allowlist().isEmpty();
+  /** Whether the configuration admits callers by their address or their certificate. */
+  private boolean admitsWithoutSecret() {
+    return !section.allowlist().isEmpty()
+        || section.allowlistIncludeMembers()
+        || asksForCertificate();
+  }
+
+  /** A caller that has sent a password is judged by that password. */
+  private boolean signs(Request request) {
+    return request.header(Verifier.CAN_SIGN).isPresent()
+        && verifier.hasKey()
+        && (section.authentication().isEmpty() || request.header("Authorization").isEmpty());
+  }
+
+  private Answer challenge(Verifier.Verdict verdict) {
+    String why =
+        section.authentication().isPresent()
+            ? verdict == Verifier.Verdict.STALE ? NO_PASSWORD : WRONG_PASSWORD
+            : SIGNED_ONLY;
+    return refused(why).withHeader(Verifier.CHALLENGE, verifier.challenge(verdict));
+  }
+
+  /** Without a key of its own, this member must assume that no other member has one. */
+  private boolean isFromMemberThatCannotSign(Request request) {
+    return lastView.get().stream()
+        .flatMap(view -> view.members().values().stream())
+        .filter(member -> !member.signs() || !verifier.hasKey())
+        .anyMatch(member -> Allowlist.isAt(request.client(), member));
+  }
+
+  /**
+   * Whether {@link #refusal} may look up host names for a message of fast failover.
+   *
+   * @param canSign the message's sender can sign
+   */
+  boolean mayBlock(boolean canSign) {
+    boolean signedOnly = section.authentication().isEmpty() && !admitsWithoutSecret();
+    return !allowlist.hosts().isEmpty() || (signedOnly && !(canSign && verifier.hasKey()));
   }
 
   private boolean isAllowed(Request request, Route.Guard guard) {
@@ -73,20 +137,26 @@ final class AccessControl {
         : allowlist.allows(request.client(), lastView.get());
   }
 
-  private boolean lacksCertificate(Request request) {
-    boolean asked =
-        section.tls().filter(tls -> tls.verifyClient() != TlsSection.VerifyClient.NONE).isPresent();
-    return asked && request.encrypted() && !request.hasClientCertificate();
+  private boolean asksForCertificate() {
+    return section
+        .tls()
+        .filter(tls -> tls.verifyClient() != TlsSection.VerifyClient.NONE)
+        .isPresent();
   }
 
-  /** The refusal, if the header is not what the credentials demand. */
-  private static Optional<Answer> refusal(Optional<String> header, BasicCredentials credentials) {
+  private boolean lacksCertificate(Request request) {
+    return asksForCertificate() && !request.hasClientCertificate();
+  }
+
+  /** The refusal, if the request lacks the user name and password of the configuration. */
+  private Optional<Answer> passwordRefusal(Request request) {
+    Optional<String> header = request.header("Authorization");
     if (header.isEmpty()) {
-      return Optional.of(refused("no auth header received"));
+      return Optional.of(refused(NO_PASSWORD));
     }
-    return matches(header.get(), credentials)
+    return matches(header.get(), section.authentication().orElseThrow())
         ? Optional.empty()
-        : Optional.of(refused("not authenticated"));
+        : Optional.of(refused(WRONG_PASSWORD));
   }
 
   private static boolean matches(String header, BasicCredentials credentials) {

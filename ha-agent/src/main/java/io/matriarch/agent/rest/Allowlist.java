@@ -97,9 +97,12 @@ record Allowlist(List<Network> networks, List<String> hosts, boolean includeMemb
   }
 
   private static boolean isMember(InetAddress client, ClusterView view) {
-    return view.members().values().stream()
-        .map(MemberRecord::apiUrl)
-        .flatMap(apiUrl -> Endpoint.of(apiUrl).stream())
+    return view.members().values().stream().anyMatch(member -> isAt(client, member));
+  }
+
+  /** Whether the member publishes this address. Blocks to look its host name up. */
+  static boolean isAt(InetAddress client, MemberRecord member) {
+    return Endpoint.of(member.apiUrl()).stream()
         .map(Endpoint::host)
         .flatMap(Allowlist::addresses)
         .anyMatch(client::equals);

@@ -3,6 +3,7 @@ package io.matriarch.agent.rest;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import io.matriarch.agent.config.RestSection;
+import io.matriarch.agent.signing.Verifier;
 import io.matriarch.core.wire.Versions;
 import java.io.IOException;
 import java.util.LinkedHashMap;
@@ -66,7 +67,10 @@ final class ExchangeHandler implements HttpHandler {
   }
 
   void reconfigure(RestSection section) {
-    rules = new Rules(new AccessControl(section, router::lastView), headers(section));
+    router.verifier().require(section.authentication());
+    rules =
+        new Rules(
+            new AccessControl(section, router::lastView, router.verifier()), headers(section));
     router.page().offerActions(section.authentication().isPresent());
   }
 
@@ -108,7 +112,9 @@ final class ExchangeHandler implements HttpHandler {
       answer(pending, threads.quick());
       return;
     }
-    if (isPeerLease(exchange) && !rules.access().mayBlock() && hasArrived(exchange)) {
+    if (isPeerLease(exchange)
+        && !rules.access().mayBlock(exchange.getRequestHeaders().containsKey(Verifier.CAN_SIGN))
+        && hasArrived(exchange)) {
       answer(pending, threads.peerLease());
       return;
     }

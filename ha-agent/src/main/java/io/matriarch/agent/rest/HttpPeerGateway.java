@@ -4,18 +4,21 @@ import io.matriarch.agent.peers.Addressee;
 import io.matriarch.agent.peers.FailsafeRequest;
 import io.matriarch.agent.peers.PeerClient;
 import io.matriarch.agent.peers.PeerLeaseClient;
+import io.matriarch.agent.signing.Signer;
 import io.matriarch.agent.upgrade.Upgrades;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MemberReview;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.peer.FailsafePing;
 import io.matriarch.core.peer.FailsafeVote;
 import io.matriarch.core.peer.PeerLeaseGateway;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.peer.ReviewGateway;
 import io.matriarch.core.peer.UpgradeGateway;
+import io.matriarch.core.tls.ClusterKey;
 import io.matriarch.core.wire.MemberStatusCodec;
 import io.matriarch.core.wire.ReviewCodec;
 import java.io.IOException;
@@ -30,6 +33,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * Asks peers over HTTP at the address they publish. Any status code counts, as long as the body
@@ -39,12 +43,14 @@ public final class HttpPeerGateway implements PeerLeaseGateway, ReviewGateway, U
   private static final Duration WARM_UP = Duration.ofSeconds(5);
   private static final Duration SILENT_UPGRADE = Duration.ofMinutes(5);
 
+  private final Signer signer = new Signer();
   private final PeerClient client;
   private final PeerLeaseClient peerLeases;
   private final Optional<String> ownInstance;
   private volatile Optional<Envelope> envelope = Optional.empty();
+  private volatile Supplier<Map<NodeName, MemberRecord>> members = Map::of;
 
-  /** Peers are asked without credentials, and their certificates are not verified. */
+  /** Requests are signed with the node's cluster key, and certificates are not verified. */
   public HttpPeerGateway() {
     this(PeerAccess.open());
   }
@@ -69,8 +75,8 @@ public final class HttpPeerGateway implements PeerLeaseGateway, ReviewGateway, U
   }
 
   HttpPeerGateway(PeerAccess access, Optional<String> ownInstance) {
-    this.client = new PeerClient(access.caller());
-    this.peerLeases = new PeerLeaseClient(access.caller());
+    this.client = new PeerClient(access.caller(), signer);
+    this.peerLeases = new PeerLeaseClient(access.caller(), signer);
     this.ownInstance = ownInstance;
   }
 
@@ -103,6 +109,19 @@ public final class HttpPeerGateway implements PeerLeaseGateway, ReviewGateway, U
     envelope = Optional.of(new Envelope(cluster, self));
   }
 
+  @Override
+  public void authenticateWith(
+      Supplier<Optional<ClusterKey>> key, Supplier<Map<NodeName, MemberRecord>> listed) {
+    members = listed;
+    envelope.ifPresent(own -> signer.signFor(own.cluster(), key));
+  }
+
+  /** Whether the store last listed this member at this address as one without signatures. */
+  private boolean cannotCheck(NodeName name, String apiUrl) {
+    MemberRecord member = members.get().get(name);
+    return member != null && !member.signs() && member.apiUrl().equals(apiUrl);
+  }
+
   private Map<String, String> to(NodeName member) {
     return envelope.map(own -> own.headers(member)).orElse(Map.of());
   }
@@ -110,6 +129,7 @@ public final class HttpPeerGateway implements PeerLeaseGateway, ReviewGateway, U
   @Override
   public void nodeStarted(String ownApiUrl) {
     warmUp(ownApiUrl);
+    OwnThread.start("cluster-key", signer::prepare);
   }
 
   @Override
@@ -183,7 +203,13 @@ public final class HttpPeerGateway implements PeerLeaseGateway, ReviewGateway, U
     String body = FailsafeRequest.body(ping);
     return new FailsafeRequest(
             member,
-            () -> client.post(FailsafeRequest.address(apiUrl), to(member), body, timeout),
+            () ->
+                client.post(
+                    FailsafeRequest.address(apiUrl),
+                    to(member),
+                    body,
+                    timeout,
+                    cannotCheck(member, apiUrl)),
             timeout)
         .ask();
   }
@@ -198,7 +224,7 @@ public final class HttpPeerGateway implements PeerLeaseGateway, ReviewGateway, U
     try {
       URI address = URI.create(member.apiUrl()).resolve("/" + ReviewCodec.ROUTE);
       CompletableFuture<HttpResponse<byte[]>> request =
-          client.post(address, to(member.name()), body, timeout);
+          client.post(address, to(member.name()), body, timeout, !member.signs());
       CompletableFuture<MemberReview> answer =
           request.handle(
               (response, failure) ->
@@ -218,7 +244,7 @@ public final class HttpPeerGateway implements PeerLeaseGateway, ReviewGateway, U
   @Override
   public CompletionStage<Optional<String>> exchange(
       MemberRecord member, String message, Duration timeout) {
-    return peerLeases.exchange(member.apiUrl(), message, timeout);
+    return peerLeases.exchange(member, message, timeout);
   }
 
   @Override
@@ -227,7 +253,8 @@ public final class HttpPeerGateway implements PeerLeaseGateway, ReviewGateway, U
         URI.create(apiUrl).resolve("/" + Upgrades.FILES_ROUTE),
         to(leader),
         Json.compact(Map.of("run", run)),
-        SILENT_UPGRADE);
+        SILENT_UPGRADE,
+        cannotCheck(leader, apiUrl));
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.resource.UpgradableResource;
 import io.matriarch.core.store.StoreServers;
+import io.matriarch.core.tls.ClusterKey;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -88,6 +89,11 @@ public interface NodeView {
       @Override
       public ConfigHistory configHistory() {
         return node.configHistory();
+      }
+
+      @Override
+      public Optional<ClusterKey> clusterKey() {
+        return node.clusterKey();
       }
 
       @Override
@@ -189,6 +195,14 @@ public interface NodeView {
   /** {@return {@link io.matriarch.core.api.HaNode#configHistory}; by default an empty one} */
   default ConfigHistory configHistory() {
     return ConfigHistory.empty();
+  }
+
+  /**
+   * {@return the key with which the members sign their requests while their REST API has no
+   * credentials} A PostgreSQL member derives it from the replication password. Does not block.
+   */
+  default Optional<ClusterKey> clusterKey() {
+    return Optional.empty();
   }
 
   /** {@return {@link io.matriarch.core.api.HaCounters#suspensions}; by default 0} */

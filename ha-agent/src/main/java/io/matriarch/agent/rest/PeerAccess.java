@@ -21,7 +21,10 @@ public final class PeerAccess {
     this.caller = new Caller(Optional.of(() -> tls), credentials);
   }
 
-  /** {@return access without credentials; certificates are not verified} */
+  /**
+   * {@return access without credentials, so requests are signed with the node's cluster key;
+   * certificates are not verified}
+   */
   public static PeerAccess open() {
     return new PeerAccess(TlsContexts.unverifying(Optional.empty()), Optional.empty());
   }
@@ -36,8 +39,9 @@ public final class PeerAccess {
   }
 
   /**
-   * As a node asks: members' certificates are verified if and only if the node has one itself.
-   * Blocks for as long as reading files takes.
+   * As a node asks. Members' certificates are verified if the node has one itself, or if the
+   * sections name a certificate authority and {@code ctl.insecure} is not set. Blocks for as long
+   * as reading files takes.
    *
    * @param rest the section of the API that the node serves itself
    * @param ctl the section of whoever asks others
@@ -46,19 +50,22 @@ public final class PeerAccess {
    */
   public static PeerAccess of(RestSection rest, CtlSection ctl) throws TlsFileException {
     Optional<BasicCredentials> credentials = ctl.authentication().or(rest::authentication);
-    if (ctl.certfile().isEmpty()) {
-      return new PeerAccess(TlsContexts.unverifying(Optional.empty()), credentials);
-    }
     Optional<PemFile> authorities =
         ctl.cacert()
             .map(path -> new PemFile("ctl.cacert", path))
             .or(() -> rest.cafile().map(path -> new PemFile("restapi.cafile", path)));
+    if (ctl.certfile().isEmpty() && (authorities.isEmpty() || ctl.insecure())) {
+      return new PeerAccess(TlsContexts.unverifying(Optional.empty()), credentials);
+    }
     try {
-      Identity self =
-          Identity.read(
-              new PemFile("ctl.certfile", ctl.certfile().get()),
-              ctl.keyfile().map(path -> new PemFile("ctl.keyfile", path)),
-              ctl.keyfilePassword());
+      Optional<Identity> self =
+          ctl.certfile().isEmpty()
+              ? Optional.empty()
+              : Optional.of(
+                  Identity.read(
+                      new PemFile("ctl.certfile", ctl.certfile().get()),
+                      ctl.keyfile().map(path -> new PemFile("ctl.keyfile", path)),
+                      ctl.keyfilePassword()));
       return new PeerAccess(TlsContexts.verifying(self, authorities), credentials);
     } catch (PemException e) {
       throw new TlsFileException(e.getMessage(), e);

@@ -2,6 +2,7 @@ package io.matriarch.agent.rest;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpsExchange;
+import io.matriarch.agent.signing.Message;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Values;
 import io.matriarch.core.settings.InvisibleCharacters;
@@ -30,7 +31,9 @@ final class Request {
   private final HttpExchange exchange;
   private final String path;
   private final Map<String, String> query;
+  private Optional<byte[]> body = Optional.empty();
   private BooleanSupplier trusted = () -> false;
+  private Optional<Boolean> trustedKnown = Optional.empty();
 
   /**
    * @throws IllegalArgumentException an escape in the query is broken
@@ -60,9 +63,14 @@ final class Request {
   /**
    * Whether the caller may see secrets, because it may also change the configuration. May block to
    * look up host names.
+   *
+   * @throws RefusedRequest 401 with a challenge, if the caller can sign but has not yet done so
    */
   boolean trusted() {
-    return trusted.getAsBoolean();
+    if (trustedKnown.isEmpty()) {
+      trustedKnown = Optional.of(trusted.getAsBoolean()); // A signature counts only once.
+    }
+    return trustedKnown.get();
   }
 
   void trustIf(BooleanSupplier check) {
@@ -172,10 +180,22 @@ final class Request {
   }
 
   private String text() throws IOException {
+    return new String(body(), StandardCharsets.UTF_8);
+  }
+
+  private byte[] body() throws IOException {
     if (length(exchange) > LONGEST) {
       throw RefusedRequest.page(413, "The body is longer than 256 KiB.");
     }
-    return new String(exchange.getRequestBody().readNBytes(LONGEST), StandardCharsets.UTF_8);
+    if (body.isEmpty()) {
+      body = Optional.of(exchange.getRequestBody().readNBytes(LONGEST));
+    }
+    return body.get();
+  }
+
+  /** The parts that a signature covers. Blocks as {@link #object()} does. */
+  Message message() throws IOException {
+    return new Message(method(), exchange.getRequestURI(), this::header, body());
   }
 
   /** The answer to a request whose address or headers are too long. */

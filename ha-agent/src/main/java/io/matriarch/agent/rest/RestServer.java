@@ -38,8 +38,9 @@ public final class RestServer implements AutoCloseable {
   }
 
   /**
-   * Serves the API of a node of this program over plain HTTP, open to everybody who reaches the
-   * address; see {@link #serve(RestSection, HaNode)}.
+   * Serves the API of a node of this program over plain HTTP. Everybody may read, and changes must
+   * be signed with the node's {@linkplain HaNode#clusterKey cluster key}. See {@link
+   * #serve(RestSection, HaNode)}.
    *
    * @param listen e.g. {@code 127.0.0.1:8008}; without a host all addresses are meant
    * @param node whose API it is
@@ -167,8 +168,8 @@ public final class RestServer implements AutoCloseable {
   }
 
   /**
-   * Sets how the page, a rolling restart and a check call the members. By default it sends this
-   * API's own credentials, and neither shows nor verifies a certificate. Does not block.
+   * Sets how the page, a rolling restart and a check call the members. By default it signs with
+   * this API's own credentials, and neither shows nor verifies a certificate. Does not block.
    *
    * @param access what to say of oneself, and whom to trust
    */

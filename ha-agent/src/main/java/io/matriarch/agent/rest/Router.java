@@ -1,5 +1,6 @@
 package io.matriarch.agent.rest;
 
+import io.matriarch.agent.signing.Verifier;
 import io.matriarch.core.model.ClusterView;
 import java.io.IOException;
 import java.util.Collection;
@@ -58,6 +59,10 @@ final class Router {
     return services.lastView();
   }
 
+  Verifier verifier() {
+    return services.verifier;
+  }
+
   PageRoutes page() {
     return page;
   }
@@ -99,7 +104,7 @@ final class Router {
 
   private static CompletionStage<Answer> guarded(Route route, Request request, AccessControl access)
       throws IOException {
-    request.trustIf(() -> access.trusts(request));
+    request.trustIf(() -> route.guard() != Route.Guard.OPEN || access.trusts(request));
     Optional<Answer> refusal = access.refusal(request, route.guard());
     return refusal.isPresent()
         ? CompletableFuture.completedFuture(refusal.get())

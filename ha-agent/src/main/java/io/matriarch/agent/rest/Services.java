@@ -8,9 +8,13 @@ import io.matriarch.agent.page.MemberSurvey;
 import io.matriarch.agent.peers.Peers;
 import io.matriarch.agent.peers.Roster;
 import io.matriarch.agent.rolling.RollingService;
+import io.matriarch.agent.signing.Signer;
+import io.matriarch.agent.signing.Verifier;
 import io.matriarch.agent.upgrade.Upgrades;
+import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.net.OwnThread;
 import java.util.List;
 import java.util.Optional;
 
@@ -20,6 +24,7 @@ final class Services implements AutoCloseable {
   final Ticker ticker;
   final Roster roster = new Roster();
   final Peers peers;
+  final Verifier verifier;
   final RollingService rolling;
   final Upgrades upgrades;
   final BackupService backups;
@@ -36,7 +41,12 @@ final class Services implements AutoCloseable {
     OwnNode own =
         new OwnNode(
             node::status, node::reread, node::configHistory, node::submit, node::upgradeSteps);
-    peers = Peers.ofAgent(PeerAccess.open().caller(), () -> node.status().cluster().scope());
+    ClusterId cluster = node.status().cluster();
+    verifier = new Verifier(cluster, node::clusterKey, System::nanoTime);
+    Signer signer = new Signer();
+    signer.signFor(cluster, node::clusterKey);
+    peers =
+        Peers.ofAgent(PeerAccess.open().caller(), signer, () -> node.status().cluster().scope());
     driver = new Driver(node::nextConfigChange, node::nextStatusChange, ticker);
     rolling = new RollingService(own, driver, peers, roster, ticker);
     upgrades = new Upgrades(own, driver, peers, roster, ticker);
@@ -49,6 +59,7 @@ final class Services implements AutoCloseable {
   void start() {
     driver.start(List.of(rolling, upgrades, backups));
     survey.watch();
+    OwnThread.start("cluster-key", verifier::prepare);
   }
 
   /**

@@ -15,6 +15,7 @@ import io.matriarch.core.model.ScheduledRestart;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.settings.LastGoodConfig;
 import io.matriarch.core.wire.FailoverCodec;
+import io.matriarch.core.wire.MemberCodec;
 import io.matriarch.core.wire.RestartCodec;
 import io.matriarch.core.wire.StateNames;
 import io.matriarch.core.wire.SyncCodec;
@@ -132,6 +133,9 @@ public final class ClusterJson {
     }
     member.scheduledRestart().ifPresent(restart -> json.put("scheduled_restart", restart(restart)));
     member.site().ifPresent(site -> json.put("site", site));
+    if (member.signs()) {
+      json.put(MemberCodec.SIGNS, true);
+    }
     if (!member.tags().values().isEmpty()) {
       json.put("tags", member.tags().values());
     }

@@ -183,7 +183,7 @@ class ClusterClientTest {
     cluster.answer("b GET /cluster", 200, "{\"members\":[],\"scope\":\"other\"}");
 
     assertThat(rest.read().members()).hasSize(3);
-    assertThat(cluster.authorizations).containsOnly("Basic cm9iaW46czNjcmV0");
+    assertThat(cluster.authorizations).containsOnly("null");
 
     cluster.answer("c GET /cluster", 503, "the store cannot be read");
     assertThatThrownBy(rest::read)

@@ -68,12 +68,7 @@ class AccessTest {
 
     node.failsafe = CompletableFuture.completedFuture(new FailsafeAnswer.Disabled());
     HttpResponse<String> right =
-        http.send(
-            method,
-            path,
-            "{\"name\":\"a\"}",
-            "Authorization",
-            PeerAccess.as(ADMIN).caller().authorization().orElseThrow());
+        http.send(method, path, "{\"name\":\"a\"}", "Authorization", Sections.basic(ADMIN));
     assertThat(right.statusCode()).isNotIn(401, 403);
   }
 
@@ -125,12 +120,7 @@ class AccessTest {
         });
 
     HttpResponse<String> answer =
-        http.send(
-            "POST",
-            "/reload",
-            "",
-            "Authorization",
-            PeerAccess.as(ADMIN).caller().authorization().orElseThrow());
+        http.send("POST", "/reload", "", "Authorization", Sections.basic(ADMIN));
 
     assertThat(answer.statusCode()).isEqualTo(403);
     assertThat(answer.body()).isEqualTo("Access is denied");
@@ -146,7 +136,11 @@ class AccessTest {
 
   @Test
   void membersMayIfTheyAreIncluded() throws Exception {
-    serve(s -> s.includeMembers = true);
+    serve(
+        s -> {
+          s.allowlist = List.of();
+          s.includeMembers = true;
+        });
     assertThat(http.send("POST", "/reload", "").statusCode()).isEqualTo(403);
 
     Statuses status = Statuses.primary();

@@ -44,7 +44,7 @@ class EmbeddedApiTest {
   @Test
   @DisplayName("takes commands, and knows of no file that it could read again")
   void commandsReachTheNode() throws Exception {
-    try (RestServer rest = RestServer.serve(Loopback.freePort().toString(), node)) {
+    try (RestServer rest = RestServer.serve(new Sections().build(), node)) {
       Http http = Http.to(rest);
 
       assertThat(http.send("DELETE", "/switchover", null).statusCode()).isEqualTo(200);
@@ -57,7 +57,7 @@ class EmbeddedApiTest {
   @DisplayName("passes a reload on to the program, if that asks for it")
   void aReloadReachesTheProgram() throws Exception {
     AtomicInteger reloads = new AtomicInteger();
-    RestSection section = RestSection.open(Loopback.freePort().toString());
+    RestSection section = new Sections().build();
     try (RestServer rest = RestServer.serve(section, node, reloads::incrementAndGet)) {
       assertThat(Http.to(rest).send("POST", "/reload", null).statusCode()).isEqualTo(202);
       assertThat(reloads).hasValue(1);
@@ -76,12 +76,7 @@ class EmbeddedApiTest {
       assertThat(http.send("DELETE", "/switchover", null).statusCode()).isEqualTo(401);
       assertThat(http.get("/replica").statusCode()).isEqualTo(200);
       assertThat(
-              http.send(
-                      "DELETE",
-                      "/switchover",
-                      null,
-                      "Authorization",
-                      PeerAccess.as(operator).caller().authorization().orElseThrow())
+              http.send("DELETE", "/switchover", null, "Authorization", Sections.basic(operator))
                   .statusCode())
           .isEqualTo(200);
     }

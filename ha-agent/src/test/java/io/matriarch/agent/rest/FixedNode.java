@@ -8,6 +8,7 @@ import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.resource.UpgradableResource.Steps;
+import io.matriarch.core.tls.ClusterKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +44,8 @@ final class FixedNode implements NodeView {
   volatile Map<String, Object> builtInStore = Map.of();
   volatile Optional<Steps> steps = Optional.empty();
 
+  volatile Optional<ClusterKey> clusterKey = Optional.empty();
+
   FixedNode(NodeStatus status) {
     this.status = status;
   }
@@ -55,6 +58,11 @@ final class FixedNode implements NodeView {
   @Override
   public Optional<Steps> upgradeSteps() {
     return steps;
+  }
+
+  @Override
+  public Optional<ClusterKey> clusterKey() {
+    return clusterKey;
   }
 
   void answers(CommandResult.Outcome outcome, String text) {

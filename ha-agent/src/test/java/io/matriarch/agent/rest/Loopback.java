@@ -17,7 +17,7 @@ final class Loopback {
 
   static RestSection section(int port) {
     HostPort address = new HostPort("127.0.0.1", port);
-    return RestSection.open(address, address);
+    return new Sections().with(section -> section.listen = address).build();
   }
 
   /** An address on which nobody listened a moment ago. */

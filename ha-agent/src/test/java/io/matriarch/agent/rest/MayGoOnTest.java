@@ -8,9 +8,11 @@ import io.matriarch.agent.config.CtlSection;
 import io.matriarch.agent.config.RestSection;
 import io.matriarch.core.api.FailsafeAnswer;
 import io.matriarch.core.config.Json;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.peer.FailsafePing;
 import io.matriarch.core.peer.FailsafeVote;
+import io.matriarch.core.wire.MemberCodec;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -110,10 +112,14 @@ class MayGoOnTest {
                 Optional.empty())
             : CtlSection.NONE;
     gateway.reconfigure(PeerAccess.of(rest, ctl));
-    try (OneShotServer peer = new OneShotServer("200 OK", "Accepted")) {
-      ask(peer.url());
+    try (OneShotServer peer = new OneShotServer("401 Unauthorized", "", "200 OK", "Accepted")) {
+      MemberRecord patroni =
+          MemberCodec.decode(PEER, "{\"api_url\": \"%s\"}".formatted(peer.url()));
+      gateway.authenticateWith(Optional::empty, () -> Map.of(PEER, patroni));
 
-      assertThat(peer.requests().get(0)).contains("Authorization: Basic " + encoded + "\r\n");
+      assertThat(ask(peer.url()).accepted()).isTrue();
+      assertThat(peer.requests().get(0)).doesNotContain("Authorization");
+      assertThat(peer.requests().get(1)).contains("Authorization: Basic " + encoded + "\r\n");
     }
   }
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The page's routes without a browser, and the guard against other sites. */
 class PageRoutesTest {
   private static final BasicCredentials ADMIN = new BasicCredentials("admin", "secret");
-  private static final String LOGIN = PeerAccess.as(ADMIN).caller().authorization().orElseThrow();
+  private static final String LOGIN = Sections.basic(ADMIN);
 
   private final FixedNode node = new FixedNode(Statuses.primary().build());
   private final Sections section = new Sections().with(s -> s.authentication = Optional.of(ADMIN));

@@ -44,9 +44,11 @@ class PeerAccessTest {
   }
 
   @Test
-  void aNodeWithoutACertificateOfItsOwnTrustsAnyServer() throws Exception {
+  void aNodeWithoutACertificateOfItsOwnVerifiesIfItHasAnAuthority() throws Exception {
     assertThat(reaches(PeerAccess.of(rest("other.crt"), CtlSection.NONE), VerifyClient.NONE))
-        .isTrue();
+        .isFalse();
+    assertThat(reaches(PeerAccess.of(rest("ca.crt"), CtlSection.NONE), VerifyClient.NONE)).isTrue();
+    assertThat(reaches(PeerAccess.of(rest(""), CtlSection.NONE), VerifyClient.NONE)).isTrue();
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.agent.peers.Peers;
 import io.matriarch.agent.peers.Reply;
+import io.matriarch.agent.signing.Signer;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MemberStatus;
@@ -27,7 +28,7 @@ class PeersTest {
   private final RestServer server =
       RestServer.start(new Sections().build(), node, new TestTicker());
   private String scope = "batman";
-  private final Peers peers = Peers.ofAgent(PeerAccess.open().caller(), () -> scope);
+  private final Peers peers = Peers.ofAgent(PeerAccess.open().caller(), new Signer(), () -> scope);
 
   PeersTest() throws IOException {}
 

@@ -5,24 +5,32 @@ import io.matriarch.agent.config.HostPort;
 import io.matriarch.agent.config.RestSection;
 import io.matriarch.agent.config.ServerTokens;
 import io.matriarch.agent.config.TlsSection;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Builds sections of tests, starting from an open one on a free port. */
+/** Builds sections of tests, starting from one on a free port that admits this machine. */
 final class Sections {
   HostPort listen = Loopback.freePort();
   Optional<BasicCredentials> authentication = Optional.empty();
-  List<String> allowlist = List.of();
+  List<String> allowlist = List.of("127.0.0.1", "::1");
   boolean includeMembers;
   Optional<TlsSection> tls = Optional.empty();
   Optional<Path> cafile = Optional.empty();
   Map<String, String> httpHeaders = new LinkedHashMap<>();
   Map<String, String> httpsHeaders = new LinkedHashMap<>();
   ServerTokens serverTokens = ServerTokens.ORIGINAL;
+
+  /** The header {@code Authorization} that curl would send. */
+  static String basic(BasicCredentials login) {
+    byte[] pair = (login.username() + ":" + login.password()).getBytes(StandardCharsets.UTF_8);
+    return "Basic " + Base64.getEncoder().encodeToString(pair);
+  }
 
   Sections with(Consumer<Sections> change) {
     change.accept(this);

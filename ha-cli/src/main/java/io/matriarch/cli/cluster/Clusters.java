@@ -83,8 +83,7 @@ public final class Clusters implements AutoCloseable {
     if (!path.contains("/")) {
       builder.scope(path);
     }
-    access.username().ifPresent(name -> builder.credentials(name, access.password()));
-    return builder.build();
+    return access.authorize(builder).build();
   }
 
   /** A store that did not answer is left to itself: nothing of ours is in it. */

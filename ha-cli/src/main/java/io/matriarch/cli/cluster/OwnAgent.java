@@ -144,12 +144,7 @@ public final class OwnAgent {
 
   /** A client that may give this agent orders; the caller closes it. */
   public ClusterClient client() {
-    ClusterClientBuilder builder = builder(address);
-    config
-        .access()
-        .username()
-        .ifPresent(name -> builder.credentials(name, config.access().password()));
-    return builder.build();
+    return config.access().authorize(builder(address)).build();
   }
 
   private ClusterClient client(String... addresses) {

@@ -1,5 +1,6 @@
 package io.matriarch.cli.config;
 
+import io.matriarch.agent.client.ClusterClientBuilder;
 import io.matriarch.cli.CtlException;
 import io.matriarch.core.config.Values;
 import io.matriarch.core.tls.Identity;
@@ -16,6 +17,7 @@ import javax.net.ssl.SSLContext;
  *
  * @param username basic authentication; absent: none
  * @param password for it
+ * @param replicationPassword signs the changes to members whose API has no credentials
  * @param insecure certificates of members are not verified
  * @param authorities certificates that members' own are verified against; absent: Java's
  * @param certificate our own certificate
@@ -25,6 +27,7 @@ import javax.net.ssl.SSLContext;
 public record RestAccess(
     Optional<String> username,
     String password,
+    String replicationPassword,
     boolean insecure,
     Optional<PemFile> authorities,
     Optional<PemFile> certificate,
@@ -39,14 +42,23 @@ public record RestAccess(
     if (user.isEmpty()) {
       user = CtlConfig.section(rest, "authentication");
     }
+    Map<String, Object> roles =
+        CtlConfig.section(CtlConfig.section(document, "postgresql"), "authentication");
     return new RestAccess(
         text(user, "username"),
         text(user, "password").orElse(""),
+        text(CtlConfig.section(roles, "replication"), "password").orElse(""),
         insecure || Values.bool(ctl.get("insecure")).orElse(false),
         file(ctl, "ctl", "cacert").or(() -> file(rest, "restapi", "cafile")),
         file(ctl, "ctl", "certfile"),
         file(ctl, "ctl", "keyfile"),
         text(ctl, "keyfile_password"));
+  }
+
+  /** Gives a client the passwords with which it signs its requests. */
+  public ClusterClientBuilder authorize(ClusterClientBuilder client) {
+    username.ifPresent(name -> client.credentials(name, password));
+    return client.replicationPassword(replicationPassword);
   }
 
   /**

@@ -19,13 +19,14 @@ import io.matriarch.core.rolling.Snapshot;
 import io.matriarch.core.rolling.Step;
 import io.matriarch.core.wire.MemberCodec;
 import java.io.BufferedReader;
+import java.io.IOException;
 import java.io.InputStreamReader;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
 /**
- * Answers the chart's job, and changes nothing. A question is a line of standard input.
+ * Answers the chart's scripts. A question is a line of standard input.
  *
  * <p>With the argument {@code plan}, it holds a member's REST address and the outdated members. The
  * answer is {@code restart MEMBER}, {@code switchover FROM TO}, {@code wait TEXT} or {@code fail
@@ -33,13 +34,26 @@ import java.util.Set;
  *
  * <p>With {@code check}, it holds a dynamic configuration. The answer has the form of {@code POST
  * /ha/review}, which leaves the agent's own keys to its caller.
+ *
+ * <p>With {@code send METHOD ADDRESS ROUTE SIGNS}, the whole input is the body of a {@link
+ * SignedRequest}. {@code SIGNS} is {@code false} for a pod that cannot check signatures.
  */
 public final class RollOutMain {
   private RollOutMain() {}
 
   /** Answers until its input ends. */
-  public static void main(String... arguments) {
+  public static void main(String... arguments) throws IOException {
     LazyTls.install();
+    if (arguments.length == 5 && arguments[0].equals("send")) {
+      String body = new String(System.in.readAllBytes(), UTF_8);
+      boolean cannotCheck = arguments[4].equals("false");
+      System.out.writeBytes(
+          SignedRequest.send(
+                  arguments[1], arguments[2], arguments[3], body, cannotCheck, System.getenv())
+              .getBytes(UTF_8));
+      System.out.flush();
+      return;
+    }
     new BufferedReader(new InputStreamReader(System.in, UTF_8))
         .lines()
         .map(List.of(arguments).contains("check") ? RollOutMain::check : RollOutMain::nextStep)

@@ -64,11 +64,12 @@ class TroubleTest {
 
   @Test
   void requests_carry_the_credentials_that_are_configured() {
+    batman.api(1).answers("POST /reload", 401, "no auth header received");
     batman.allAnswer("POST /reload", 202, "reload scheduled");
 
     run(0, "reload", "--force", "batman", "pg1");
 
-    assertThat(batman.api(1).authorizations()).containsExactly("Basic cm9iaW46czNjcmV0");
+    assertThat(batman.api(1).authorizations()).containsExactly("null", "Basic cm9iaW46czNjcmV0");
   }
 
   @Test

@@ -4,6 +4,7 @@ import io.matriarch.core.internal.runtime.NodeRuntime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.resource.UpgradableResource;
 import io.matriarch.core.store.StoreServers;
+import io.matriarch.core.tls.ClusterKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -95,6 +96,14 @@ public interface HaNode extends AutoCloseable {
    */
   default ConfigHistory configHistory() {
     return ConfigHistory.empty();
+  }
+
+  /**
+   * {@return the key with which the members sign their requests while their REST API has no
+   * credentials} A PostgreSQL member derives it from the replication password. Does not block.
+   */
+  default Optional<ClusterKey> clusterKey() {
+    return Optional.empty();
   }
 
   /**

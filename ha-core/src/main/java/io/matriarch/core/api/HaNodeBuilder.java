@@ -18,11 +18,13 @@ import io.matriarch.core.resource.SynchronousResource;
 import io.matriarch.core.resource.Watchdog;
 import io.matriarch.core.store.ClusterStore;
 import io.matriarch.core.store.SynchronousStore;
+import io.matriarch.core.tls.ClusterKey;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ThreadFactory;
+import java.util.function.Supplier;
 
 /**
  * Puts a node together. The node owns what it is given: it closes store, resource and peers when it
@@ -33,6 +35,7 @@ public final class HaNodeBuilder {
   private ClusterStore store;
   private ReplicatedResource resource;
   private PeerGateway peers;
+  private Supplier<Optional<ClusterKey>> clusterKey = Optional::empty;
   private Ticker ticker = new SystemTicker();
   private Optional<String> initialConfig = Optional.empty();
   private ConfigHistory configHistory = ConfigHistory.empty();
@@ -134,6 +137,18 @@ public final class HaNodeBuilder {
    */
   public HaNodeBuilder peers(PeerGateway value) {
     peers = value;
+    return this;
+  }
+
+  /**
+   * Sets the key with which the members sign their requests while their REST API has no
+   * credentials. Without a key, such an API refuses all changes.
+   *
+   * @param value called for each signed request, on any thread; must not block
+   * @return this builder
+   */
+  public HaNodeBuilder clusterKey(Supplier<Optional<ClusterKey>> value) {
+    clusterKey = Objects.requireNonNull(value, "value");
     return this;
   }
 
@@ -299,6 +314,7 @@ public final class HaNodeBuilder {
         new Plugins(store, resource, peers, watchdog, watchdogNeed, suspender, ticker);
     NodeRuntime node = new NodeRuntime(settings, config, plugins, pools, listener);
     node.continueFrom(configHistory);
+    node.authenticateWith(clusterKey);
     leash.ifPresent(it -> it.expectServerWhile(() -> node.status().state() == RunState.RUNNING));
     return node;
   }

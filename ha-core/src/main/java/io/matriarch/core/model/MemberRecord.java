@@ -35,6 +35,8 @@ import java.util.TreeMap;
  * @param epochs what its copy remembers; empty if the member knows nothing of epochs
  * @param site the zone or data center that it runs in; empty if it publishes none
  * @param tls the cluster's own certificate authority; empty if the member has no copy of it
+ * @param signs the member signs its requests and checks signatures, so nobody sends it the API's
+ *     password; false for Patroni and for Matriarch before 0.4
  */
 public record MemberRecord(
     NodeName name,
@@ -58,7 +60,8 @@ public record MemberRecord(
     boolean native_,
     Optional<Epochs> epochs,
     Optional<String> site,
-    Optional<MemberTls> tls) {
+    Optional<MemberTls> tls,
+    boolean signs) {
 
   /** Keeps copies. */
   public MemberRecord {
@@ -69,7 +72,7 @@ public record MemberRecord(
   }
 
   /**
-   * A member that publishes nothing about TLS.
+   * A member that publishes nothing about TLS, and does not sign its requests.
    *
    * @param name as in the record
    * @param connUrl as in the record
@@ -137,7 +140,8 @@ public record MemberRecord(
         native_,
         epochs,
         site,
-        Optional.empty());
+        Optional.empty(),
+        false);
   }
 
   /**
@@ -349,6 +353,7 @@ public record MemberRecord(
         native_,
         epochs,
         Optional.of(other),
-        tls);
+        tls,
+        signs);
   }
 }

@@ -3,8 +3,12 @@ package io.matriarch.core.peer;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.tls.ClusterKey;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /**
  * Asks other members: for their status, and whether a leader without store may go on. Thread safe.
@@ -66,6 +70,17 @@ public interface PeerGateway extends AutoCloseable {
    * @param self the node's name
    */
   default void asksFor(ClusterId cluster, NodeName self) {}
+
+  /**
+   * Receives what a gateway needs to authenticate its requests, before the first question. Does not
+   * block and does not fail. By default it does nothing. Both suppliers are thread safe, and do not
+   * block.
+   *
+   * @param key the key that the members share, if the node has one
+   * @param members the members as the store last listed them, also while the store is unreachable
+   */
+  default void authenticateWith(
+      Supplier<Optional<ClusterKey>> key, Supplier<Map<NodeName, MemberRecord>> members) {}
 
   /** Abandons what is in flight. Idempotent. */
   @Override

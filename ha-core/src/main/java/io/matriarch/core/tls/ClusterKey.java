@@ -26,14 +26,17 @@ public final class ClusterKey {
 
   private static final String HMAC = "HmacSHA256";
 
-  private final byte[] key;
+  private final String password;
+  private final ClusterId cluster;
+  private byte[] derived = {};
 
-  private ClusterKey(byte[] key) {
-    this.key = key;
+  private ClusterKey(String password, ClusterId cluster) {
+    this.password = password;
+    this.cluster = cluster;
   }
 
   /**
-   * Derives the key, which takes about 0.1 s of processor time.
+   * Returns the key of a password. Does not block: the derivation waits for the key's first use.
    *
    * @throws IllegalArgumentException if the password is empty
    */
@@ -41,26 +44,45 @@ public final class ClusterKey {
     if (password.isEmpty()) {
       throw new IllegalArgumentException("a cluster key needs a password that is not empty");
     }
-    byte[] salt = ("matriarch cluster key " + cluster.basePath()).getBytes(UTF_8);
-    try {
-      return new ClusterKey(
-          SecretKeyFactory.getInstance("PBKDF2With" + HMAC)
-              .generateSecret(new PBEKeySpec(password.toCharArray(), salt, ITERATIONS, 256))
-              .getEncoded());
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java runtime lacks PBKDF2 with HMAC-SHA256", e);
-    }
+    return new ClusterKey(password, cluster);
   }
 
-  /** Returns 32 bytes that serve as the key for one purpose only. Does not block. */
+  private synchronized byte[] key() throws GeneralSecurityException {
+    if (derived.length == 0) {
+      byte[] salt = ("matriarch cluster key " + cluster.basePath()).getBytes(UTF_8);
+      derived =
+          SecretKeyFactory.getInstance("PBKDF2With" + HMAC)
+              .generateSecret(new PBEKeySpec(password.toCharArray(), salt, ITERATIONS, 256))
+              .getEncoded();
+    }
+    return derived;
+  }
+
+  /**
+   * Returns 32 bytes that serve as the key for one purpose only. The first call on an instance
+   * takes about 0.1 s of processor time.
+   */
   public byte[] forPurpose(String purpose) {
     try {
       Mac mac = Mac.getInstance(HMAC);
-      mac.init(new SecretKeySpec(key, HMAC));
+      mac.init(new SecretKeySpec(key(), HMAC));
       mac.update(purpose.getBytes(UTF_8));
       return mac.doFinal(new byte[] {1});
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java runtime lacks HMAC-SHA256", e);
+      throw new IllegalStateException("this Java runtime lacks PBKDF2 or HMAC-SHA256", e);
     }
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof ClusterKey key
+        && password.equals(key.password)
+        && cluster.equals(key.cluster);
+  }
+
+  /** Leaves the password out, because {@code toString} prints this value. */
+  @Override
+  public int hashCode() {
+    return cluster.hashCode();
   }
 }

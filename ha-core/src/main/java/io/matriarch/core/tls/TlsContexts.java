@@ -50,9 +50,20 @@ public final class TlsContexts {
    */
   public static SSLContext verifying(Identity self, Optional<PemFile> authorities)
       throws PemException {
+    return verifying(Optional.of(self), authorities);
+  }
+
+  /**
+   * The same for a client that may have no certificate of its own.
+   *
+   * @param authorities who may sign; absent: those that Java trusts
+   */
+  public static SSLContext verifying(Optional<Identity> self, Optional<PemFile> authorities)
+      throws PemException {
     X509TrustManager trusted =
         trusting(authorities.isPresent() ? authorities.get().certificates() : List.of());
-    return context(keys(self), new TrustManager[] {new AnyHostTrust(trusted)});
+    return context(
+        self.map(TlsContexts::keys).orElse(null), new TrustManager[] {new AnyHostTrust(trusted)});
   }
 
   /**

@@ -11,6 +11,9 @@ import java.util.OptionalLong;
 
 /** The value of a member key. */
 public final class MemberCodec {
+  /** The field that says that a member signs its requests. {@code GET /cluster} has it too. */
+  public static final String SIGNS = "signs";
+
   private static final String NATIVE = "matriarch";
   private static final String EPOCHS = "epochs";
   private static final String TLS = "tls";
@@ -54,6 +57,7 @@ public final class MemberCodec {
     putTrue(fields, "pause", member.paused());
     member.epochs().ifPresent(epochs -> fields.put(EPOCHS, EpochsCodec.encode(epochs)));
     member.tls().ifPresent(tls -> fields.put(TLS, TlsCodec.encode(tls)));
+    putTrue(fields, SIGNS, member.signs());
     if (member.native_()) {
       fields.put(NATIVE, Versions.OURS);
     }
@@ -98,7 +102,8 @@ public final class MemberCodec {
         fields.containsKey(NATIVE),
         EpochsCodec.decode(fields.get(EPOCHS)),
         Fields.site(fields.get("site")),
-        TlsCodec.decode(fields.get(TLS)));
+        TlsCodec.decode(fields.get(TLS)),
+        Values.bool(fields.get(SIGNS)).orElse(false));
   }
 
   private static void putText(Map<String, Object> fields, String key, String value) {

@@ -38,6 +38,7 @@ public record NodeFile(
    */
   public static final String NO_WATCHDOG = "watchdog:\n  mode: 'off'\n";
 
+  /** The allowlist admits the unsigned requests of the trials and of patronictl. */
   private static final String TEMPLATE =
       """
       scope: %s
@@ -46,6 +47,7 @@ public record NodeFile(
       restapi:
         listen: %s
         connect_address: %3$s
+        allowlist: [%19$s]
 
       %s:
         %s
@@ -104,7 +106,8 @@ public record NodeFile(
         SUPERUSER,
         passwords.superuser(),
         passwords.replication(),
-        node.clients());
+        node.clients(),
+        node.clients().replace("all", "0.0.0.0/0"));
   }
 
   /** A file's text with more keys, one a line, in a new cluster's dynamic configuration. */

@@ -466,7 +466,6 @@ class TakeOverEndToEnd {
     }
     startEtcd();
     MixedCluster.edit(nodes, mixed.cluster().server().hosts(), etcdHosts(nodes));
-    MixedCluster.edit(nodes, "restapi:\n", "restapi:\n  allowlist: [127.0.0.0/8]\n");
     primary = nodes.get(0);
     primary.start();
     Wait.until("a primary", SOON, () -> primary.rest().isOk("/primary"));

@@ -117,7 +117,11 @@ public final class MemberApplication {
               .apiUrl("http://" + api + "/patroni")
               .buildChecked();
       rest = RestServer.serve(api, node.ha());
-      client = ClusterClient.builder().members("http://" + api).build();
+      client =
+          ClusterClient.builder()
+              .members("http://" + api)
+              .replicationPassword("repl-secret")
+              .build();
       KEPT.add(this);
       node.start();
     }

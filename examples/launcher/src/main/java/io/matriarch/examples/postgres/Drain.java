@@ -1,6 +1,7 @@
 package io.matriarch.examples.postgres;
 
 import io.matriarch.agent.client.ClusterClient;
+import io.matriarch.agent.client.ClusterClientBuilder;
 import io.matriarch.agent.client.ClusterException;
 import io.matriarch.agent.client.ClusterState;
 import io.matriarch.agent.client.Member;
@@ -13,11 +14,16 @@ public final class Drain {
   private Drain() {}
 
   public static void main(String[] arguments) throws ClusterException {
-    System.exit(drain(arguments[0], arguments[1], System.out) ? 0 : 1);
+    ClusterClientBuilder api =
+        ClusterClient.builder()
+            .members(arguments[0])
+            .credentials("admin", System.getenv("API_PASSWORD"));
+    System.exit(drain(api, arguments[1], System.out) ? 0 : 1);
   }
 
-  static boolean drain(String api, String name, PrintStream out) throws ClusterException {
-    try (ClusterClient client = ClusterClient.builder().members(api).build()) {
+  static boolean drain(ClusterClientBuilder api, String name, PrintStream out)
+      throws ClusterException {
+    try (ClusterClient client = api.build()) {
       client.watch(out::println);
       ClusterState cluster = client.read();
       Member member = cluster.member(name).orElseThrow();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThatCode;
 import static org.awaitility.Awaitility.await;
 
+import io.matriarch.agent.client.ClusterClient;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.CommandResult.Outcome;
 import io.matriarch.core.api.Stores;
@@ -109,7 +110,14 @@ class EmbeddedPostgresTest {
     PrintStream out = new PrintStream(printed, true, StandardCharsets.UTF_8);
 
     // A replica that still catches up is refused.
-    await().atMost(SOON).until(() -> Drain.drain(api, leader, out));
+    await()
+        .atMost(SOON)
+        .until(
+            () ->
+                Drain.drain(
+                    ClusterClient.builder().members(api).replicationPassword("repl-secret"),
+                    leader,
+                    out));
 
     assertThat(printed.toString(StandardCharsets.UTF_8))
         .contains("Available[", "DONE: Successfully switched over to");

@@ -201,17 +201,17 @@ class PostgresMemberTest {
   }
 
   @Test
-  void anApiBeyondLoopbackNeedsCredentials() {
-    // Each is refused before anything is bound or called.
-    for (PostgresMemberBuilder exposed :
-        List.of(
-            member("node1").listen("*", 5432).advertise("127.0.0.1"),
-            member("node1").listen("192.0.2.1", 5432),
-            member("node1").advertise("192.0.2.1"))) {
-      assertThatThrownBy(exposed::start)
-          .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageContaining("call apiCredentials(user, password)");
+  void anApiWithoutCredentialsObeysOnlyItsOwnCluster() throws Exception {
+    ClusterClient own = startPrimary(member("node1")).cluster();
+    await()
+        .atMost(SOON)
+        .until(() -> own.read().leader().isPresent() && !own.read().configDocument().isEmpty());
+    String api = own.read().leader().orElseThrow().apiUrl();
+
+    try (ClusterClient stranger = ClusterClient.builder().members(api).build()) {
+      assertThat(stranger.setMaximumLag(1).httpStatus()).hasValue(401);
     }
+    assertThat(own.restart(own.read().leader().orElseThrow()).isDone()).isTrue();
     assertThatThrownBy(() -> member("node1").apiCredentials("admin", null))
         .hasMessage("PostgresMember node1: apiCredentials: the password is null; pass a value");
   }

@@ -51,7 +51,11 @@ class ProtectTest {
     store = Stores.connect("zookeeper", Map.of("hosts", zookeeper.getConnectString()));
     members = new Members(store);
     client =
-        ClusterClient.builder().store(store, "orders").pollInterval(Duration.ofMillis(200)).build();
+        ClusterClient.builder()
+            .store(store, "orders")
+            .replicationPassword("repl-secret")
+            .pollInterval(Duration.ofMillis(200))
+            .build();
     members.start("node1").awaitRole(Role.PRIMARY, SOON);
     members.sql("node1", "CREATE TABLE orders (n int)");
     await().atMost(SOON).until(() -> !client.read().configDocument().isEmpty());
@@ -74,7 +78,11 @@ class ProtectTest {
     assertNotInForce(ON, "only 0 of 1 standbys");
     awaitHeard(Durability.ONE_DISK);
 
-    try (ClusterClient byApi = ClusterClient.builder().members(members.apis().get(0)).build()) {
+    try (ClusterClient byApi =
+        ClusterClient.builder()
+            .members(members.apis().get(0))
+            .replicationPassword("repl-secret")
+            .build()) {
       Protect.protect(
           byApi, new PrintStream(OutputStream.nullOutputStream(), true, StandardCharsets.UTF_8));
     }

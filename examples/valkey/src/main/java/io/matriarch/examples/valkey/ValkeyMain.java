@@ -1,6 +1,9 @@
 package io.matriarch.examples.valkey;
 
+import io.matriarch.agent.config.BasicCredentials;
+import io.matriarch.agent.config.RestSection;
 import io.matriarch.agent.rest.HttpPeerGateway;
+import io.matriarch.agent.rest.PeerAccess;
 import io.matriarch.agent.rest.RestServer;
 import io.matriarch.core.api.HaNode;
 import io.matriarch.core.api.HaNodeBuilder;
@@ -20,9 +23,11 @@ public final class ValkeyMain {
 
   /** Runs until SIGTERM, which hands the lead over, or until the node ends by itself. */
   public static void main(String[] arguments) throws IOException {
-    if (arguments.length != 6 || !arguments[1].matches("[\\w.-]+:\\d{1,5}")) {
+    if (arguments.length != 6
+        || System.getenv("API_PASSWORD") == null
+        || !arguments[1].matches("[\\w.-]+:\\d{1,5}")) {
       System.err.println(
-          "usage: ValkeyMain NAME HOST:PORT API_HOST:PORT ZOOKEEPER VALKEY_BIN DATA");
+          "usage: API_PASSWORD=... ValkeyMain NAME HOST:PORT API_HOST:PORT ZOOKEEPER VALKEY_BIN DATA");
       System.exit(2);
     }
     ClusterId cluster = new ClusterId("service", "valkey");
@@ -35,13 +40,14 @@ public final class ValkeyMain {
     String config = "{\"ttl\": 10, \"loop_wait\": 1, \"retry_timeout\": 3}";
     NodeSettings settings =
         NodeSettings.of(cluster, name, url, "http://" + api + "/patroni", config);
+    var login = new BasicCredentials("admin", System.getenv("API_PASSWORD"));
     HaNode node =
         new HaNodeBuilder(settings)
             .store(store.cluster(cluster, name))
             .resource(valkey)
-            .peers(new HttpPeerGateway())
+            .peers(new HttpPeerGateway(PeerAccess.as(login)))
             .build();
-    RestServer.serve(api, node);
+    RestServer.serve(RestSection.open(api).withAuthentication(login), node);
     Runtime.getRuntime().addShutdownHook(new Thread(node::close, "shutdown"));
     node.start();
     System.exit(node.ended().toCompletableFuture().join().code());

@@ -89,7 +89,10 @@ class ValkeyFailoverTest {
         new TestingServer(new InstanceSpec(null, PORTS.next(), -1, -1, true, -1, 1000, -1), true);
     Files.writeString(
         folder.resolve("ctl.yml"),
-        "scope: valkey\nzookeeper: {hosts: '" + store.getConnectString() + "'}");
+        "restapi: {authentication: {username: admin, password: secret}}\n"
+            + "scope: valkey\nzookeeper: {hosts: '"
+            + store.getConnectString()
+            + "'}");
     for (int i = 0; i < 3; i++) {
       members.add(new Member());
       members.get(i).start();
@@ -202,6 +205,7 @@ class ValkeyFailoverTest {
         new ProcessBuilder(System.getProperty("java.home") + "/bin/java", "-cp", classPath);
     java.command().addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
     java.command().addAll(List.of(arguments));
+    java.environment().put("API_PASSWORD", "secret");
     return java.directory(folder.toFile()).redirectErrorStream(true);
   }
 }

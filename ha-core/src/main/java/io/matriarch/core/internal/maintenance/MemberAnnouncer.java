@@ -83,6 +83,7 @@ public final class MemberAnnouncer implements WritePlanner {
         old.native_(),
         old.epochs(),
         old.site(),
-        old.tls());
+        old.tls(),
+        old.signs());
   }
 }

@@ -92,7 +92,8 @@ public final class MemberRecordFactory {
             ? Optional.of(new Situation(state, state.now()).toldEpochs())
             : Optional.empty(),
         state.settings().site(),
-        report.flatMap(seen -> TlsCodec.decode(seen.attributes().get(ResourceReport.TLS))));
+        report.flatMap(seen -> TlsCodec.decode(seen.attributes().get(ResourceReport.TLS))),
+        true);
   }
 
   /**

@@ -31,6 +31,7 @@ import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.core.internal.state.WatchdogState;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
@@ -44,6 +45,7 @@ import io.matriarch.core.store.Expected;
 import io.matriarch.core.store.SharedLeaseStore;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreServers;
+import io.matriarch.core.tls.ClusterKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -54,6 +56,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -115,6 +118,8 @@ public final class NodeRuntime implements HaNode {
   private volatile NodeState state;
   private volatile Optional<Thread> stopper = Optional.empty();
   private volatile ConfigHistory configHistory = ConfigHistory.empty();
+  private volatile Supplier<Optional<ClusterKey>> clusterKey = Optional::empty;
+  private volatile Map<NodeName, MemberRecord> lastMembers = Map.of();
   private volatile boolean closing;
   private volatile Runnable lastWork = () -> {};
   private volatile CompletableFuture<Void> configChange = new CompletableFuture<>();
@@ -352,6 +357,17 @@ public final class NodeRuntime implements HaNode {
     return configHistory;
   }
 
+  /** Gives the node and its gateway the key that the members share; before {@link #start}. */
+  public void authenticateWith(Supplier<Optional<ClusterKey>> key) {
+    clusterKey = key;
+    plugins.peers().authenticateWith(key, () -> lastMembers);
+  }
+
+  @Override
+  public Optional<ClusterKey> clusterKey() {
+    return clusterKey.get();
+  }
+
   /** Takes over what an earlier process has seen; before {@link #start}. */
   public void continueFrom(ConfigHistory earlier) {
     configHistory = earlier;
@@ -564,6 +580,7 @@ public final class NodeRuntime implements HaNode {
 
   private void publish(StatusBuilder after, List<JournalEntry> news) {
     StatusBuilder before = status;
+    state.store().view().ifPresent(view -> lastMembers = view.members());
     show(after);
     requests.publish(after, state.resource().askedAt(), storeLookedAt());
     Optional<Versioned> stored = state.store().view().flatMap(ClusterView::config);
