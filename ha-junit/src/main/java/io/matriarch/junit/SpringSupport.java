@@ -77,23 +77,25 @@ final class SpringSupport implements ContextCustomizerFactory {
     if (application.containsProperty(STARTER + "cluster")) {
       properties.put(STARTER + "cluster", Nodes.CLUSTER);
       properties.put("matriarch.namespace", "service");
-    } else if (application.containsProperty(STARTER + "members")
+    }
+    if (application.containsProperty(STARTER + "members")
         || application.containsProperty(STARTER + "members[0]")) {
       properties.put(STARTER + "members", String.join(",", nodes.members()));
-    } else {
+    }
+    if (properties.isEmpty()) {
       prefix = "spring.datasource.";
       properties.put(prefix + "url", nodes.jdbcUrl());
     }
     if (prefix.equals(STARTER)) {
       properties.put(STARTER + "database", Nodes.DATABASE);
       // The test's cluster has no TLS.
-      Map.of("properties.sslmode", "disable", "members-ssl-bundle", "")
-          .forEach(
-              (key, value) -> {
-                if (application.containsProperty(STARTER + key)) {
-                  properties.put(STARTER + key, value);
-                }
-              });
+      if (application.containsProperty(STARTER + "properties.sslmode")
+          || application.containsProperty(STARTER + "properties.sslrootcert")) {
+        properties.put(STARTER + "properties.sslmode", "disable");
+      }
+      if (application.containsProperty(STARTER + "members-ssl-bundle")) {
+        properties.put(STARTER + "members-ssl-bundle", "");
+      }
     }
     // A slice such as @JdbcTest would look for an embedded database.
     properties.put("spring.test.database.replace", "none");

@@ -1,10 +1,15 @@
 package io.matriarch.agent.client;
 
 import io.matriarch.core.config.Json;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.wire.ClusterCodec;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 
 /**
@@ -27,6 +32,9 @@ final class RestSource implements Source {
 
   @Override
   public ClusterState read() throws ClusterException {
+    if (rest.scope().isEmpty() && configured.size() > 1) {
+      learnScope();
+    }
     List<String> failures = new ArrayList<>();
     Optional<ClusterState> withoutConfig = Optional.empty();
     for (String address : addresses) {
@@ -49,6 +57,37 @@ final class RestSource implements Source {
       }
     }
     return withoutConfig.orElseThrow(() -> new ClusterException(String.join("; ", failures)));
+  }
+
+  /** Asks all addresses, because the first one may have passed to another cluster. */
+  private void learnScope() throws ClusterException {
+    Map<String, CompletableFuture<String>> asked = new TreeMap<>();
+    for (String address : configured) {
+      asked.put(
+          address,
+          OwnThread.call("ha-client-scope", () -> rest.get(address, "cluster"))
+              .toCompletableFuture());
+    }
+    Map<String, String> scopes = new TreeMap<>();
+    for (var answer : asked.entrySet()) {
+      try {
+        Json.object(answer.getValue().get()) // Each request ends with the client's timeout.
+            .flatMap(ClusterCodec::decode)
+            .flatMap(ClusterCodec.Listing::scope)
+            .ifPresent(name -> scopes.put(name, answer.getKey()));
+      } catch (ExecutionException unanswered) {
+        // The read that follows reports this address if no other one answers.
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new ClusterException("interrupted while the members were asked for their cluster");
+      }
+    }
+    if (scopes.size() > 1) {
+      throw new ClusterException(
+          "the addresses lead to several clusters, %s; remove the wrong addresses, or name the cluster with scope(...)"
+              .formatted(scopes));
+    }
+    scopes.keySet().forEach(rest::learnScope);
   }
 
   /** A first contact with an API that has TLS fails in one of these two ways. */

@@ -191,6 +191,19 @@ class ClusterClientTest {
   }
 
   @Test
+  void addressesOfTwoClustersAreRefused() throws Exception {
+    cluster.answer("a GET /cluster", 200, "{\"members\":[],\"scope\":\"staging\"}");
+    cluster.answer("b GET /cluster", 200, "{\"members\":[],\"scope\":\"shop\"}");
+
+    try (ClusterClient rest =
+        ClusterClient.builder().members(cluster.url("a"), cluster.url("b")).build()) {
+      assertThatThrownBy(rest::read).hasMessageContainingAll("several clusters", "shop", "staging");
+      assertThat(rest.switchover(B).kind()).isEqualTo(REFUSED);
+    }
+    assertThat(cluster.commands).isEmpty();
+  }
+
+  @Test
   void aSwitchoverToNobodyIsRefusedBeforeAnythingIsSentOrStored() throws Exception {
     cluster.announce("c", ",'tags':{'nofailover':true}");
 

@@ -8,8 +8,10 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.postgresql.Driver;
 import org.postgresql.core.BaseConnection;
 import org.postgresql.core.TransactionState;
@@ -28,16 +30,24 @@ final class Connector {
              END AS timeline
            , COALESCE(pg_catalog.pg_wal_lsn_diff(
                pg_catalog.pg_last_wal_replay_lsn(), '0/0'), 0)::int8 AS replayed
+           , (SELECT setting FROM pg_catalog.pg_settings
+               WHERE name = 'cluster_name' AND source = 'command line') AS scope
         FROM (SELECT pg_catalog.pg_is_in_recovery() AS recovery OFFSET 0) s
       """;
 
+  /** PostgreSQL shortens a longer cluster_name, and replaces other characters in it. */
+  private static final String SHOWN_UNCHANGED = "[ -~]{1,63}";
+
+  private final Supplier<Optional<String>> scope;
   private final String database;
   private final Map<String, String> properties;
 
   /**
    * @param properties of the driver
+   * @param scope of the only cluster whose servers are accepted
    */
-  Connector(String database, Map<String, String> properties) {
+  Connector(String database, Map<String, String> properties, Supplier<Optional<String>> scope) {
+    this.scope = scope;
     this.database = database;
     this.properties = Map.copyOf(properties);
   }
@@ -98,8 +108,11 @@ final class Connector {
     String ticket = TenureSocketFactory.leave(tenure);
     Connection connection;
     try {
-      connection =
-          new Driver().connect(url(tenure.server()), all(role, use.readOnly(), within, ticket));
+      Properties all = all(role, use.readOnly(), within, ticket);
+      SafeLogin.addTo(all, tenure.server().host());
+      connection = new Driver().connect(url(tenure.server()), all);
+    } catch (SQLException e) {
+      throw SafeLogin.explain(e, properties);
     } finally {
       TenureSocketFactory.take(ticket);
     }
@@ -116,15 +129,33 @@ final class Connector {
     }
   }
 
-  private static Answer ask(Connection connection) throws SQLException {
+  private Answer ask(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement();
         ResultSet row = statement.executeQuery(WHO)) {
       row.next();
+      refuseOtherCluster(row.getString("scope"));
       return new Answer(
           row.getBoolean("recovery"),
           row.getString("system_id"),
           row.getLong("timeline"),
           row.getLong("replayed"));
+    }
+  }
+
+  /**
+   * A published address can outlast its member, and then lead to a server of another cluster.
+   *
+   * @param told the scope that Matriarch or Patroni has started the server with. It is null for a
+   *     server that was adopted while it ran, whose cluster_name says nothing
+   */
+  private void refuseOtherCluster(String told) throws SQLException {
+    Optional<String> own = scope.get().filter(name -> name.matches(SHOWN_UNCHANGED));
+    // In a store, the name may include a Citus group or a part of the namespace.
+    if (told != null && own.isPresent() && !("/" + own.get() + "/").contains("/" + told + "/")) {
+      throw new SQLException(
+          "the server belongs to the cluster %s, not to %s; correct the member's connect_address, or restart the server if its cluster was renamed"
+              .formatted(told, own.get()),
+          "08004");
     }
   }
 

@@ -26,6 +26,11 @@ import javax.sql.DataSource;
  * then throws {@link SQLTransientConnectionException}. The message states which member is the
  * leader, since when, and which connection attempts failed.
  *
+ * <h2>Other clusters</h2>
+ *
+ * <p>A member's address can pass to another cluster. The data source therefore ignores REST APIs
+ * and refuses servers that report another {@linkplain LeaderDataSourceBuilder#scope scope}.
+ *
  * <h2>Failovers</h2>
  *
  * <p>The data source connects only to a leader whose server is not in recovery and is on the newest
@@ -160,7 +165,7 @@ public final class LeaderDataSource extends PlainDataSource implements AutoClose
     this.site = builder.site;
     newest = new NewestPrimary(ticker);
     role = builder.role();
-    dialer = new Connector(builder.database, builder.properties);
+    dialer = new Connector(builder.database, builder.properties, source::scope);
     watcher = new Watcher(source, ticker, builder.every, builder.silence, builder.onUnknown);
     watcher.tell(snapshot -> readers.forEach(reader -> reader.show(snapshot)));
     passwordChanges = builder.hasPasswordSupplier();

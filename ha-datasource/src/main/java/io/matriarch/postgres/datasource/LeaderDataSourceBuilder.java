@@ -34,6 +34,7 @@ public final class LeaderDataSourceBuilder {
   OnUnknown onUnknown = OnUnknown.RETIRE;
   Ticker ticker = new SystemTicker();
 
+  private Optional<String> scope = Optional.empty();
   private Login credentials;
   private Optional<Supplier<String>> passwords = Optional.empty();
   private Supplier<LeaderSource> source;
@@ -102,7 +103,22 @@ public final class LeaderDataSourceBuilder {
     if (members.isEmpty()) {
       throw wrong("members: none is named; name the address of one at least");
     }
-    source = () -> new RestSource(members, ticker, client.get());
+    source = () -> new RestSource(members, scope, ticker, client.get());
+    return this;
+  }
+
+  /**
+   * Names the cluster that the {@link #members} belong to. The data source ignores an address that
+   * leads to another cluster. It has no effect with a {@link #store}, which takes the name itself.
+   *
+   * <p>By default, the data source takes the name from the members' first answers, and keeps it. If
+   * those answers name two clusters, it opens no connection.
+   *
+   * @param value the {@code scope} in the members' configuration files
+   * @return this builder
+   */
+  public LeaderDataSourceBuilder scope(String value) {
+    scope = Optional.of(value);
     return this;
   }
 
@@ -183,6 +199,9 @@ public final class LeaderDataSourceBuilder {
   /**
    * A setting of the PostgreSQL driver, e.g. {@code sslmode}. {@link #build} refuses {@code
    * socketFactory}.
+   *
+   * <p>With {@code sslrootcert} and no {@code sslmode}, the data source verifies the server. It
+   * sends a cleartext password only to a verified server, unless you set {@code requireAuth}.
    *
    * @param name as the driver calls it
    * @param value its value

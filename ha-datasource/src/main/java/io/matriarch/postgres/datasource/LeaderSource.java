@@ -2,6 +2,7 @@ package io.matriarch.postgres.datasource;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
 
 /** Where one learns who leads. */
 interface LeaderSource extends AutoCloseable {
@@ -20,6 +21,11 @@ interface LeaderSource extends AutoCloseable {
    * @param hint does not block
    */
   void listen(Runnable hint);
+
+  /** The name of the cluster that is followed, once it is known. For any thread. */
+  default Optional<String> scope() {
+    return Optional.empty();
+  }
 
   /** How old a picture may become. */
   Duration every();

@@ -6,6 +6,7 @@ import io.matriarch.core.model.Ticker;
 import io.matriarch.core.net.HostNames;
 import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.peer.PeerUrl;
+import io.matriarch.core.wire.MemberStatusCodec;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -50,6 +52,7 @@ final class RestSource implements LeaderSource {
   private static final String SILENT = "no answer in time";
 
   private final Set<URI> given;
+  private final String firstAddress;
   private final Ticker ticker;
   private final MemberClient client;
 
@@ -59,17 +62,19 @@ final class RestSource implements LeaderSource {
   private final HostNames names = new HostNames();
   private Set<URI> members;
   private List<ClusterAnswer> lastListed = List.of();
-  private volatile String cluster;
+  private volatile Optional<String> scope;
 
   /**
    * @param given addresses of some members' APIs; more are learned from them
+   * @param scope of the cluster to follow; if empty, that of the first answers
    */
-  RestSource(List<URI> given, Ticker ticker, MemberClient client) {
+  RestSource(List<URI> given, Optional<String> scope, Ticker ticker, MemberClient client) {
     this.given = new TreeSet<>(given);
     this.ticker = ticker;
     this.client = client;
     this.members = this.given;
-    this.cluster = given.get(0).getAuthority();
+    this.scope = scope;
+    this.firstAddress = given.get(0).getAuthority();
   }
 
   @Override
@@ -102,7 +107,6 @@ final class RestSource implements LeaderSource {
       throws InterruptedException {
     lastListed = listNobody(answers) ? lastListed : answers;
     ClusterAnswer newest = answers.stream().max(Comparator.comparing(ClusterAnswer::age)).get();
-    cluster = newest.scope().orElse(cluster);
     learn(answers);
     MonoTime sentAt = ticker.now();
     Optional<ClusterAnswer.Member> leader = newest.leader();
@@ -131,16 +135,48 @@ final class RestSource implements LeaderSource {
         && answers.stream().allMatch(answer -> answer.paused() || answer.members().isEmpty());
   }
 
-  private List<ClusterAnswer> askAll(String path, Duration within) throws InterruptedException {
-    return collect(
+  /** The answers of this cluster's members. An address may have passed to another cluster. */
+  private List<ClusterAnswer> askAll(String path, Duration within)
+      throws IOException, InterruptedException {
+    Map<URI, ClusterAnswer> answers = new TreeMap<>();
+    collect(
             members.stream()
-                .map(member -> get(member.resolve(path), within).thenApply(HttpResponse::body))
+                .map(
+                    member ->
+                        get(member.resolve(path), within)
+                            .thenApply(got -> Map.entry(member, got.body())))
                 .toList(),
-            within)
-        .stream()
-        .flatMap(body -> Json.object(body).stream())
-        .map(ClusterAnswer::of)
-        .toList();
+            within,
+            // The fastest answer must not decide which cluster is followed.
+            scope.isEmpty() ? within : GRACE)
+        .forEach(
+            got ->
+                Json.object(got.getValue())
+                    .ifPresent(json -> answers.put(got.getKey(), ClusterAnswer.of(json))));
+    if (scope.isEmpty()) {
+      scope = onlyScope(answers);
+    }
+    answers.entrySet().removeIf(answer -> isOther(answer.getKey(), answer.getValue().scope()));
+    return List.copyOf(answers.values());
+  }
+
+  private static Optional<String> onlyScope(Map<URI, ClusterAnswer> answers) throws IOException {
+    Map<String, URI> scopes = new TreeMap<>();
+    answers.forEach((member, answer) -> answer.scope().ifPresent(name -> scopes.put(name, member)));
+    if (scopes.size() > 1) {
+      throw new IOException(
+          "the addresses lead to several clusters, %s; remove the wrong addresses, or name the cluster with scope(...) or matriarch.datasource.cluster"
+              .formatted(scopes));
+    }
+    return scopes.keySet().stream().findAny();
+  }
+
+  private boolean isOther(URI member, Optional<String> told) {
+    boolean other = told.isPresent() && scope.isPresent() && !told.equals(scope);
+    if (other) {
+      failures.put(member, "it belongs to the cluster " + told.get() + ", not to " + scope.get());
+    }
+    return other;
   }
 
   private boolean isConfirmed(ClusterAnswer.Member leader, Duration within)
@@ -149,8 +185,15 @@ final class RestSource implements LeaderSource {
       return false;
     }
     URI primary = leader.api().get().resolve("/primary");
-    return collect(List.of(get(primary, within)), within).stream()
-        .anyMatch(answer -> answer.statusCode() == 200);
+    Optional<Map<String, Object>> status =
+        collect(List.of(get(primary, within)), within, GRACE).stream()
+            .filter(answer -> answer.statusCode() == 200)
+            .map(answer -> Json.object(answer.body()).orElse(Map.of()))
+            .findAny();
+    // An older Patroni names its cluster only here.
+    Optional<String> told = status.flatMap(MemberStatusCodec::scope);
+    scope = scope.or(() -> told);
+    return status.isPresent() && !isOther(primary.resolve("/"), told);
   }
 
   private CompletableFuture<HttpResponse<String>> get(URI address, Duration within) {
@@ -172,7 +215,7 @@ final class RestSource implements LeaderSource {
       String reason = reason(member, e);
       // A failed handshake does not pass by itself, so it is logged even if others answer.
       if (!reason.equals(failures.put(member, reason)) && e instanceof SSLException) {
-        LOG.warn("{}: {}: {}", cluster, member, reason);
+        LOG.warn("{}: {}: {}", this, member, reason);
       }
       throw e;
     }
@@ -192,13 +235,14 @@ final class RestSource implements LeaderSource {
   }
 
   /** What has come in time: all, or what the slow ones' grace leaves. */
-  private static <T> List<T> collect(List<CompletableFuture<T>> asked, Duration within)
+  private static <T> List<T> collect(
+      List<CompletableFuture<T>> asked, Duration within, Duration grace)
       throws InterruptedException {
     CompletableFuture<?> all = CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new));
     CompletableFuture<T> first = new CompletableFuture<>();
     asked.forEach(answer -> answer.thenAccept(first::complete));
     if (await(CompletableFuture.anyOf(all, first), within)) {
-      await(all, GRACE);
+      await(all, grace);
     }
     asked.forEach(answer -> answer.cancel(true));
     return asked.stream()
@@ -230,6 +274,11 @@ final class RestSource implements LeaderSource {
   }
 
   @Override
+  public Optional<String> scope() {
+    return scope;
+  }
+
+  @Override
   public void listen(Runnable hint) {
     // Nobody tells; one has to ask.
   }
@@ -256,6 +305,6 @@ final class RestSource implements LeaderSource {
 
   @Override
   public String toString() {
-    return cluster;
+    return scope.orElse(firstAddress);
   }
 }

@@ -120,6 +120,11 @@ final class StoreSource implements LeaderSource {
   }
 
   @Override
+  public Optional<String> scope() {
+    return Optional.of(cluster);
+  }
+
+  @Override
   public void listen(Runnable hint) {
     watch = Optional.of(store.watch(hint::run));
   }

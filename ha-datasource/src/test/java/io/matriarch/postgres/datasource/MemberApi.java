@@ -14,6 +14,7 @@ import javax.net.ssl.SSLContext;
 final class MemberApi implements AutoCloseable {
   volatile String cluster = "{}";
   volatile String cached = "";
+  volatile String status = "{}";
   volatile int primary = 503;
 
   private final HttpServer server;
@@ -39,7 +40,7 @@ final class MemberApi implements AutoCloseable {
         "/cluster",
         exchange ->
             answer(exchange, 200, exchange.getRequestURI().getQuery() == null ? cluster : cached));
-    server.createContext("/primary", exchange -> answer(exchange, primary, "{}"));
+    server.createContext("/primary", exchange -> answer(exchange, primary, status));
     server.start();
   }
 

@@ -86,6 +86,38 @@ class RestSourceTest {
   }
 
   @Test
+  @DisplayName("never comes from another cluster that has got a member's address")
+  void anotherClusterIsIgnored() throws Exception {
+    first.cluster = MemberApi.cluster(first.member("node1", "leader", 3, ""));
+    LeaderSource source = source(first, second);
+    source.ask(PATIENCE);
+    second.cluster =
+        MemberApi.cluster(
+                second.member("test2", "leader", 4, ""), second.member("test3", "replica", 4, ""))
+            .replace("orders", "staging");
+
+    ClusterSnapshot snapshot = source.ask(PATIENCE);
+
+    assertThat(snapshot.contenders()).containsExactly(NodeName.of("node1"));
+    assertThat(snapshot.replicas()).isEmpty();
+    assertThatThrownBy(() -> source(first, second).ask(PATIENCE))
+        .hasMessageContainingAll("several clusters", "orders=" + first.url(), "staging=");
+    first.close();
+    assertThatThrownBy(() -> source.ask(PATIENCE))
+        .hasMessageContaining("it belongs to the cluster staging, not to orders");
+  }
+
+  @Test
+  @DisplayName("is not confirmed by the primary of another cluster at the leader's address")
+  void anotherClusterConfirmsNothing() throws Exception {
+    first.cluster = MemberApi.cluster(second.member("node2", "leader", 3, ""));
+    second.primary = 200;
+    second.status = "{\"patroni\": {\"scope\": \"staging\", \"name\": \"node2\"}}";
+
+    assertThat(source(first).ask(PATIENCE).confirmed()).isFalse();
+  }
+
+  @Test
   @DisplayName("comes from members that are learned of, when the one that was named is gone")
   void membersAreLearned() throws Exception {
     String cluster =
@@ -149,7 +181,8 @@ class RestSourceTest {
     URI address = URI.create(first.url().replace("127.0.0.1", "127.1") + "/");
 
     ClusterSnapshot snapshot =
-        new RestSource(List.of(address), new SystemTicker(), client()).ask(PATIENCE);
+        new RestSource(List.of(address), Optional.empty(), new SystemTicker(), client())
+            .ask(PATIENCE);
 
     assertThat(snapshot.confirmed()).isTrue();
   }
@@ -214,6 +247,6 @@ class RestSourceTest {
   private static LeaderSource source(MemberApi... members) {
     List<URI> addresses =
         List.of(members).stream().map(member -> URI.create(member.url() + "/")).toList();
-    return new RestSource(addresses, new SystemTicker(), client());
+    return new RestSource(addresses, Optional.empty(), new SystemTicker(), client());
   }
 }

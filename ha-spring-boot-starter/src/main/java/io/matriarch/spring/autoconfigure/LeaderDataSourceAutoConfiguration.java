@@ -116,10 +116,11 @@ public class LeaderDataSourceAutoConfiguration {
       ListableBeanFactory beans)
       throws SQLException {
     MatriarchProperties.Datasource settings = properties.datasource();
-    if ((settings.cluster() == null) == settings.members().isEmpty()) {
-      throw new IllegalArgumentException("matriarch.datasource: set either cluster or members");
+    if (settings.cluster() == null && settings.members().isEmpty()) {
+      throw new IllegalArgumentException(
+          "matriarch.datasource: set members, or cluster with a store");
     }
-    if (settings.cluster() != null
+    if (settings.members().isEmpty()
         && MatriarchProperties.Store.JDBC.equalsIgnoreCase(properties.store().type())) {
       throw new IllegalArgumentException(
           "matriarch.datasource.cluster: the store jdbc knows no cluster; set matriarch.datasource.members");
@@ -145,6 +146,9 @@ public class LeaderDataSourceAutoConfiguration {
     driver.forEach(builder::property);
     String[] members = settings.members().toArray(String[]::new);
     if (settings.cluster() != null) {
+      builder.scope(settings.cluster());
+    }
+    if (settings.members().isEmpty()) {
       builder.store(
           MatriarchProperties.Store.required(stores),
           new ClusterId(properties.namespace(), settings.cluster()));

@@ -132,7 +132,8 @@ public record MatriarchProperties(
   /**
    * A data source.
    *
-   * @param cluster Name (scope) of the cluster, whose leader is looked up in the store.
+   * @param cluster Name (scope) of the cluster. Without members, its leader is looked up in the
+   *     store.
    * @param members REST addresses of the cluster's members, which are asked instead of a store.
    * @param membersSslBundle SSL bundle for those addresses. Without one, the JVM's authorities and
    *     that of the driver's property "sslrootcert" are trusted.
