@@ -26,6 +26,12 @@ public final class Haproxy implements AutoCloseable {
   /** Starts one, as an unprivileged user; it does not listen yet when this returns. */
   public static Haproxy before(List<DemoNode> nodes, Path program, Path directory)
       throws IOException {
+    return before(DemoCluster.SCOPE, nodes, program, directory);
+  }
+
+  /** The same for the cluster of that name, which these nodes need not belong to. */
+  public static Haproxy before(String scope, List<DemoNode> nodes, Path program, Path directory)
+      throws IOException {
     if (nodes.size() != NODES) {
       throw new TrialException("HAProxy's configuration is for three nodes, not " + nodes.size());
     }
@@ -44,6 +50,7 @@ public final class Haproxy implements AutoCloseable {
             .redirectOutput(directory.resolve("haproxy.log").toFile());
     List<Integer> ports = Ports.free(3);
     Map<String, String> environment = builder.environment();
+    environment.put("CLUSTER", scope);
     environment.put("REST_SCHEME", "http");
     environment.put("OWN_PORT", ports.get(2).toString());
     environment.put("PRIMARY_BIND", "127.0.0.1:" + ports.get(0));

@@ -142,6 +142,24 @@ class MonitoringEndToEnd {
     }
   }
 
+  @Test
+  void haproxyLeadsNoConnectionIntoAnotherCluster() throws Exception {
+    cluster.awaitPrimary(SOON);
+    try (Haproxy haproxy =
+        Haproxy.before("other", cluster.nodes(), Neighbours.haproxy(), mixed.directory())) {
+      Path log = mixed.directory().resolve("haproxy.log");
+      for (String backend : List.of("agents", "primary", "replicas")) {
+        Wait.until(
+            "HAProxy has checked " + backend,
+            SOON,
+            () -> Files.readString(log).contains("'" + backend + "' has no server available"));
+      }
+
+      assertThat(isRefused(haproxy.primaryPort())).isTrue();
+      assertThat(isRefused(haproxy.replicaPort())).isTrue();
+    }
+  }
+
   private boolean isRefused(int port) {
     try {
       return reached(port, 1).isEmpty();
