@@ -13,8 +13,8 @@ import java.lang.annotation.Target;
  * can be used as a fencing token.
  *
  * <p>The method must return {@code void}, and must not be private, static or final. Otherwise, the
- * application fails to start. <b>A call from within the same bean bypasses Spring's proxy, so the
- * method then runs in every process.</b>
+ * application fails to start. It also fails to start if the bean calls the method on {@code this},
+ * which would bypass Spring's proxy, unless the caller is leader-only in the same election.
  *
  * <h2>Scheduling</h2>
  *
@@ -33,8 +33,9 @@ import java.lang.annotation.Target;
  *
  * <p>With {@code matriarch.store.type=jdbc}, every read-write transaction on the method's thread is
  * fenced, which means that it cannot commit after another leader has been elected. A scheduled
- * {@code Transactional} method also records its run in its own transaction. The starter logs a
- * warning if it cannot fence a transaction, or if the method writes in auto-commit mode. Work on
+ * {@code Transactional} method also records its run in its own transaction. A statement in
+ * auto-commit mode runs in a fenced transaction of its own. In any other database than the
+ * election's, the starter can only check the permit before each commit, and logs a warning. Work on
  * other threads is not fenced.
  *
  * <h2>When the leadership ends</h2>

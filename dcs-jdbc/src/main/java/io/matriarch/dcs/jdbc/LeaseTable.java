@@ -69,6 +69,12 @@ final class LeaseTable implements LeaseStore {
           ON CONFLICT (election, key) DO UPDATE SET value = excluded.value RETURNING 1
       """;
 
+  /** Needs no privilege. A tenant's database may have the tables too, from the same migrations. */
+  private static final String SAME_DATABASE =
+      "SELECT 1 FROM pg_catalog.pg_class WHERE relname = 'matriarch_election' AND current_database() = %s";
+
+  private static final String OTHER_DATABASE = "3D000";
+
   /** The advisory lock only marks the session for the next leader. */
   private static final String MARK =
       "SELECT quote_ident(current_setting('role')), pg_advisory_xact_lock_shared(%s)";
@@ -209,6 +215,12 @@ final class LeaseTable implements LeaseStore {
   private boolean lock(Statement statement, long id, String held, Map<String, String> notes)
       throws SQLException {
     Location at = location;
+    if (!hasRow(statement, SAME_DATABASE.formatted(text(at.database())))) {
+      throw new SQLException(
+          "the connection does not lead to the election's database '%s', so it cannot be fenced"
+              .formatted(at.database()),
+          OTHER_DATABASE);
+    }
     String role = ReservedConnection.lastRows(statement, MARK.formatted(id)).get(0).get(0);
     String before = role.equals(at.role()) ? "" : at.setRole();
     String after = role.equals(at.role()) ? "" : ";SET LOCAL ROLE " + role;

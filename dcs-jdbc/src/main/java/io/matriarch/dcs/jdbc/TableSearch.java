@@ -20,8 +20,11 @@ import org.slf4j.LoggerFactory;
 final class TableSearch {
   private static final Logger LOG = LoggerFactory.getLogger(TableSearch.class);
 
-  /** The schema of the tables, and a role that may use them. Both are quoted for SQL. */
-  record Location(String schema, String role) {
+  /**
+   * The schema of the tables, and a role that may use them. Both are quoted for SQL, unlike the
+   * name of their database.
+   */
+  record Location(String schema, String role, String database) {
     String setRole() {
       return "SET LOCAL ROLE " + role + ";";
     }
@@ -47,7 +50,7 @@ final class TableSearch {
                               ELSE current_setting('role') END),
              (SELECT count(*) FROM pg_catalog.pg_class
                WHERE relnamespace = n.oid AND relname = 'matriarch_note'),
-             (nspname = ANY (current_schemas(false)))::int
+             (nspname = ANY (current_schemas(false)))::int, current_database()
         FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace
        WHERE relname = 'matriarch_election' AND relpersistence <> 't' AND %s ORDER BY 1
       """;
@@ -111,7 +114,7 @@ final class TableSearch {
     if (rows.isEmpty() || rows.get(0).get(2).equals("0")) {
       return Optional.empty();
     }
-    Location found = new Location(rows.get(0).get(0), rows.get(0).get(1));
+    Location found = new Location(rows.get(0).get(0), rows.get(0).get(1), rows.get(0).get(4));
     if (!found.schema.equals(logged.getAndSet(found.schema))) {
       if (configured.isPresent() || rows.get(0).get(3).equals("1")) {
         LOG.info("jdbc: the tables of the elections are in the schema {}", found.schema);

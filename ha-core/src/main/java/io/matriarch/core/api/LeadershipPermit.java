@@ -107,7 +107,8 @@ public interface LeadershipPermit {
    * @throws NotLeadingException the leadership has ended. The transaction has failed in the
    *     database too, and can only be rolled back
    * @throws SQLException the statement failed. Under repeatable read, state 40001 can mean that
-   *     another leader was elected
+   *     another leader was elected. State 3D000 means that the connection leads to another
+   *     database; the transaction is then not fenced, and can continue
    * @throws IllegalArgumentException the connection is in auto-commit mode
    * @throws UnsupportedOperationException {@link #canFence} is false
    */

@@ -85,7 +85,6 @@ final class DataSourceProxy implements MethodInterceptor {
       advice.copyFields(proxy);
       return proxy;
     } catch (RuntimeException e) {
-      // Each method that has a transaction on this data source gets a warning.
       LOG.debug("the DataSource of {} allows no proxy", type, e);
       return source;
     }

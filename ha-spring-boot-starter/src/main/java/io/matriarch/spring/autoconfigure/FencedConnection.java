@@ -7,13 +7,17 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -22,18 +26,22 @@ import org.springframework.util.ClassUtils;
  * would choose its target too soon, {@code SET TRANSACTION} would fail, and the snapshot would be
  * older. A later fence would let a frozen process keep the locks of that statement.
  *
+ * <p>In auto-commit mode, each statement gets a transaction of its own. If the connection leads to
+ * another database than the election's, the permit is checked before each commit instead.
+ *
  * <p>Like any connection, it is for one thread at a time.
  */
 final class FencedConnection {
   /** Stands for SQL that is not seen here, which counts as a write. */
   private static final String UNSEEN = "unseen";
 
-  private static final String AUTO_COMMIT =
-      "it runs in auto-commit mode; if it can run in a transaction, use @Transactional or a"
-          + " TransactionTemplate";
-  private static final String SCRIPT =
-      "it has SET TRANSACTION, LOCK, COMMIT or ROLLBACK before other commands, so the fence comes"
-          + " only after it; send the commands separately";
+  /** The state with which a fence reports that the connection leads to another database. */
+  private static final String OTHER_DATABASE = "3D000";
+
+  /** The states of commands such as VACUUM, and of procedures that commit, in a transaction. */
+  private static final Set<String> NEEDS_AUTO_COMMIT = Set.of("25001", "2D000");
+
+  private static final Set<String> ROW_CHANGES = Set.of("insertRow", "updateRow", "deleteRow");
 
   /** The data source that has lent the connection. */
   interface Owner {
@@ -46,15 +54,21 @@ final class FencedConnection {
     /** The leader-only methods that the calling thread is in. */
     List<Call> calls();
 
-    boolean canFence(Call call);
+    /** Whether the election uses this data source. Another one may lead to the same database. */
+    boolean isTheElections();
 
-    /** The call writes without a fence, for this reason or because it cannot be fenced at all. */
-    void unfencedWrite(Call call, String reason);
+    /** The call writes to another database than the election's. */
+    void unfencedWrite(Call call);
   }
 
   @FunctionalInterface
   interface Action {
     Object run() throws Throwable;
+  }
+
+  @FunctionalInterface
+  interface Fence {
+    void run() throws SQLException;
   }
 
   @FunctionalInterface
@@ -74,12 +88,16 @@ final class FencedConnection {
   /** Some statements are not seen here, so each commit needs a fence. */
   private boolean bypassed;
 
-  private boolean hadTransaction;
+  /** The application is in auto-commit mode, but the target is in a transaction. */
+  private boolean inOwnTransaction;
+
+  /** The permits whose election is not in this connection's database. */
+  private final Set<LeadershipPermit> elsewhere = new HashSet<>();
 
   private FencedConnection(Connection target, Owner owner) {
     this.target = target;
     this.owner = owner;
-    proxy = wrap(target, this::onConnection);
+    proxy = watchConnection(target);
   }
 
   /** Whether a connection that is borrowed now should be wrapped. */
@@ -111,92 +129,314 @@ final class FencedConnection {
     }
   }
 
+  /**
+   * Runs a fence. Blocks and fails as the fence does.
+   *
+   * @return false if the connection leads to another database than the election's
+   */
+  static boolean inElectionsDatabase(Fence fence) throws SQLException {
+    try {
+      fence.run();
+      return true;
+    } catch (SQLException e) {
+      if (OTHER_DATABASE.equals(e.getSQLState())) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
   /** Why a fence has failed, with the remedy if there is one. */
   static String explain(Exception failure) {
     return failure.getMessage()
         + (failure instanceof SQLException sql && String.valueOf(sql.getSQLState()).startsWith("42")
-            ? "; the connection must lead to the election's database with the store's login role,"
-                + " so give other databases a DataSource of their own"
+            ? "; to write in the election's database, log in with the store's role, or with a"
+                + " member of that role"
             : "");
   }
 
-  private Object onConnection(Method method, Object[] arguments) throws Throwable {
+  /** The wrapped object is the target, or the driver's connection behind it. */
+  private Object watchConnection(Object wrapped) {
+    return wrap(wrapped, (method, arguments) -> onConnection(wrapped, method, arguments));
+  }
+
+  private Object onConnection(Object wrapped, Method method, Object[] arguments) throws Throwable {
     Object first = arguments == null ? null : arguments[0];
-    Action call = () -> invoke(target, method, arguments);
+    Action call = () -> invoke(wrapped, method, arguments);
+    if (inOwnTransaction && method.getName().matches("commit|rollback")) {
+      throw new SQLException(
+          "the connection is in auto-commit mode; end the transaction with SQL, as it was begun",
+          "25P01");
+    }
     return switch (method.getName()) {
       case "isWrapperFor" -> first == FencedConnection.class || (boolean) call.run();
-      case "unwrap", "getCopyAPI", "getLargeObjectAPI" -> {
+      case "unwrap" -> {
         if (first == FencedConnection.class) {
           yield this;
         }
-        bypassed = true; // The driver's own API, such as COPY, does not pass through this class.
-        fence();
-        yield call.run();
+        yield ((Class<?>) first).isInterface() ? watchConnection(call.run()) : bypass(method, call);
       }
-      case "createStatement", "prepareStatement", "prepareCall" -> {
-        Object statement = call.run();
-        String prepared = first instanceof String sql ? sql : UNSEEN;
-        yield wrap(statement, (called, given) -> onStatement(statement, prepared, called, given));
-      }
+      case "getCopyAPI" -> watchCopies(call.run());
+      case "getLargeObjectAPI",
+          "getFastpathAPI",
+          "getQueryExecutor",
+          "execSQLQuery",
+          "execSQLUpdate" ->
+          bypass(method, call);
+      case "createStatement", "prepareStatement", "prepareCall" ->
+          watch(call.run(), first instanceof String sql ? sql : UNSEEN, null);
+      case "getMetaData" -> watch(call.run(), UNSEEN, null);
+      case "getAutoCommit" -> inOwnTransaction || (boolean) call.run();
       case "commit", "setAutoCommit" -> {
-        if (bypassed && !Boolean.FALSE.equals(first)) {
-          fence();
+        if (!Boolean.FALSE.equals(first)) {
+          beforeCommit();
         }
+        inOwnTransaction = false;
         forgetFence();
         yield call.run();
       }
-      case "rollback", "close" -> {
-        hadTransaction |= method.getName().equals("rollback");
-        if (bypassed && !hadTransaction) {
-          warn(AUTO_COMMIT);
-        }
+      case "rollback" -> {
         forgetFence();
         yield call.run();
+      }
+      case "close" -> {
+        try {
+          if (inOwnTransaction && !target.isClosed()) {
+            endOwnTransaction(false);
+          }
+        } finally {
+          call.run();
+        }
+        yield null;
       }
       default -> call.run();
     };
   }
 
-  private Object onStatement(Object statement, String prepared, Method method, Object[] arguments)
-      throws Throwable {
-    if (method.getName().equals("getConnection")) {
-      return proxy;
-    }
-    if (!method.getName().startsWith("execute")) {
-      return invoke(statement, method, arguments);
-    }
-    String sql = arguments != null && arguments[0] instanceof String given ? given : prepared;
-    if (target.getAutoCommit()) {
-      if (StatementKind.writes(sql)) {
-        warn(AUTO_COMMIT);
+  /** Hands out an object of the driver, whose work does not pass through this class. */
+  private Object bypass(Method method, Action call) throws Throwable {
+    if (owner.isTheElections()) {
+      if (target.getAutoCommit() && !fenceable().isEmpty()) {
+        throw refusal(
+            "uses the driver's own API (%s) in auto-commit mode".formatted(method.getName()),
+            "use @Transactional, or unwrap(PGConnection.class) and its getCopyAPI()");
       }
-      return invoke(statement, method, arguments);
+      bypassed = true;
+      fence();
     }
-    boolean works = !StatementKind.isOnlySetUp(sql);
+    return call.run();
+  }
+
+  private Object watchCopies(Object copyManager) {
+    ProxyFactory factory = new ProxyFactory(copyManager);
+    factory.setProxyTargetClass(true);
+    factory.addAdvice(
+        (MethodInterceptor)
+            copy -> {
+              if (!copy.getMethod().getName().equals("copyIn")) {
+                return copy.proceed();
+              }
+              // Without a source of rows, the COPY continues after the call.
+              return copy.getArguments().length == 1
+                  ? bypass(copy.getMethod(), copy::proceed)
+                  : execute(UNSEEN, copy::proceed, false);
+            });
+    return factory.getProxy(ClassUtils.getDefaultClassLoader());
+  }
+
+  /**
+   * Wraps the objects that can run SQL or lead back to the connection.
+   *
+   * @param statement the wrapped statement of a result set, or null
+   */
+  private Object watch(Object result, String prepared, Object statement) {
+    if (result instanceof Statement wrapped) {
+      return new WatchedStatement(wrapped, prepared).self;
+    }
+    if (!(result instanceof ResultSet || result instanceof DatabaseMetaData)) {
+      return result;
+    }
+    return wrap(
+        result,
+        (method, arguments) -> {
+          Action call = () -> invoke(result, method, arguments);
+          if (method.getReturnType() == Connection.class) {
+            return proxy;
+          } else if (method.getReturnType() == Statement.class && statement != null) {
+            return statement;
+          } else if (ROW_CHANGES.contains(method.getName())) {
+            return execute(UNSEEN, call, false);
+          }
+          return method.getReturnType().isInterface()
+              ? watch(call.run(), UNSEEN, null)
+              : call.run();
+        });
+  }
+
+  private final class WatchedStatement {
+    private final Statement wrapped;
+    private final String prepared;
+    private final List<String> batch = new ArrayList<>();
+    private final Object self;
+
+    WatchedStatement(Statement wrapped, String prepared) {
+      this.wrapped = wrapped;
+      this.prepared = prepared;
+      self = wrap(wrapped, this::handle);
+    }
+
+    private Object handle(Method method, Object[] arguments) throws Throwable {
+      String name = method.getName();
+      Object first = arguments == null ? null : arguments[0];
+      Action call = () -> invoke(wrapped, method, arguments);
+      if (name.equals("getConnection")) {
+        return proxy;
+      } else if (name.equals("unwrap")) {
+        return ((Class<?>) first).isInterface()
+            ? watch(call.run(), prepared, null)
+            : bypass(method, call);
+      } else if (name.equals("addBatch") && first instanceof String sql) {
+        batch.add(sql);
+      } else if (name.equals("clearBatch")) {
+        batch.clear();
+      } else if (name.startsWith("execute") && name.endsWith("Batch")) {
+        String sql = batch.isEmpty() ? prepared : String.join("\n;", batch);
+        batch.clear();
+        return execute(sql, call, false); // A failed batch is empty, so it cannot be repeated.
+      } else if (name.startsWith("execute")) {
+        String sql = first instanceof String given ? given : prepared;
+        return watch(execute(sql, () -> fetchingAsAsked(call), true), UNSEEN, self);
+      }
+      return method.getReturnType() == ResultSet.class
+          ? watch(call.run(), UNSEEN, self)
+          : call.run();
+    }
+
+    /** In auto-commit mode the driver ignores the fetch size. A cursor would end at the commit. */
+    private Object fetchingAsAsked(Action call) throws Throwable {
+      int size = inOwnTransaction ? wrapped.getFetchSize() : 0;
+      if (size == 0) {
+        return call.run();
+      }
+      wrapped.setFetchSize(0);
+      try {
+        return call.run();
+      } finally {
+        wrapped.setFetchSize(size);
+      }
+    }
+  }
+
+  private Object execute(String sql, Action call, boolean repeatable) throws Throwable {
+    if (!target.getAutoCommit()) {
+      return inOwnTransaction && StatementKind.leavesNoTransaction(sql)
+          ? finishOwnTransaction(sql, call)
+          : inTransaction(sql, call);
+    }
+    boolean begins = StatementKind.begins(sql);
+    if (!(begins || needsFence(sql)) || !mayBeFenced()) {
+      if (StatementKind.writes(sql)) {
+        owner.calls().forEach(running -> running.permit().orThrow());
+      }
+      return call.run();
+    }
+    target.setAutoCommit(false);
+    inOwnTransaction = true;
+    if (begins) {
+      return execute(sql, call, false); // The application ends this transaction with SQL.
+    }
+    try {
+      return finishOwnTransaction(sql, call);
+    } catch (SQLException e) {
+      if (!repeatable
+          || inOwnTransaction
+          || !NEEDS_AUTO_COMMIT.contains(String.valueOf(e.getSQLState()))) {
+        throw e;
+      }
+      owner.calls().forEach(running -> running.permit().orThrow());
+      return call.run();
+    }
+  }
+
+  /** Runs the transaction's last statement, and returns to auto-commit mode. */
+  private Object finishOwnTransaction(String sql, Action call) throws Throwable {
+    try {
+      Object result = inTransaction(sql, call);
+      if (!StatementKind.leavesNoTransaction(sql)) {
+        beforeCommit();
+      }
+      endOwnTransaction(true);
+      return result;
+    } catch (Throwable failure) {
+      try {
+        endOwnTransaction(false);
+      } catch (SQLException e) {
+        failure.addSuppressed(e);
+      }
+      throw failure;
+    }
+  }
+
+  private void endOwnTransaction(boolean commit) throws SQLException {
+    forgetFence();
+    if (commit) {
+      target.commit();
+    } else {
+      target.rollback();
+    }
+    inOwnTransaction = false;
+    target.setAutoCommit(true);
+  }
+
+  private Object inTransaction(String sql, Action call) throws Throwable {
+    boolean works = needsFence(sql);
     boolean late = works && !fenced && StatementKind.mustPrecedeFence(sql);
     if (works && !late) {
       fence();
     }
-    boolean continues = StatementKind.continuesAfterEnd(sql);
-    if ((late || continues) && StatementKind.writes(sql)) {
-      warn(SCRIPT);
-    } else if (!fenced && StatementKind.writes(sql)) {
-      owner.calls().stream()
-          .filter(call -> !owner.canFence(call))
-          .forEach(call -> owner.unfencedWrite(call, ""));
+    if (works
+        && StatementKind.commitsUnfenced(sql, !late)
+        && StatementKind.writes(sql)
+        && mayBeFenced()) {
+      throw refusal(
+          "sends one SQL string that commits a write after SET TRANSACTION, LOCK, COMMIT or ROLLBACK",
+          "send the commands separately");
     }
-    Object result = invoke(statement, method, arguments);
-    if (StatementKind.mayUndoFence(sql)) {
+    if (StatementKind.commits(sql) && !late) {
+      beforeCommit();
+    }
+    boolean undoes = StatementKind.mayUndoFence(sql);
+    // A rollback to a savepoint in this text could undo the fence, and keep a write.
+    bypassed |= works && (late || undoes);
+    Object result = call.run();
+    if (undoes) {
       forgetFence();
-      bypassed |= continues;
     } else if (late) {
       fence();
     }
     return result;
   }
 
-  private void warn(String reason) {
-    owner.calls().forEach(call -> owner.unfencedWrite(call, reason));
+  /** Any query can call a function that writes, but another data source may lack the rights. */
+  private boolean needsFence(String sql) {
+    return owner.isTheElections() ? !StatementKind.isOnlySetUp(sql) : StatementKind.writes(sql);
+  }
+
+  private SQLException refusal(String what, String remedy) {
+    return new SQLException(
+        "%s %s, which cannot be fenced; %s".formatted(fenceable().get(0).name(), what, remedy),
+        "0A000");
+  }
+
+  private void beforeCommit() throws Throwable {
+    if (bypassed) {
+      fence();
+    }
+    for (Call call : owner.calls()) {
+      if (elsewhere.contains(call.permit()) && checked.contains(call.permit())) {
+        call.permit().orThrow();
+      }
+    }
   }
 
   private void forgetFence() {
@@ -204,29 +444,49 @@ final class FencedConnection {
     fenced = false;
   }
 
+  private List<Call> fenceable() {
+    return owner.calls().stream()
+        .filter(call -> call.permit().canFence() && !elsewhere.contains(call.permit()))
+        .toList();
+  }
+
+  private boolean mayBeFenced() throws SQLException {
+    return !fenceable().isEmpty() && isPostgres();
+  }
+
+  private boolean isPostgres() throws SQLException {
+    return owner.isTheElections()
+        || target.getMetaData().getDatabaseProductName().equals("PostgreSQL");
+  }
+
   /** Does nothing if the current transaction already has the fences of all running methods. */
   private void fence() throws Throwable {
     for (Call call : owner.calls()) {
-      if (checked.contains(call.permit()) || !owner.canFence(call) || target.getAutoCommit()) {
+      LeadershipPermit permit = call.permit();
+      if (checked.contains(permit) || !permit.canFence() || target.getAutoCommit()) {
         continue;
       }
-      hadTransaction = true;
       try {
-        inside(
-            owner,
-            () -> {
-              if (!isReadOnly(target)) {
-                call.permit().fence(target);
-                fenced = true;
-              }
-              return null;
-            });
+        inside(owner, () -> fence(call));
       } catch (SQLException e) {
         throw new SQLException(
             call.name() + " was rolled back at the fence: " + explain(e), e.getSQLState(), e);
       }
-      checked.add(call.permit());
+      checked.add(permit);
     }
+  }
+
+  private Object fence(Call call) throws SQLException {
+    if (isPostgres() && isReadOnly(target)) {
+      return null;
+    }
+    if (isPostgres() && inElectionsDatabase(() -> call.permit().fence(target))) {
+      fenced = true;
+    } else {
+      elsewhere.add(call.permit());
+      owner.unfencedWrite(call);
+    }
+    return null;
   }
 
   private static Object wrap(Object wrapped, Handler handler) {

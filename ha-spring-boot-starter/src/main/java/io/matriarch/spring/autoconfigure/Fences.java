@@ -7,6 +7,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -17,6 +18,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.BeanWrapper;
 import org.springframework.beans.PropertyAccessorFactory;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.RecoverableDataAccessException;
@@ -35,7 +37,7 @@ import org.springframework.util.function.SingletonSupplier;
  * at the first statement, which lets the next leader end the transaction, with its locks, if this
  * process freezes. The fence before the commit also notes the turn.
  */
-final class Fences implements BeanPostProcessor {
+final class Fences implements BeanPostProcessor, SmartInitializingSingleton {
   private static final Logger LOG = LoggerFactory.getLogger(Fences.class);
 
   @SuppressWarnings("ThreadLocalUsage") // Each application context has its own data sources.
@@ -45,6 +47,8 @@ final class Fences implements BeanPostProcessor {
   private final boolean mayFence;
   private final Supplier<Optional<DataSource>> database;
   private final Set<List<String>> warned = ConcurrentHashMap.newKeySet();
+
+  private final Map<DataSource, String> unwatched = new ConcurrentHashMap<>();
 
   /** Marks a caller's transaction, which commits after the leader-only method has returned. */
   private record Joined(Call call) implements TransactionSynchronization {}
@@ -84,9 +88,27 @@ final class Fences implements BeanPostProcessor {
 
   @Override
   public Object postProcessAfterInitialization(Object bean, String beanName) {
-    return bean instanceof DataSource source && mayFence && leadership.hasElections()
-        ? DataSourceProxy.around(source, new Watched(source, beanName))
-        : bean;
+    if (!(bean instanceof DataSource source && mayFence && leadership.hasElections())) {
+      return bean;
+    }
+    Object proxy = DataSourceProxy.around(source, new Watched(source, beanName));
+    if (!(proxy instanceof DataSourceProxy.SameResource)) {
+      unwatched.put(source, beanName);
+    }
+    return proxy;
+  }
+
+  /** Without the proxy, nothing would fence plain JDBC or a write in auto-commit mode. */
+  @Override
+  public void afterSingletonsInstantiated() {
+    if (!unwatched.isEmpty() && leadership.hasWork()) {
+      Optional<String> name = database.get().map(unwatched::get);
+      if (name.isPresent()) {
+        throw new IllegalArgumentException(
+            "the DataSource '%s' cannot fence @LeaderOnly methods, because its class or a method of that class is final; wrap it in Spring's DelegatingDataSource"
+                .formatted(name.get()));
+      }
+    }
   }
 
   private boolean isTheElections(DataSource source) {
@@ -121,26 +143,17 @@ final class Fences implements BeanPostProcessor {
     }
 
     @Override
-    public boolean canFence(Call call) {
-      return call.permit().canFence() && isTheElections(source);
+    public boolean isTheElections() {
+      return Fences.this.isTheElections(source);
     }
 
     @Override
-    public void unfencedWrite(Call call, String reason) {
-      if (canFence(call)) {
-        warn(
-            call,
-            name,
-            "a statement of {} is NOT FENCED, so a former leader can commit it: {}",
-            reason);
-      } else if (call.permit().canFence()) {
-        warn(
-            call,
-            name,
-            "a statement of {} is NOT FENCED, so a former leader can commit it: {}",
-            name
-                + " is not the DataSource of the election; see matriarch.store.settings.data-source");
-      }
+    public void unfencedWrite(Call call) {
+      warn(
+          call,
+          name,
+          "a transaction of {} is NOT FENCED, so a frozen former leader can commit it: {}",
+          name + " leads to another database than the election's");
     }
   }
 
@@ -204,7 +217,9 @@ final class Fences implements BeanPostProcessor {
     @Override
     public void beforeCommit(TransactionExecution transaction) {
       for (Call call : calls(transaction)) {
-        connection(call).ifPresent(connection -> fence(call, transaction, connection));
+        connection(call)
+            .ifPresentOrElse(
+                connection -> fence(call, transaction, connection), call.permit()::orThrow);
       }
     }
 
@@ -242,11 +257,14 @@ final class Fences implements BeanPostProcessor {
             call, "the election is not held in the database; see matriarch.store.type=jdbc");
       }
       if (!worksOnTheElectionsDatabase()) {
-        return unfenced(
-            call,
-            managerName
-                + " does not work on the DataSource of the election;"
-                + " see matriarch.store.settings.data-source");
+        // A watched connection finds out by itself which database it leads to.
+        return source().filter(DataSourceProxy.SameResource.class::isInstance).isPresent()
+            ? Optional.empty()
+            : unfenced(
+                call,
+                managerName
+                    + " does not work on the DataSource of the election;"
+                    + " see matriarch.store.settings.data-source");
       }
       return TransactionSynchronizationManager.getResource(source().orElseThrow())
               instanceof ConnectionHolder held
@@ -277,14 +295,20 @@ final class Fences implements BeanPostProcessor {
               managerName,
               "a transaction of {} is fenced only at its commit, so a frozen former leader keeps"
                   + " its locks; {}",
-              "begin the transaction inside that method, on a DataSource bean whose class and"
-                  + " methods are not final");
+              "begin the transaction inside that method");
         }
-        if (turn.isEmpty()) {
-          call.permit().fence(connection);
+        FencedConnection.Fence fence =
+            turn.isEmpty()
+                ? () -> call.permit().fence(connection)
+                : () -> call.permit().note(connection, turn.get().key(), turn.get().note());
+        if (!FencedConnection.inElectionsDatabase(fence)) {
+          turn.ifPresent(Job.Turn::inOtherDatabase);
+          call.permit().orThrow();
           return;
         }
-        call.permit().note(connection, turn.get().key(), turn.get().note());
+        if (turn.isEmpty()) {
+          return;
+        }
         if (turn.get().isDoneAfterAll()) {
           throw new ConcurrencyFailureException(
               call.name() + " was rolled back, because its first attempt has committed after all");

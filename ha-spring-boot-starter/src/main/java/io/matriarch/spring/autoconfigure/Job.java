@@ -331,6 +331,11 @@ final class Job {
       ownTransaction = Optional.of(transaction);
     }
 
+    /** No note could show whether that transaction has committed, so it is never run again. */
+    void inOtherDatabase() {
+      ownTransaction = Optional.empty();
+    }
+
     boolean isRecordedIn(Object transaction) {
       return ownTransaction.equals(Optional.of(transaction));
     }

@@ -75,6 +75,7 @@ final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPost
   private final List<Consumer<Job>> jobListeners = new ArrayList<>();
   private final List<Consumer<Call>> callListeners = new CopyOnWriteArrayList<>();
   private final Set<String> scheduledMethods = new ConcurrentSkipListSet<>();
+  private final Set<Class<?>> withoutSelfCalls = ConcurrentHashMap.newKeySet();
   private volatile boolean hasPlainMethods;
   private volatile Optional<ScheduledTaskRegistrar> tasks = Optional.empty();
 
@@ -109,6 +110,7 @@ final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPost
                 "the method cannot be skipped; make it void, and not private, static or final");
           }
           electionOf(method);
+          refuseSelfCalls(ClassUtils.getUserClass(bean));
           if (schedulesOf(method).isEmpty()) {
             hasPlainMethods = true;
           } else {
@@ -117,6 +119,29 @@ final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPost
         },
         method -> AnnotatedElementUtils.hasAnnotation(method, LeaderOnly.class));
     return bean;
+  }
+
+  private void refuseSelfCalls(Class<?> type) {
+    if (withoutSelfCalls.contains(type)) {
+      return;
+    }
+    Optional<SelfCalls.Found> found =
+        new SelfCalls(
+                type,
+                method ->
+                    Optional.of(method)
+                        .filter(each -> AnnotatedElementUtils.hasAnnotation(each, LeaderOnly.class))
+                        .map(this::electionOf))
+            .find();
+    if (found.isPresent()) {
+      throw wrong(
+          found.get().called(),
+          found.get().caller()
+              + " calls it from the same bean, which bypasses Spring's proxy, so it would run in"
+              + " every process; annotate the caller with the same @LeaderOnly, or move one of"
+              + " the two methods to another bean");
+    }
+    withoutSelfCalls.add(type);
   }
 
   private String electionOf(Method method) {

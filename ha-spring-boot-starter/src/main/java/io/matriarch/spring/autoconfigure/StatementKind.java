@@ -4,18 +4,23 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Guesses from a statement's text when its transaction gets the first fence, and whether to warn of
- * it in auto-commit mode. The fence before the commit of a Spring transaction needs no guess.
+ * Tells from a statement's text when its transaction gets the first fence, and whether the text
+ * begins or ends a transaction itself.
  */
 final class StatementKind {
   private static final Pattern COMMENT_OR_LITERAL =
-      Pattern.compile("(?s)/\\*.*?\\*/|--[^\\n]*|'[^']*'|\\$(\\w*)\\$.*?\\$\\1\\$");
+      Pattern.compile(
+          "(?s)/\\*.*?\\*/|--[^\\n]*|\\b[Ee]'(?:[^'\\\\]++|\\\\.|'')*+'|'[^']*'|\"[^\"]*\"|\\$(\\w*)\\$.*?\\$\\1\\$");
   private static final Pattern SET_UP =
       Pattern.compile("(?i)\\s*(?:(?:SET|RESET|SHOW|LOCK|BEGIN|START|SAVEPOINT|RELEASE)\\b|$)");
   private static final Pattern BEFORE_SNAPSHOT =
       Pattern.compile(
           "(?is)\\s*(?:LOCK\\b|SET\\s+(?:\\w+\\s+)?TRANSACTION|(?:BEGIN|START)\\b.*(?:ISOLATION|READ|DEFERRABLE))");
   private static final Pattern END = Pattern.compile("(?i)\\s*(?:COMMIT|END|ROLLBACK|ABORT)\\b");
+  private static final Pattern BEGIN = Pattern.compile("(?i)\\s*(?:BEGIN|START)\\b");
+  private static final Pattern COMMIT =
+      Pattern.compile("(?i)\\s*(?:COMMIT|END|PREPARE\\s+TRANSACTION)\\b");
+  private static final Pattern STAYS_OPEN = Pattern.compile("(?i)\\b(?:TO|AND\\s+CHAIN)\\b");
   private static final Pattern QUERY =
       Pattern.compile("(?i)[\\s(]*(?:SELECT|WITH|VALUES|TABLE|EXPLAIN|FETCH|LISTEN|UNLISTEN)\\b");
   private static final Pattern CHANGE =
@@ -30,11 +35,51 @@ final class StatementKind {
         .anyMatch(command -> BEFORE_SNAPSHOT.matcher(command).lookingAt());
   }
 
-  /** Whether the text ends its transaction and then goes on, where no fence can precede it. */
-  static boolean continuesAfterEnd(String sql) {
-    return !commands(sql)
-        .dropWhile(command -> !END.matcher(command).lookingAt())
-        .allMatch(StatementKind::takesNoSnapshot);
+  /**
+   * Whether the text commits work that a fence before the text would not cover.
+   *
+   * @param fenced whether that fence is possible
+   */
+  static boolean commitsUnfenced(String sql, boolean fenced) {
+    boolean covered = fenced;
+    boolean ended = false;
+    boolean exposed = false;
+    for (String command : commands(sql).toList()) {
+      if (exposed && COMMIT.matcher(command).lookingAt()) {
+        return true;
+      } else if (END.matcher(command).lookingAt()) {
+        covered = false;
+        ended |= closes(command);
+      } else if (!takesNoSnapshot(command)) {
+        if (ended) {
+          return true; // The server commits it at the end of the text.
+        }
+        exposed |= !covered;
+      }
+    }
+    return false;
+  }
+
+  static boolean commits(String sql) {
+    return commands(sql).anyMatch(command -> COMMIT.matcher(command).lookingAt());
+  }
+
+  static boolean begins(String sql) {
+    return commands(sql).anyMatch(command -> BEGIN.matcher(command).lookingAt());
+  }
+
+  /** Whether the text ends a transaction, and begins no other one afterwards. */
+  static boolean leavesNoTransaction(String sql) {
+    return commands(sql)
+        .filter(command -> closes(command) || BEGIN.matcher(command).lookingAt())
+        .reduce((earlier, later) -> later)
+        .filter(StatementKind::closes)
+        .isPresent();
+  }
+
+  private static boolean closes(String command) {
+    return (END.matcher(command).lookingAt() || COMMIT.matcher(command).lookingAt())
+        && !STAYS_OPEN.matcher(command).find();
   }
 
   /** Whether none of the text's commands takes a snapshot. */
@@ -62,6 +107,10 @@ final class StatementKind {
   }
 
   private static Stream<String> commands(String sql) {
-    return Stream.of(COMMENT_OR_LITERAL.matcher(sql).replaceAll(" ").split(";", -1));
+    return Stream.of(
+        COMMENT_OR_LITERAL
+            .matcher(sql)
+            .replaceAll(found -> found.group().startsWith("\"") ? " name " : " ")
+            .split(";", -1));
   }
 }

@@ -231,20 +231,6 @@ class FencedJobsTest extends OnOneServer {
   }
 
   @Test
-  void aWriteInAutoCommitModeIsNamed(CapturedOutput log) {
-    String warning = "Work.plain is NOT FENCED";
-    service.run(
-        context -> {
-          JdbcTemplate database = new JdbcTemplate(context.getBean(DataSource.class));
-          context.getBean(Work.class).plain(() -> database.queryForList("SELECT 'a; INTO'"));
-          assertThat(log).doesNotContain(warning);
-          context.getBean(Work.class).plain(insert(context, 1));
-        });
-    assertThat(log).contains(warning, "auto-commit mode");
-    assertThat(items()).containsExactly(1);
-  }
-
-  @Test
   void aServiceWithoutANameIsRefused() {
     byDefault
         .withPropertyValues("spring.application.name=")
