@@ -123,6 +123,7 @@ paths:
     get:
       tags: [information]
       summary: Get the dynamic configuration
+      description: "Without credentials, *** replaces every value that can hold a secret, such as a command. PATCH and PUT refuse a value with that mask."
       responses: {"200": {$ref: "#/components/responses/Config"}, "502": {$ref: "#/components/responses/Page"}}
     patch:
       tags: [control]

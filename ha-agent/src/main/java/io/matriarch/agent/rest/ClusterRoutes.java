@@ -4,6 +4,7 @@ import io.matriarch.agent.status.ClusterJson;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Versioned;
+import io.matriarch.core.settings.Secrets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +30,7 @@ final class ClusterRoutes {
   List<Route> routes() {
     return List.of(
         Route.open("GET", "cluster", this::cluster),
-        Route.get("config", request -> config()),
+        Route.get("config", this::config),
         Route.get("history", request -> history()));
   }
 
@@ -54,10 +55,11 @@ final class ClusterRoutes {
                     .orElseGet(() -> Answer.text(503, "the store cannot be read")));
   }
 
-  private Answer config() {
+  private Answer config(Request request) {
     Optional<Map<String, Object>> document =
         lastView.get().flatMap(ClusterView::config).map(Versioned::value).flatMap(Json::object);
     return document
+        .map(stored -> request.trusted() ? stored : Secrets.forAnybody(stored))
         .map(Answer::json)
         .orElseGet(() -> Answer.page(502, "The store holds no valid configuration."));
   }

@@ -37,12 +37,12 @@ final class ConfigHistoryRoutes {
 
   List<Route> routes() {
     return List.of(
-        Route.get("ha/config-history", request -> Answer.json(document(node))),
+        Route.get("ha/config-history", request -> Answer.json(document(node, request.trusted()))),
         Route.guarded("POST", "ha/config-revert", this::revert));
   }
 
-  static Map<String, Object> document(NodeView node) {
-    ConfigHistory history = node.configHistory();
+  static Map<String, Object> document(NodeView node, boolean trusted) {
+    ConfigHistory history = trusted ? node.configHistory() : node.configHistory().forAnybody();
     Map<String, Object> json = StatusJson.nodeDocument(node.status());
     json.put("changes", history.changes().stream().map(ConfigHistoryRoutes::change).toList());
     json.putAll(Json.object(history.toJson()).orElseThrow());

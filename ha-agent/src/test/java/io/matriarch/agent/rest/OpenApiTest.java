@@ -136,7 +136,7 @@ class OpenApiTest {
 
     assertThat(fields("Explanation")).isEqualTo(HaRoutes.explanation(at).keySet());
     assertThat(fields("ConfigHistory"))
-        .isEqualTo(ConfigHistoryRoutes.document(new FixedNode(at.status())).keySet());
+        .isEqualTo(ConfigHistoryRoutes.document(new FixedNode(at.status()), true).keySet());
     Map<String, Object> check = StatusJson.nodeDocument(at.status());
     check.putAll(new CheckedCluster().report().document());
     assertThat(fields("Check")).isEqualTo(check.keySet());

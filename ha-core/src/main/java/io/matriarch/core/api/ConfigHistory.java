@@ -4,6 +4,7 @@ import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.ConfigChange;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.settings.Problem;
+import io.matriarch.core.settings.Secrets;
 import io.matriarch.core.settings.ValueText;
 import io.matriarch.core.wire.Timestamps;
 import java.time.Instant;
@@ -23,7 +24,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 
 /**
  * The recent versions of the dynamic configuration, including those that other tools wrote. Each
@@ -42,14 +42,6 @@ public final class ConfigHistory {
   private static final String TAKEN_BACK = "taken_back";
   private static final int MOST_CHANGES = 20;
   private static final int MOST_CHARACTERS = 1 << 20;
-
-  /** Commands and lines of pg_hba.conf carry secrets as options and variables. */
-  private static final Pattern OPTION =
-      Pattern.compile(
-          "(?i)((?:pass|secret|token|credential|key)[\\w-]{0,30}\\s*="
-              + "|--[\\w-]{0,40}(?:pass|secret|token|key)[\\w-]{0,30}\\s"
-              + "|bearer\\s|sshpass\\s+-p|\\s(?:-u|--user)\\s+[^\\s:'\"]{1,64}:|[?&]sig=)"
-              + "\\s*(?:'[^']*+'|\"[^\"]*+\"|\\S)++");
 
   private final List<Version> versions;
 
@@ -161,7 +153,7 @@ public final class ConfigHistory {
     if (read.isEmpty() || read.equals(unmasked)) {
       return this;
     }
-    Map<String, Object> masked = masked(read.get());
+    Map<String, Object> masked = Secrets.withoutRecognized(read.get());
     List<String> secrets = new ArrayList<>();
     unmasked.ifPresent(last -> findSecrets("", last, read.get(), masked, secrets));
     List<Version> all = new ArrayList<>(versions);
@@ -193,7 +185,8 @@ public final class ConfigHistory {
    */
   public ConfigChange revert(ClusterConfig stored, int steps) {
     // The members may not have seen the last change yet.
-    List<Version> all = seen(stored.text(), Instant.EPOCH).versions;
+    List<Version> all =
+        endsWithMasked(stored) ? versions : seen(stored.text(), Instant.EPOCH).versions;
     if (all.size() < 2) {
       throw new IllegalArgumentException("the members have seen no change; nothing to revert");
     }
@@ -207,8 +200,11 @@ public final class ConfigHistory {
     ConfigChange none = ConfigChange.of(stored);
     Map<String, Object> present = none.before();
     refuseTakenBack(all, target, present);
+    // A caller without credentials has received a history in which more is hidden.
+    Map<String, Object> recognized = Secrets.withoutRecognized(present);
+    Map<String, Object> hidden = Secrets.forAnybody(present);
     Map<String, Object> former =
-        restored("", all.get(target).document(), present, masked(present), secrets);
+        restored("", all.get(target).document(), present, recognized, hidden, secrets);
     STATE.stream().filter(present::containsKey).forEach(key -> former.put(key, present.get(key)));
     ConfigChange change = none.replace(former);
     if (change.result().standbyCluster().isPresent() != stored.standbyCluster().isPresent()) {
@@ -217,6 +213,15 @@ public final class ConfigHistory {
               + " demote-cluster");
     }
     return change;
+  }
+
+  /** Whether this is a history {@link #forAnybody} whose last version is the stored one. */
+  private boolean endsWithMasked(ClusterConfig stored) {
+    return unmasked.isEmpty()
+        && !versions.isEmpty()
+        && Json.object(stored.text())
+            .map(document -> Secrets.forAnybody(withoutState(document)))
+            .equals(Optional.of(versions.get(versions.size() - 1).document()));
   }
 
   private static void refuseTakenBack(List<Version> all, int target, Map<String, Object> present) {
@@ -289,6 +294,31 @@ public final class ConfigHistory {
       append(merged, new Version(next.seenAt(), next.text(), List.copyOf(secrets), takenBack));
     }
     return new ConfigHistory(merged, Optional.empty());
+  }
+
+  /**
+   * {@return this history as a caller without credentials may see it} Every value that can hold a
+   * secret is masked, such as a command. A change of such a value is still listed.
+   */
+  public ConfigHistory forAnybody() {
+    List<Version> shown = new ArrayList<>();
+    Optional<Map<String, Object>> previous = Optional.empty();
+    for (Version version : versions) {
+      Map<String, Object> document = version.document();
+      Map<String, Object> masked = Secrets.forAnybody(document);
+      List<String> secrets = new ArrayList<>(version.changedSecrets());
+      previous.ifPresent(last -> findSecrets("", last, document, masked, secrets));
+      Map<String, String> takenBack = new TreeMap<>(version.takenBack());
+      takenBack.replaceAll(Secrets::parameter);
+      shown.add(
+          new Version(
+              version.seenAt(),
+              Json.compact(masked),
+              secrets.stream().distinct().toList(),
+              takenBack));
+      previous = Optional.of(document);
+    }
+    return new ConfigHistory(shown, Optional.empty());
   }
 
   /** {@return this history as a JSON object, which {@link #parse} can read} */
@@ -414,6 +444,7 @@ public final class ConfigHistory {
       Map<String, Object> former,
       Map<String, Object> present,
       Map<String, Object> masked,
+      Map<String, Object> hidden,
       Set<String> changedSecrets) {
     Map<String, Object> restored = new LinkedHashMap<>(former);
     restored.replaceAll(
@@ -424,12 +455,14 @@ public final class ConfigHistory {
                 section(value),
                 section(present.get(key)),
                 section(masked.get(key)),
+                section(hidden.get(key)),
                 changedSecrets);
           }
           if (!isMasked(value)) {
             return value;
           }
-          if (!value.equals(masked.get(key)) || changedSecrets.contains(prefix + key)) {
+          boolean same = value.equals(masked.get(key)) || value.equals(hidden.get(key));
+          if (!same || changedSecrets.contains(prefix + key)) {
             throw new IllegalArgumentException(
                 prefix + key + ": had a secret, which the history does not keep; set it by hand");
           }
@@ -442,32 +475,6 @@ public final class ConfigHistory {
     Map<String, Object> rest = new LinkedHashMap<>(document);
     rest.keySet().removeAll(STATE);
     return rest;
-  }
-
-  /** Slots hold no secret, even one that is named {@code keycloak}. */
-  private static Map<String, Object> masked(Map<String, Object> document) {
-    Map<String, Object> masked = new LinkedHashMap<>(document);
-    masked.replaceAll(
-        (key, value) ->
-            key.equals("slots") ? value : withoutOptions(key, ValueText.masked(key, value)));
-    return masked;
-  }
-
-  private static Object withoutOptions(String key, Object value) {
-    if (value instanceof Map) {
-      Map<String, Object> inner = new LinkedHashMap<>(section(value));
-      inner.replaceAll(ConfigHistory::withoutOptions);
-      return inner;
-    }
-    if (value instanceof List<?> list) {
-      return list.stream().map(entry -> withoutOptions(key, entry)).toList();
-    }
-    if (value instanceof String text) {
-      return key.matches("(?i).*(pass|passwd|passphrase|passphrase_command|credentials?)")
-          ? ValueText.HIDDEN
-          : OPTION.matcher(text).replaceAll("$1" + ValueText.HIDDEN);
-    }
-    return value;
   }
 
   private static boolean isMasked(Object value) {

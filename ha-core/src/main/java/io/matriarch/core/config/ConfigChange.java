@@ -198,7 +198,7 @@ public final class ConfigChange {
     List<ConfigProblem> all = new ArrayList<>(after.problems());
     all.removeAll(before.problems());
     all.removeIf(read -> leftToTable.contains(read.path()));
-    List<ConfigProblem> secrets = secrets();
+    List<ConfigProblem> secrets = neverStored();
     all.addAll(secrets);
     Set<String> told = paths(all);
     // A node's section, such as ctl, is no typo.
@@ -215,6 +215,12 @@ public final class ConfigChange {
     return LocalKeys.unusedSecrets(before(), after());
   }
 
+  private List<ConfigProblem> neverStored() {
+    List<ConfigProblem> all = new ArrayList<>(secrets());
+    all.addAll(LocalKeys.masks("", before(), after()));
+    return all;
+  }
+
   private static Set<String> paths(List<ConfigProblem> problems) {
     return new TreeSet<>(problems.stream().map(ConfigProblem::path).toList());
   }
@@ -222,7 +228,7 @@ public final class ConfigChange {
   /** The problems that keep this change out of the store. */
   List<ConfigProblem> refused() {
     return forced
-        ? secrets()
+        ? neverStored()
         : problems().stream().filter(each -> each.kind() == ConfigProblem.Kind.UNUSABLE).toList();
   }
 

@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * Finds what a change would publish of a node's own file. {@code GET /config} shows the dynamic
- * configuration without credentials.
+ * Finds what a change would publish of a node's own file. Whoever reads the store reads the dynamic
+ * configuration.
  */
 final class LocalKeys {
   /** The sections that hold credentials in a node's file. No member reads them from the store. */
@@ -22,7 +22,36 @@ final class LocalKeys {
       Pattern.compile(
           "(?i)(passw(or)?d|secrets?|token|(secret|access|libsodium)[_-]key|cipher[_-]pass)\\s?=|://[^/@\\s:]*+:[^/@\\s]++@");
 
+  /** The mask in place of a whole value, or of the value of an option. */
+  private static final Pattern MASK = Pattern.compile("^\\*{3}$|[=#]\\*{3}(?![^\\s'\"])|\\*{3}@");
+
   private LocalKeys() {}
+
+  /** The new values that were read without credentials, and would overwrite the real ones. */
+  static List<ConfigProblem> masks(
+      String prefix, Map<String, Object> before, Map<String, Object> after) {
+    List<ConfigProblem> found = new ArrayList<>();
+    after.forEach(
+        (key, value) -> {
+          String path = prefix + ConfigKeys.printable(key);
+          if (value instanceof Map) {
+            found.addAll(masks(path + ".", section(before.get(key)), section(value)));
+          } else if (hasMask(value) && !value.equals(before.get(key))) {
+            found.add(
+                problem(
+                    path,
+                    "contains ***, which GET /config shows in place of a hidden value",
+                    "read the configuration with credentials, or write the real value"));
+          }
+        });
+    return found;
+  }
+
+  private static boolean hasMask(Object value) {
+    return value instanceof List<?> list
+        ? list.stream().anyMatch(LocalKeys::hasMask)
+        : MASK.matcher(String.valueOf(value)).find();
+  }
 
   /** The new secrets that would have no effect. */
   static List<ConfigProblem> unusedSecrets(Map<String, Object> before, Map<String, Object> after) {
@@ -32,7 +61,7 @@ final class LocalKeys {
             path ->
                 problem(
                     path,
-                    "has no effect in the dynamic configuration, and GET /config would show it to anybody",
+                    "has no effect in the dynamic configuration, and every reader of the store would see it",
                     "keep it in each node's file"))
         .toList();
   }
@@ -44,7 +73,7 @@ final class LocalKeys {
         .map(
             path ->
                 path
-                    + ": seems to hold a secret, and GET /config shows it to anybody; keep it in a file on each node")
+                    + ": seems to hold a secret, and every reader of the store sees it; keep it in a file on each node")
         .toList();
   }
 

@@ -50,7 +50,13 @@ final class Blame {
         // Where the leader does not wait for the value, it is the member's own, or works there.
         boolean unchanged = attempt.tried().get(name).equals(text(stored));
         if (unchanged && pending.containsKey(name) && (stored != null || !earlier.isEmpty())) {
-          patch.put(key(config, name), good(pending.get(name).oldValue(), earlier));
+          String running = pending.get(name).oldValue();
+          // A member does not publish a running value that can hold a secret.
+          Object good =
+              running.equals(MASK) && !earlier.isEmpty() ? earlier.get(0) : good(running, earlier);
+          if (!text(good).contains(MASK)) {
+            patch.put(key(config, name), good);
+          }
         }
       } else if (stands && !earlier.isEmpty() && !text(earlier.get(0)).contains(MASK)) {
         // A reload passed over this value. The member drops its complaint when the value changes.

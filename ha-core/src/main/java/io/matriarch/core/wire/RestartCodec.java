@@ -6,6 +6,7 @@ import io.matriarch.core.model.ParameterChange;
 import io.matriarch.core.model.RestartConditions;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.ScheduledRestart;
+import io.matriarch.core.settings.Secrets;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -65,7 +66,7 @@ public final class RestartCodec {
   }
 
   /**
-   * {@return old and new value by parameter}
+   * {@return old and new value by parameter} A value that can hold a secret is masked.
    *
    * @param changes settings that wait for a restart
    */
@@ -74,8 +75,8 @@ public final class RestartCodec {
     changes.forEach(
         (name, change) -> {
           Map<String, Object> values = new LinkedHashMap<>();
-          values.put("old_value", change.oldValue());
-          values.put("new_value", change.newValue());
+          values.put("old_value", Secrets.parameter(name, change.oldValue()));
+          values.put("new_value", Secrets.parameter(name, change.newValue()));
           fields.put(name, values);
         });
     return fields;

@@ -93,7 +93,7 @@ class ChangeJudgeTest {
       assertThat(ALONE.review(each, new TreeMap<>()).refusals())
           .singleElement()
           .asString()
-          .contains("GET /config")
+          .contains("reader of the store")
           .doesNotContain("s3cret");
       assertThat(ChangeJudge.question(each).result().text()).doesNotContain("s3cret");
     }
@@ -109,10 +109,10 @@ class ChangeJudgeTest {
           {}                               | {'standby_cluster':{'port':5433}}      | primary is demoted
           {'standby_cluster':{'host':'a'}} | {'standby_cluster':{'host':null}}      | is promoted
           {'synchronous_mode_strict':true} | {'synchronous_mode':'quorum'}          | ends all writes
-          {}                               | {'postgresql':{'pg_hba':['ldapbindpasswd=x']}} | GET /config
-          {} | {'postgresql':{'parameters':{'archive_command':'AWS_SECRET_ACCESS_KEY=x push'}}} | GET /config
-          {} | {'postgresql':{'recovery_conf':{'restore_command':'get --repo1-cipher-pass=x'}}} | GET /config
-          {}                               | {'consul':{'token':'of-another-resource'}} | GET /config
+          {}                               | {'postgresql':{'pg_hba':['ldapbindpasswd=x']}} | reader of the store
+          {} | {'postgresql':{'parameters':{'archive_command':'AWS_SECRET_ACCESS_KEY=x push'}}} | reader of the store
+          {} | {'postgresql':{'recovery_conf':{'restore_command':'get --repo1-cipher-pass=x'}}} | reader of the store
+          {}                               | {'consul':{'token':'of-another-resource'}} | reader of the store
           """)
   void aValidChangeThatHurtsIsWarnedOfOnce(String stored, String patch, String warning) {
     ConfigChange change = patch(stored, patch);

@@ -7,6 +7,7 @@ import io.matriarch.core.internal.plan.FactSet;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.policy.rules.RuleTable;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.settings.Secrets;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -103,7 +104,12 @@ public final class RecordingFormat {
     }
     try {
       for (RecordComponent part : record.getClass().getRecordComponents()) {
-        plain.put(part.getName(), plain(part.getAccessor().invoke(record), part.getGenericType()));
+        Object value = plain(part.getAccessor().invoke(record), part.getGenericType());
+        plain.put(
+            part.getName(),
+            value instanceof String text && part.getName().endsWith("Command")
+                ? Secrets.parameter(part.getName(), text)
+                : value);
       }
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException(name(record.getClass()) + " cannot be recorded", e);
