@@ -63,6 +63,10 @@ synchronous.strict synchronous.enabled=true,synchronous.strict=true,replicaCount
 tls.existingSecret tls.enabled=true
 pgbouncer.settings.listen_port pgbouncer.enabled=true,pgbouncer.settings.listen_port=1
 password pgbouncer.databases.shop.password=x
+backup.existingSecret backup.options.repo1-cipher-pass=x
+auth.existingSecret localConfiguration.restapi.authentication.password=x
+extraEnvVars dynamicConfiguration.postgresql.parameters.archive_command=AWS_SECRET_ACCESS_KEY=x wal-g wal-push %p
+extraEnvVars localConfiguration.postgresql.recovery_conf.restore_command=curl -u backup:x https://archive.invalid/%f
 backup.s3.bucket restore.from=old
 service.primary.nodePort service.primary.nodePort=30432
 backup.options.recovery-option backup.enabled=true,backup.options.repo1-type=posix,backup.options.recovery-option.a=b

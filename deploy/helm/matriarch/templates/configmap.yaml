@@ -1,4 +1,5 @@
 {{- include "matriarch.completeValues" . -}}
+{{- include "matriarch.refuseSecrets" . -}}
 {{- $name := include "matriarch.name" . -}}
 # A change of these settings does not replace the pods.
 apiVersion: v1
