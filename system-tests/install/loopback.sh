@@ -79,7 +79,7 @@ set_up_cluster() {
   await "no free ports" free_ports
   # At twice the times, a busy machine is not taken for a lost one.
   set_up 1 init --cluster orders --set fast_failover_scale=2
-  read -r -a invitation < <(grep -o 'join .*' "$work/set-up1.log" | tail -n 1)
+  read -r -a invitation < <(sed -E 's/MATRIARCH_TOKEN=([^ ]+) (.*)/\2 --token \1/' "$work/set-up1.log" | grep -o 'join .*' | tail -n 1)
   set_up 2 "${invitation[@]}"
   set_up 3 "${invitation[@]}"
   PGPASSWORD=$(sed -n '/superuser:/,/password:/s/.*password: .\{0,1\}\([0-9a-f]\{32\}\).*/\1/p' "$work/node1/matriarch.yml") \

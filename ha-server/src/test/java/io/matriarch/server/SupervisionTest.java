@@ -29,6 +29,7 @@ class SupervisionTest {
       trap 'echo reload >>events' HUP
       trap 'echo end >>events; exit 0' TERM
       echo "$LC_ALL instead of $MATRIARCH_LC_ALL" >locale
+      echo "${MATRIARCH_TOKEN:-}" >token
       echo "started $*" >>events
       [ ! -e code ] || exit "$(cat code)"
       while :; do sleep 0.1; done
@@ -109,10 +110,28 @@ class SupervisionTest {
     awaitEvents("end", 1);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"join --token canary host", "connect host --token=canary"})
+  void aTokenLeavesTheProcessList(String line) throws Exception {
+    start(line.split(" ", -1));
+    awaitEvents("started", 1);
+
+    assertThat(Path.of("/proc/" + supervisor.pid() + "/cmdline"))
+        .content()
+        .contains("host")
+        .doesNotContain("canary", "--token");
+    assertThat(folder.resolve("token")).hasContent("canary");
+  }
+
   private void start() throws IOException {
+    start("--supervise", "node.yml");
+  }
+
+  private void start(String... arguments) throws IOException {
     List<String> command = new ArrayList<>(NodeProcess.SIGNALS_AS_USUAL);
     String script = folder.resolve("home/bin/matriarch").toString();
-    command.addAll(List.of("sh", script, "--supervise", "node.yml"));
+    command.addAll(List.of("sh", script));
+    command.addAll(List.of(arguments));
     ProcessBuilder builder =
         new ProcessBuilder(command)
             .directory(folder.toFile())

@@ -61,7 +61,7 @@ final class Invite implements Callable<Integer> {
     Optional<Token> token = revoked.flatMap(Token::parse);
     if (token.isEmpty() || !token.get().isSigned(store.keys())) {
       throw new Refusal(
-          "--revoke: this is not a token of this cluster; copy the complete value after --token");
+          "--revoke: this is not a token of this cluster; copy the complete value after MATRIARCH_TOKEN=");
     }
     try {
       AdminPort.ask(
@@ -91,9 +91,8 @@ final class Invite implements Callable<Integer> {
             .toString()
             .replaceFirst(":" + OwnStore.DEFAULT_PORT + "$", "")
             .replaceFirst("\\[.*", "'$0'");
-    return "matriarch join "
-        + contact
-        + " --token "
-        + Token.issue(node.store().keys(), Instant.now().plus(valid)).text();
+    Token token = Token.issue(node.store().keys(), Instant.now().plus(valid));
+    // Every user of a machine can read a process's arguments, but not its environment.
+    return Join.VARIABLE + "=" + token.text() + " matriarch join " + contact;
   }
 }

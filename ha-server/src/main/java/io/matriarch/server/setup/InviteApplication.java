@@ -195,10 +195,12 @@ final class InviteApplication implements Callable<Integer> {
 
   private static void say(HostPort primary, Invitation invitation) {
     Console.say(
-        "Run this on the application's machine. It can read the password verifiers of ordinary roles, so keep it secret:\n\n  matriarch connect "
-            + primary.toString().replaceFirst(":5432$", "").replaceFirst("\\[.*", "'$0'")
-            + " --token "
-            + invitation.text());
+        "Run this on the application's machine. It can read the password verifiers of ordinary roles, so keep it secret:\n\n  "
+            + Join.VARIABLE
+            + "="
+            + invitation.text()
+            + " matriarch connect "
+            + primary.toString().replaceFirst(":5432$", "").replaceFirst("\\[.*", "'$0'"));
   }
 
   private void drop(Connection sql) throws SQLException {

@@ -41,7 +41,13 @@ public final class BuiltInStore implements DemoStore {
             Stream.concat(
                 Stream.of("init", "--cluster=" + DemoCluster.SCOPE),
                 Stream.of(settings).map(key -> "--set=" + key)));
-    this.invitation = List.of(said.substring(said.lastIndexOf("join ")).split(" "));
+    this.invitation = List.of(joinArguments(said));
+  }
+
+  /** The printed command as the arguments {@code join HOST --token TOKEN}. */
+  public static String[] joinArguments(String said) {
+    String command = said.replaceAll("MATRIARCH_TOKEN=(\\S+) (.*)", "$2 --token $1");
+    return command.substring(command.lastIndexOf("join ")).split(" ", -1);
   }
 
   /** Runs the line that {@code init} has printed, and starts the node's server. */

@@ -69,7 +69,7 @@ final class Demonstration {
     first.start(Map.of("LC_ALL", "C"));
     screen.waiting("the primary", START, () -> first.rest().isOk("/primary"));
     for (DemoNode node : cluster.nodes().subList(1, 3)) {
-      screen.line(node.name() + ": matriarch join " + first.spec().address() + " --token ...");
+      screen.line(node.name() + ": MATRIARCH_TOKEN=... matriarch join " + first.spec().address());
       store.join(node.spec());
       node.start(
           node.equals(cluster.nodes().get(2)) ? Map.of("MATRIARCH_CDS_TRAIN", "1") : Map.of());

@@ -68,7 +68,8 @@ final class Installation {
       chmod +x bin/pgbackrest
       """;
 
-  private static final String JOIN = "$(grep -o 'join .*' invitation)";
+  private static final String JOIN =
+      "$(sed -E 's/MATRIARCH_TOKEN=([^ ]+) (.*)/\\2 --token \\1/' invitation | grep -o 'join .*')";
   private static final String NEW_NODE =
       "--no-start --dir $PWD/$NODE --name $NODE --address $ADDRESS";
 

@@ -57,7 +57,7 @@ class BuiltInStoreEndToEnd {
       NodeSpec third = three.nodes.get(2);
       String cluster = "--cluster=" + DemoCluster.SCOPE;
       String said = store.run(first, "init", cluster, "--set=synchronous_mode=true");
-      assertThat(said).contains("nothing was changed").doesNotContain("--token");
+      assertThat(said).contains("nothing was changed").doesNotContain("MATRIARCH_TOKEN");
       assertThat(first.configuration()).content().doesNotContain("shared_buffers");
       assertThat(first.configuration()).content().contains("ttl: 10");
       String[] join = invitation(store, first);
@@ -96,7 +96,7 @@ class BuiltInStoreEndToEnd {
 
   private static String[] invitation(BuiltInStore store, NodeSpec node) throws Exception {
     String said = store.run(node, "token");
-    return said.substring(said.lastIndexOf("join ")).split(" ", -1);
+    return BuiltInStore.joinArguments(said);
   }
 
   @Test

@@ -141,7 +141,7 @@ class FromBackupEndToEnd {
     assertThat(archivedHistories()).contains("00000002.history");
 
     Node second = new Node("second");
-    second.setUp(said.substring(said.lastIndexOf("join ")).split(" ", -1));
+    second.setUp(BuiltInStore.joinArguments(said));
     second.start();
     heir.await("SELECT sync_state FROM pg_stat_replication WHERE replay_lsn IS NOT NULL", "sync");
     heir.sql("INSERT INTO orders VALUES (4)");
