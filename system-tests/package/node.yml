@@ -5,7 +5,7 @@ etcd3:
 restapi:
   listen: 10.0.0.1:8008
   connect_address: 10.0.0.1:8008
-  authentication: {username: operator, password: change-me-1}
+  authentication: {username: operator, password: trial-1}
 bootstrap:
   dcs:
     postgresql: {use_pg_rewind: true}
@@ -16,8 +16,8 @@ postgresql:
   data_dir: /var/lib/postgresql/node1
   bin_dir: /usr/lib/postgresql/15/bin
   authentication:
-    superuser: {username: postgres, password: change-me-2}
-    replication: {username: replicator, password: change-me-3}
+    superuser: {username: postgres, password: trial-2}
+    replication: {username: replicator, password: trial-3}
   pg_hba:
     - local all all peer
     - host replication replicator samenet scram-sha-256

@@ -1,5 +1,5 @@
 # Example configuration of one Matriarch node. /opt/matriarch/docs/install-etcd.md shows how to
-# create the certificates, replace the three passwords and prepare pgBackRest. Each node needs its
+# create the certificates, fill in the three passwords and prepare pgBackRest. Each node needs its
 # own name, addresses and data_dir. /opt/matriarch/docs/configuration.md describes every key.
 # Environment variables such as PATRONI_NAME or PATRONI_SUPERUSER_PASSWORD override this file.
 #
@@ -15,7 +15,7 @@ restapi:
   connect_address: 10.0.0.1:8008      # address at which the other members reach this API
   authentication:           # required for requests that change something; same on all nodes
     username: operator
-    password: change-me-1
+    password:
   certfile: /etc/matriarch/node.crt   # enables HTTPS; the file is read again at each reload
   keyfile: /etc/matriarch/node.key
   #keyfile_password: secret
@@ -116,12 +116,12 @@ postgresql:
   authentication:
     superuser:
       username: postgres
-      password: change-me-2
+      password:
       sslmode: verify-full
       sslrootcert: /etc/matriarch/ca.crt
     replication:
       username: replicator
-      password: change-me-3
+      password:
       sslmode: verify-full
       sslrootcert: /etc/matriarch/ca.crt
     #rewind:                # by default the superuser

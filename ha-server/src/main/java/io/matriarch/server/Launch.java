@@ -58,7 +58,7 @@ final class Launch {
   int run() throws ConfigException, StartException, StartRefusedException, InterruptedException {
     try {
       Set<String> stores = Stores.names();
-      ServerConfig config = ServerConfig.read(source.read(), stores);
+      ServerConfig config = ServerConfig.readForStart(source.read(), stores);
       log(config);
       withoutHangup.ifPresent(LOG::info);
       config.warnings().forEach(LOG::warn);

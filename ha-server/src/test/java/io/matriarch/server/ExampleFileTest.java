@@ -1,6 +1,7 @@
 package io.matriarch.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.matriarch.agent.config.ConfigSource;
 import io.matriarch.server.config.ServerConfig;
@@ -10,6 +11,8 @@ import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @DisplayName("The commented configuration of the distribution")
 class ExampleFileTest {
@@ -18,10 +21,39 @@ class ExampleFileTest {
 
   @TempDir private Path folder;
 
+  private static String filledIn(String password) throws Exception {
+    return Files.readString(FILE)
+        .replaceAll("(?m)password:$", "password: " + password)
+        .replace("/var/lib/postgresql/node1", "/nonexistent/node1");
+  }
+
+  private ServerConfig start(String yaml) throws Exception {
+    Path file = Files.writeString(folder.resolve("node.yml"), yaml);
+    return ServerConfig.readForStart(ConfigSource.file(file).read(), STORES);
+  }
+
   @Test
-  @DisplayName("is right as it is")
-  void isRight() throws Exception {
-    assertThat(ServerConfig.read(ConfigSource.file(FILE).read(), STORES).warnings()).isEmpty();
+  @DisplayName("starts a node only with passwords of the user's own")
+  void needsPasswords() throws Exception {
+    assertThatThrownBy(() -> start(Files.readString(FILE))).hasMessageContaining("password");
+    assertThatThrownBy(() -> start(filledIn("change-me-1"))).hasMessageContaining("placeholder");
+    assertThat(start(filledIn("own")).warnings()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "authentication:, authentification:, authentication",
+    "#allowlist_include_members:, alowlist_include_members:, allowlist_include_members",
+    "#verify_client:, verify-client:, verify_client",
+    "pg_hba:, pg_hab:, pg_hba",
+    "password: own, pasword: canary, password",
+    "sslmode:, ssl_mode:, sslmode"
+  })
+  @DisplayName("starts no node if a key that protects something is misspelt")
+  void refusesAMisspeltProtection(String right, String wrong, String meant) {
+    assertThatThrownBy(() -> start(filledIn("own").replaceFirst(right, wrong)))
+        .hasMessageContaining("did you mean " + meant + "?")
+        .hasMessageNotContaining("canary");
   }
 
   @Test
@@ -38,8 +70,7 @@ class ExampleFileTest {
   @Test
   @DisplayName("names nothing that is not supported, also where it is commented out")
   void isRightInFull() throws Exception {
-    String all =
-        Files.readString(FILE).replaceAll("(?m)^( *)#(( {2,})?([A-Za-z_.-]+:.*|- .*))$", "$1$2");
+    String all = filledIn("own").replaceAll("(?m)^( *)#(( {2,})?([A-Za-z_.-]+:.*|- .*))$", "$1$2");
     Path full = Files.writeString(folder.resolve("full.yml"), all);
 
     ServerConfig config = ServerConfig.read(ConfigSource.file(full).read(), STORES);

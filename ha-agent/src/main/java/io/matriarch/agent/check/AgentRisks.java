@@ -44,6 +44,18 @@ final class AgentRisks extends Risks {
         MemberFacts::apiOpen,
         "Anybody who reaches the REST API of %s can reconfigure the cluster.",
         "Set restapi.authentication, restapi.allowlist or restapi.verify_client, and reload the agent.");
+    members(
+        "superuser-trusted",
+        WARNING,
+        MemberFacts::trustsSuperuser,
+        "A trust rule in pg_hba.conf of %s admits a superuser without a password.",
+        "Replace trust with peer or scram-sha-256 in postgresql.pg_hba, or in the file if that key is not set.");
+    members(
+        "placeholder-password",
+        WARNING,
+        MemberFacts::hasPlaceholderPassword,
+        "The configuration of %s still has a password from a sample file.",
+        "Change the passwords in postgresql.authentication and restapi.authentication, and those of the roles.");
     cluster(
         "leader-unlisted",
         UNKNOWN,

@@ -242,6 +242,14 @@ public record MemberFacts(
     return Boolean.TRUE.equals(facts.get("api_open"));
   }
 
+  boolean trustsSuperuser() {
+    return flag(server(), "trusts_superuser");
+  }
+
+  boolean hasPlaceholderPassword() {
+    return flag(facts, "placeholder_password") || flag(server(), "placeholder_password");
+  }
+
   boolean inPod() {
     return Boolean.TRUE.equals(facts.get("in_pod"));
   }

@@ -23,6 +23,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.settings.Secrets;
 import io.matriarch.core.store.StoreServers;
 import io.matriarch.core.tls.PemException;
 import io.matriarch.core.tls.PemFile;
@@ -98,6 +99,7 @@ final class CheckRoutes implements AutoCloseable {
           0, 8, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), CheckRoutes::thread);
 
   private volatile boolean apiOpen;
+  private volatile boolean placeholderPassword;
   private volatile List<X509Certificate> shown = List.of();
 
   CheckRoutes(
@@ -130,6 +132,11 @@ final class CheckRoutes implements AutoCloseable {
 
   /** Takes note of how the API is served from now on. */
   void served(RestSection section, Optional<ServerTls> tls) {
+    placeholderPassword =
+        section
+            .authentication()
+            .filter(login -> Secrets.isPlaceholder(login.password()))
+            .isPresent();
     shown = tls.map(ServerTls::chain).orElse(List.of());
     apiOpen =
         section.authentication().isEmpty()
@@ -204,6 +211,9 @@ final class CheckRoutes implements AutoCloseable {
     json.put("commit", ProgramVersion.commit());
     json.put("reads_store", status.view().isPresent());
     json.put("api_open", apiOpen);
+    if (placeholderPassword) {
+      json.put("placeholder_password", true);
+    }
     json.putAll(inspected);
     return Answer.json(json);
   }

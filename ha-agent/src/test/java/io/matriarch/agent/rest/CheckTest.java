@@ -131,6 +131,8 @@ class CheckTest {
             c -> c.builtIn = Optional.of(Map.of("untried", List.of("c")))),
         row("UNKNOWN store-unchecked []", c -> c.builtIn = Optional.empty()),
         row("WARNING store-cut-off [b]", c -> c.b.facts.put("reads_store", false)),
+        row("WARNING placeholder-password [b]", c -> c.b.facts.put("placeholder_password", true)),
+        row("WARNING superuser-trusted [b]", c -> c.b.server.put("trusts_superuser", true)),
         row("WARNING no-leash [b]", c -> c.b.facts.put("guarded", false)),
         row(
             "",

@@ -8,6 +8,7 @@ import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.settings.Secrets;
 import io.matriarch.core.wire.Trial;
 import io.matriarch.core.wire.Trial.Need;
 import io.matriarch.core.wire.Trial.Outcome;
@@ -95,6 +96,26 @@ public final class Inspection {
         FROM pg_stat_archiver
       """;
 
+  // A socket that only the server's own user can open admits no stranger.
+  private static final String TRUSTS_SUPERUSER =
+      """
+      SELECT CASE WHEN (pg_stat_file(current_setting('hba_file'), true)).size IS NULL THEN false
+      ELSE EXISTS (
+        SELECT FROM pg_hba_file_rules rule, pg_roles role
+         WHERE auth_method = 'trust' AND database <> '{replication}' AND rolsuper AND rolcanlogin
+           AND (user_name && ARRAY['all', rolname::text, '+' || rolname]
+                OR EXISTS (SELECT FROM pg_auth_members
+                            WHERE member = role.oid AND '+' || pg_get_userbyid(roleid) = ANY (user_name)))
+           AND (type <> 'local' OR current_setting('unix_socket_directories') <> ''
+                                   AND current_setting('unix_socket_permissions') !~ '[0145]{2}$')
+           AND NOT EXISTS (SELECT FROM pg_hba_file_rules earlier
+                            WHERE earlier.line_number < rule.line_number AND earlier.type = rule.type
+                              AND earlier.database = '{all}'
+                              AND earlier.user_name && ARRAY['all', rolname::text]
+                              AND (earlier.address = 'all' OR (earlier.address, earlier.netmask)
+                                   IS NOT DISTINCT FROM (rule.address, rule.netmask)))) END
+      """;
+
   /** Bounds the threads that a stalled resolver can hold. */
   private static final int MOST_THREADS = 32;
 
@@ -132,6 +153,12 @@ public final class Inspection {
       facts.put("slots", server.query(deadline, SLOTS, this::slot));
       facts.put("disks", disks());
       AsPrimary primary = AsPrimary.of(instance, server, deadline);
+      // A file that cannot be read has a finding of its own.
+      if (primary.hbaError().isEmpty()) {
+        facts.put(
+            "trusts_superuser",
+            server.query(deadline, TRUSTS_SUPERUSER, row -> row.getBoolean(1)).get(0));
+      }
       SyncStandbys standbys = primary.standbys();
       facts.put("standby_count", standbys.count());
       facts.put("standby_names", List.copyOf(standbys.names()));
@@ -240,6 +267,13 @@ public final class Inspection {
     facts.put("archive_keep_bytes", instance.settings().archive().keepBytes());
     facts.put("segment_bytes", row.getLong(6));
     facts.put("cannot_rewind", instance.settings().useRewind() && !row.getBoolean(7));
+    facts.put(
+        "placeholder_password",
+        Stream.of(
+                instance.config().superuser(),
+                instance.config().replication(),
+                instance.config().rewind())
+            .anyMatch(role -> role.password().filter(Secrets::isPlaceholder).isPresent()));
     facts.put("newest_tested_major", MajorVersions.NEWEST_TESTED);
     Optional.ofNullable(row.getString(3))
         .map(instance.config().dataDir()::resolve)

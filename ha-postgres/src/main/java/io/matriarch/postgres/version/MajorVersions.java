@@ -11,13 +11,6 @@ public final class MajorVersions {
   private MajorVersions() {}
 
   /**
-   * Whether the default of {@code password_encryption} is {@code scram-sha-256}, not {@code md5}.
-   */
-  public static boolean storesScramByDefault(int major) {
-    return major >= 14;
-  }
-
-  /**
    * Whether a server can have logical slots. From 19 on, the first such slot enables logical
    * decoding even if {@code wal_level} is {@code replica}.
    */

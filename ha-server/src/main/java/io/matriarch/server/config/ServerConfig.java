@@ -6,14 +6,17 @@ import io.matriarch.agent.config.AgentConfigReader;
 import io.matriarch.agent.config.ConfigException;
 import io.matriarch.agent.config.Document;
 import io.matriarch.agent.config.HostPort;
+import io.matriarch.agent.config.validate.Validation;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.ConfigChange;
 import io.matriarch.core.config.ConfigProblem;
 import io.matriarch.core.settings.Problem;
+import io.matriarch.core.settings.Secrets;
 import io.matriarch.core.settings.Section;
 import io.matriarch.postgres.PostgresConfig;
 import io.matriarch.server.pgbouncer.PgBouncerSettings;
 import io.matriarch.server.store.OwnStore;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -57,6 +60,30 @@ public record ServerConfig(
     return config.get();
   }
 
+  /**
+   * Reads the file for a start, and looks into the data directory.
+   *
+   * @throws ConfigException also if the node could create a cluster whose API has a published
+   *     password
+   */
+  public static ServerConfig readForStart(Document document, Set<String> stores)
+      throws ConfigException {
+    ServerConfig config = read(document, stores);
+    if (config.bootstraps
+        && config.agent.rest().authentication().stream()
+            .anyMatch(login -> Secrets.isPlaceholder(login.password()))
+        && Files.notExists(config.postgres.dataDir().resolve("PG_VERSION"))) {
+      Section root = document.root();
+      root.refuse(
+          Problem.of(
+              "restapi.authentication.password",
+              "is a sample's placeholder, which everybody knows",
+              "choose another, or remove bootstrap if this node joins a cluster that uses it"));
+      document.refuseProblems(root);
+    }
+    return config;
+  }
+
   /** Reads the file without IO, and returns its root with all problems and warnings. */
   public static Section check(Document document, Set<String> stores) {
     Section root = document.root();
@@ -65,6 +92,7 @@ public record ServerConfig(
   }
 
   private static Supplier<ServerConfig> read(Document document, Section root, Set<String> stores) {
+    Validation.refuseMisspeltProtection(document, root);
     AgentConfig agent = AgentConfigReader.read(document, root, stores);
     Section section = root.section("postgresql", "add it with listen, data_dir and authentication");
     HostPort listen = AddressReader.listen(section, DEFAULT_PORT);

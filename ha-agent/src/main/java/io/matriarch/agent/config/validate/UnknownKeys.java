@@ -6,13 +6,22 @@ import io.matriarch.core.settings.ValueText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /** Finds the keys that the schema does not have, and what may have been meant. */
 final class UnknownKeys {
   static final String DYNAMIC = "bootstrap.dcs.";
 
+  /** The keys that keep strangers out, or that encrypt or verify a connection. */
+  private static final Pattern PROTECTS =
+      Pattern.compile(
+          ".*\\.(authentication(\\..*)?|allowlist\\w*|verify_client|pg_hba\\w*|pg_ident\\w*|initdb"
+              + "|certfile|keyfile|cafile|cacert|cert|ciphers|protocol|scheme|use_ssl|verify"
+              + "|username|password|token|set_acls|auth_data)");
+
   private final List<String> paths = Schema.rules().stream().map(Schema.Rule::path).toList();
   private final List<Problem> found = new ArrayList<>();
+  private final List<Problem> unprotected = new ArrayList<>();
 
   private UnknownKeys() {}
 
@@ -25,6 +34,13 @@ final class UnknownKeys {
     UnknownKeys keys = new UnknownKeys();
     keys.visit(prefix, section);
     return keys.found;
+  }
+
+  /** Those unknown keys of a whole file that are one or two letters from a key that protects. */
+  static List<Problem> misspeltProtection(Map<?, ?> file) {
+    UnknownKeys keys = new UnknownKeys();
+    keys.visit("", file);
+    return keys.unprotected;
   }
 
   private void visit(String prefix, Map<?, ?> section) {
@@ -45,6 +61,15 @@ final class UnknownKeys {
                   && map.containsKey("command");
           if (value != null && !method && !known.contains(key)) {
             found.add(problem(prefix, key, known));
+            UnknownSettings.nearest(key, known)
+                .filter(meant -> PROTECTS.matcher(prefix + meant).matches())
+                .map(
+                    meant ->
+                        Problem.of(
+                            prefix + ValueText.oneLine(key),
+                            "is not known, so the protection that it is meant to give is missing",
+                            "did you mean " + meant + "?"))
+                .ifPresent(unprotected::add);
           } else if (value instanceof Map<?, ?> inner) {
             visit(prefix + key + ".", inner);
           }

@@ -4,6 +4,7 @@ import io.matriarch.agent.config.Document;
 import io.matriarch.agent.config.UnreadKeys;
 import io.matriarch.core.settings.InvisibleCharacters;
 import io.matriarch.core.settings.Problem;
+import io.matriarch.core.settings.Secrets;
 import io.matriarch.core.settings.Section;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -73,6 +74,16 @@ public final class Validation {
         .toList();
   }
 
+  /**
+   * Adds a problem for each misspelt key whose absence would leave something unprotected. Does not
+   * block.
+   *
+   * @param root the document's root, which collects the problems
+   */
+  public static void refuseMisspeltProtection(Document document, Section root) {
+    UnknownKeys.misspeltProtection(document.values()).forEach(root::refuse);
+  }
+
   /** The form of Patroni's {@code --validate-config}. */
   private static String line(Problem problem) {
     String value =
@@ -132,6 +143,8 @@ public final class Validation {
             found.addAll(placeholders(prefix + key + ".", inner));
           } else if ("#FIXME".equals(value)) {
             found.add(Problem.of(prefix + key, "is still #FIXME", "fill it in"));
+          } else if ("password".equals(key) && Secrets.isPlaceholder(String.valueOf(value))) {
+            found.add(Problem.of(prefix + key, "is a sample's placeholder", "choose another"));
           }
         });
     return found;

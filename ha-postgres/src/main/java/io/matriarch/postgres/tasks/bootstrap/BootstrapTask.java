@@ -24,7 +24,6 @@ import io.matriarch.postgres.tasks.data.LinkedDirectories;
 import io.matriarch.postgres.tasks.data.Replacement;
 import io.matriarch.postgres.tasks.lifecycle.StartTask;
 import io.matriarch.postgres.tasks.lifecycle.StopTask;
-import io.matriarch.postgres.version.MajorVersions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,6 +75,8 @@ public final class BootstrapTask {
           "cannot create a cluster: data directory " + instance.data().path() + " is not empty");
     }
     refuseForbiddenOptions();
+    FirstLogins logins = new FirstLogins(instance.config());
+    logins.refusePlaceholders();
     Replacement place = Replacement.of(instance);
     mark();
     instance.state().filling(true);
@@ -88,7 +89,7 @@ public final class BootstrapTask {
         custom.get().make(instance.configure(clusterConfig), task);
         instance.epochs().forget();
       } else {
-        initdb(place, needsScramOption(instance.configure(clusterConfig), major), task);
+        initdb(place, logins.initdbOptions(instance.configure(clusterConfig)), task);
       }
       EffectiveSettings settings = instance.configure(clusterConfig);
       appendHba(settings);
@@ -157,18 +158,7 @@ public final class BootstrapTask {
     }
   }
 
-  /**
-   * PostgreSQL 13 stores passwords as MD5 hashes by default, and those cannot pass a rule with
-   * {@code scram-sha-256}. An authentication option of {@code initdb} changes that default.
-   */
-  private boolean needsScramOption(EffectiveSettings settings, int major) {
-    return !MajorVersions.storesScramByDefault(major)
-        && settings.pgHba().stream().anyMatch(rule -> rule.contains("scram-sha-256"))
-        && instance.config().initdbOptions().stream()
-            .noneMatch(option -> option.matches("--auth(-host)?=.*"));
-  }
-
-  private void initdb(Replacement place, boolean scram, TaskContext task)
+  private void initdb(Replacement place, List<String> logins, TaskContext task)
       throws IOException, ResourceException, InterruptedException {
     task.stage(TaskStage.progress("initdb"));
     Path target = place.prepareCreation();
@@ -179,9 +169,7 @@ public final class BootstrapTask {
       for (String option : instance.config().initdbOptions()) {
         command.add(new LinkedDirectories(instance.config()).wal(option));
       }
-      if (scram) {
-        command.add("--auth-host=scram-sha-256");
-      }
+      command.addAll(logins);
       command.add("--username=" + instance.config().superuser().user());
       passwordFile.ifPresent(file -> command.add("--pwfile=" + file));
       command.add(target.toString());
