@@ -16,6 +16,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.model.Versioned;
 import io.matriarch.core.peer.PeerGateway;
 import io.matriarch.core.resource.Watchdog;
 import io.matriarch.core.store.ClusterStore;
@@ -28,6 +29,7 @@ import io.matriarch.postgres.leash.MissingLeash;
 import io.matriarch.postgres.predecessor.ConfigHistoryFile;
 import io.matriarch.postgres.predecessor.DynamicConfigCache;
 import io.matriarch.postgres.predecessor.Incarnation;
+import io.matriarch.postgres.predecessor.ScheduledRestartFile;
 import io.matriarch.postgres.tls.AutomaticTls;
 import io.matriarch.postgres.watchdog.Watchdogs;
 import java.io.IOException;
@@ -554,9 +556,10 @@ public final class PostgresNodeBuilder {
    *
    * @return a node that has not started
    * @throws StartRefusedException the store rejects this node, another process runs under its name,
-   *     the data directory cannot be used, or another program has the server's port. Unless the
-   *     server was given as a {@link PostgresConfig}, also if another member uses the data
-   *     directory, or if the leash is not available and no server is running yet
+   *     the cluster cannot use that name, the data directory cannot be used, or another program has
+   *     the server's port. Unless the server was given as a {@link PostgresConfig}, also if another
+   *     member uses the data directory, or if the leash is not available and no server is running
+   *     yet
    * @throws IllegalArgumentException as in {@link #build}
    * @throws InterruptedException the thread was interrupted
    */
@@ -685,6 +688,13 @@ public final class PostgresNodeBuilder {
       if (namesake.isPresent()) {
         StartupCheck.name(namesake.get(), peers);
       }
+      if (view.isPresent()) {
+        StartupCheck.nameDiffersInMoreThanCase(name, view.get());
+      }
+      StartupCheck.nameFitsSynchronousMode(
+          name,
+          ClusterConfig.parse(
+              view.flatMap(ClusterView::config).map(Versioned::value).orElse(bootstrap)));
       StartupCheck.server(resource, server, within(OBSERVE));
       view.flatMap(ClusterView::config)
           .map(stored -> ClusterConfig.parse(stored.value()).synchronous())
@@ -729,16 +739,23 @@ public final class PostgresNodeBuilder {
               .initialConfig(cache.read())
               .configHistory(history.read())
               .listener(changes);
+      ScheduledRestartFile restart = new ScheduledRestartFile(server.dataDir());
+      restart.read().ifPresent(node::scheduledRestart);
       threads.ifPresent(node::threads);
       guard(node, leash);
       HaNode ha = node.build();
       takenOver = true;
       resource.tls().join(cluster, hosts(), () -> AutomaticTls.View.of(ha.status()));
-      resource.afterEachLook(() -> incarnation.keep(ha.status()));
+      resource.afterEachLook(
+          () -> {
+            incarnation.keep(ha.status());
+            restart.keep(ha);
+          });
       changes.first(
           () -> {
             cache.keep(ha.status(), resource::withLastGoodValues);
             incarnation.keep(ha);
+            restart.keep(ha);
             history.keep(ha.configHistory());
           });
       return new PostgresNode(ha, resource, changes, peers, apiUrl, tags, lock);

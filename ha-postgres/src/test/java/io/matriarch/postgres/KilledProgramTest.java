@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.matriarch.postgres.control.PostmasterFile;
 import io.matriarch.postgres.os.Signals;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -14,6 +15,8 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -26,7 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 @DisplayName("A node with default settings whose program is killed")
 class KilledProgramTest {
-  private static final Duration SOON = Duration.ofSeconds(120);
+  private static final Duration SOON = Duration.ofMinutes(2);
   private static final String BROKEN_LEASH = "-Dmatriarch.leash=/bin/false";
   private static final String STARTED = "SELECT pg_postmaster_start_time()";
 
@@ -98,6 +101,28 @@ class KilledProgramTest {
     start();
 
     assertThatItNeverLeads();
+  }
+
+  @Test
+  void aScheduledRestartStillHappens() throws Exception {
+    ttl = 60;
+    start();
+    awaitLead();
+    String started = ask(STARTED);
+    OffsetDateTime due = OffsetDateTime.now(ZoneOffset.UTC).plusSeconds(20);
+    program.getOutputStream().write((due + "\n").getBytes(StandardCharsets.UTF_8));
+    program.getOutputStream().flush();
+    await().atMost(SOON).until(() -> Files.exists(data.resolveSibling(".data.restart")));
+
+    kill();
+    start();
+
+    await()
+        .atMost(SOON)
+        .ignoreExceptionsInstanceOf(SQLException.class)
+        .until(() -> !ask(STARTED).equals(started));
+    assertThat(ask(STARTED + " >= '" + due + "'")).isEqualTo("t");
+    assertThat(log).content().contains("restarting as requested");
   }
 
   @Test

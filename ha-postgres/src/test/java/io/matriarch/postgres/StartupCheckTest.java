@@ -57,6 +57,9 @@ class StartupCheckTest {
           .isInstanceOf(StartRefusedException.class)
           .hasMessage("Can't start; there is already a node named 'node1' running");
 
+      assertThatThrownBy(() -> member("NODE1", "other", port).buildChecked())
+          .hasMessage("name: 'NODE1' differs only in case from the member 'node1'; choose another");
+
       // As after a crash: the record stands, the server has the port, and no node answers.
       neighbours.forget("node1");
       member("data", port).buildChecked().close();
@@ -150,9 +153,23 @@ class StartupCheckTest {
         .hasMessage("the store refuses this node: not authorized");
   }
 
+  @Test
+  @DisplayName("is refused a name that PostgreSQL truncates, but only in synchronous mode")
+  void aLongName() throws Exception {
+    PostgresNodeBuilder member = member("n".repeat(64), "data", port);
+    member.buildChecked().close();
+
+    assertThatThrownBy(member.configuration("{\"synchronous_mode\": true}")::buildChecked)
+        .hasMessageContaining("is too long for a synchronous standby");
+  }
+
   private PostgresNodeBuilder member(String directory, int onPort) {
+    return member("node1", directory, onPort);
+  }
+
+  private PostgresNodeBuilder member(String name, String directory, int onPort) {
     PostgresConfig server =
-        PostgresConfig.builder("node1", "orders", harness.folder().resolve(directory))
+        PostgresConfig.builder(name, "orders", harness.folder().resolve(directory))
             .binDir(PostgresHarness.binDir())
             .listen(List.of("127.0.0.1"), onPort)
             .parameters(TestNode.parameters(Map.of()))

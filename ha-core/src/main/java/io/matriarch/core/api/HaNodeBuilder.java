@@ -10,6 +10,7 @@ import io.matriarch.core.internal.runtime.ProcessLeash;
 import io.matriarch.core.internal.runtime.ThreadPools;
 import io.matriarch.core.internal.state.WatchdogState.Need;
 import io.matriarch.core.model.RunState;
+import io.matriarch.core.model.ScheduledRestart;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.peer.PeerGateway;
 import io.matriarch.core.resource.ReplicatedResource;
@@ -39,6 +40,7 @@ public final class HaNodeBuilder {
   private Ticker ticker = new SystemTicker();
   private Optional<String> initialConfig = Optional.empty();
   private ConfigHistory configHistory = ConfigHistory.empty();
+  private Optional<ScheduledRestart> scheduledRestart = Optional.empty();
   private Optional<HaThreads> threads = Optional.empty();
   private ThreadFactory threadFactory = ThreadPools.DAEMONS;
   private Optional<NodeListener> listener = Optional.empty();
@@ -187,6 +189,18 @@ public final class HaNodeBuilder {
   }
 
   /**
+   * Continues with a restart that an earlier run has accepted. The node discards it if the server
+   * has restarted since then, or if its time has passed.
+   *
+   * @param value as {@link NodeStatus#scheduledRestart} showed it last
+   * @return this builder
+   */
+  public HaNodeBuilder scheduledRestart(ScheduledRestart value) {
+    scheduledRestart = Optional.of(value);
+    return this;
+  }
+
+  /**
    * Threads to be shared with other nodes; they outlive this one. Without, the node has its own:
    * one each for steps, guard, timer and every kind of call.
    *
@@ -286,12 +300,17 @@ public final class HaNodeBuilder {
    * @return the node, which owns what it was given
    * @throws NullPointerException if store, resource or peers are missing; the message names which
    * @throws IllegalArgumentException store or resource cannot carry out {@link
-   *     #synchronousReplication}
+   *     #synchronousReplication}, or no member may have this node's name
    */
   public HaNode build() {
     Objects.requireNonNull(store, "store");
     Objects.requireNonNull(resource, "resource");
     Objects.requireNonNull(peers, "peers");
+    Optional<String> problem = settings.name().problemAsMember();
+    if (problem.isPresent()) {
+      throw new IllegalArgumentException(
+          "NodeSettings.name: '%s' %s; choose another".formatted(settings.name(), problem.get()));
+    }
     if (needsStandbys
         && !(store instanceof SynchronousStore && resource instanceof SynchronousResource)) {
       throw new IllegalArgumentException(
@@ -314,6 +333,7 @@ public final class HaNodeBuilder {
         new Plugins(store, resource, peers, watchdog, watchdogNeed, suspender, ticker);
     NodeRuntime node = new NodeRuntime(settings, config, plugins, pools, listener);
     node.continueFrom(configHistory);
+    scheduledRestart.ifPresent(node::continueWith);
     node.authenticateWith(clusterKey);
     leash.ifPresent(it -> it.expectServerWhile(() -> node.status().state() == RunState.RUNNING));
     return node;

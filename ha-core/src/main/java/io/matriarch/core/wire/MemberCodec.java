@@ -4,6 +4,7 @@ import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Values;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.ScheduledRestart;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -104,6 +105,24 @@ public final class MemberCodec {
         Fields.site(fields.get("site")),
         TlsCodec.decode(fields.get(TLS)),
         Values.bool(fields.get(SIGNS)).orElse(false));
+  }
+
+  /**
+   * {@return a scheduled restart as a JSON object, in the form that a member's key has}
+   *
+   * @param restart a restart that waits for its time
+   */
+  public static String encodeRestart(ScheduledRestart restart) {
+    return Json.compact(RestartCodec.encode(restart));
+  }
+
+  /**
+   * {@return the restart; empty if the text is not readable}
+   *
+   * @param text from {@link #encodeRestart}
+   */
+  public static Optional<ScheduledRestart> decodeRestart(String text) {
+    return Json.object(text).flatMap(RestartCodec::decode);
   }
 
   private static void putText(Map<String, Object> fields, String key, String value) {

@@ -34,6 +34,7 @@ import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.ScheduledRestart;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.resource.ManagedResource;
@@ -371,6 +372,14 @@ public final class NodeRuntime implements HaNode {
   /** Takes over what an earlier process has seen; before {@link #start}. */
   public void continueFrom(ConfigHistory earlier) {
     configHistory = earlier;
+  }
+
+  /** Takes over a restart that an earlier process has accepted; before {@link #start}. */
+  public void continueWith(ScheduledRestart restart) {
+    state = state.restartingAt(restart);
+    status =
+        new StatusBuilder(
+            new Step(state, List.of(), wakeAt, GuardOrders.NONE), Optional.empty(), Map.of());
   }
 
   private void noteConfig(NodeState before, NodeState after) {
