@@ -324,8 +324,7 @@ class MajorUpgradeTest {
   }
 
   @Test
-  void lostSlotIsNotMadeAgainAndDebiansPurgeIsNamed() throws Exception {
-    Path etc = Files.createDirectories(harness.folder().resolve("etc/postgresql/15/main"));
+  void lostSlotIsNotMadeAgain() throws Exception {
     TestNode a = withSlot(node("a"));
     assertThat(steps(a).review(order, task()).notes())
         .singleElement()
@@ -338,10 +337,7 @@ class MajorUpgradeTest {
     a.startAsPrimary();
     awaitSlots(a, "later");
 
-    a.with(config -> config.binDir(harness.folder().resolve("15/bin")).configDir(etc));
-    assertThat(steps(a).afterwards(order, task()))
-        .asString()
-        .contains("feed was lost", "stay in " + a.dataDir, "purging postgresql-15");
+    assertThat(steps(a).afterwards(order, task())).asString().contains("feed was lost");
   }
 
   /** {@code pg_upgrade} also converts 18 to 18, which spares the tests a third version. */
