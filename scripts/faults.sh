@@ -32,6 +32,11 @@ ensure_fault_tools() {
   fi
 }
 
+# ensure_tcpdump LOG: for the trials that look at the members' traffic.
+ensure_tcpdump() {
+  type -P tcpdump >/dev/null || ! is_root || ! is_debian || quietly "$1" "Installing tcpdump" apt_install tcpdump || true
+}
+
 faults() { with_places FaultsMain "$@"; }
 
 chaos() { with_places ChaosMain "$@"; }

@@ -152,6 +152,7 @@ need() {
       postgresql-newest) ensure_newest_postgres "$log" || skip "tests on PostgreSQL $NEWEST_POSTGRES" "install it, or micromamba, with which it is fetched" ;;
       postgresql-upgraded) ensure_upgraded_postgres "$log" || say "pg_upgrade is tried from the machine's PostgreSQL" ;;
       fault-tools) ensure_fault_tools "$log" ;;
+      tcpdump) ensure_tcpdump "$log" ;;
       kubernetes) ensure_kubernetes "$log" || true ;;
       valkey) [ -x "$cache/valkey/bin/valkey-server" ] || quietly "$log" "Fetching Valkey into $cache" from_conda_forge "$cache/valkey" valkey-server || true ;;
       patroni-4.1) ensure_neighbour "$log" "Patroni 4.1" "usable_patroni 4.1" "fetch_patroni forky 4.1" ;;

@@ -161,6 +161,7 @@ part_agents() {
   set_up patroni-3.0 haproxy promtool prometheus pgbouncer pgbackrest{,-newest} minio chromium
   train_class_archives
   listed_tests
+  timed "strangers" try_strangers
 }
 
 part_patroni() {
@@ -199,6 +200,7 @@ jobs_on_each_spring_boot() {
 # The trials below have nothing beside them, because they bound the time without writes.
 part_chart() {
   ensure_built "$logs/build.log"
+  need tcpdump
   check_chart
   try_chart trial_of_faults
   try_chart trial_of_node_loss
@@ -221,6 +223,17 @@ has_machines() {
   [ -n "$lack" ] || return 0
   note skipped "$1: not on this kind of machine: the trial needs $lack"
   return 1
+}
+
+try_strangers() {
+  local what="strangers change nothing and read no secret: init, a file, PostgresMember and PostgresNode"
+  need fault-tools tcpdump etcd-3.5
+  if can_have_places && type -P tcpdump >/dev/null && etcd_program >/dev/null && [ -n "${MATRIARCH_POSTGRES_BIN:-}" ]; then
+    MATRIARCH_ETCD=$(etcd_program) step "$what; see $logs/strangers.log" \
+      quietly "$logs/strangers.log" "Trying four set-ups as a stranger" system-tests/strangers/trial || true
+  else
+    note skipped "$what: not on this kind of machine: the trial needs root, namespaces, tcpdump and etcd"
+  fi
 }
 
 part_own_store() {

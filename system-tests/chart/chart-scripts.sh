@@ -11,7 +11,7 @@ with_stand_ins() {
       for name in curl pg_isready roll-out-java sleep apt-get apt-cache apt.postgresql.org.sh; do
         ln -s "$PWD/system-tests/chart/stand-in" "$state/bin/$name"
       done
-      cd "$state" && touch token namespace calls returned && say '{"ttl": 20}' | tee stored >applied &&
+      cd "$state" && ln -s bin/roll-out-java . && touch token namespace calls returned && say '{"ttl": 20}' | tee stored >applied &&
         say db-0 >leader && say service-address >cluster-ip && pods_are 'new ready' 'new ready' 'new ready' &&
         say '{}' >upgrade && say '{"members": []}' >cluster &&
         export STATE=$state PATH=$state/bin:$PATH && "$check"

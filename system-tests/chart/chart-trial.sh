@@ -276,12 +276,28 @@ upgrade_image() {
     expect work_mem 7MB "$(trial_sql 'SHOW work_mem')"
 }
 
+# The stranger is the writer's pod without its password. The capture sees all packets of the node.
+# shellcheck disable=SC2317,SC2329 # check_against_strangers calls the inner functions
+keeps_strangers_out() (
+  local address secrets
+  stranger() { kubectl exec writer -- env -u PGPASSFILE "$@"; }
+  on_the_wire() { nsenter -t "$node_pid" --net "$@"; }
+  operator() { kubectl exec "$trial_release-0" -- matriarchctl "$@"; }
+  superuser_sql() { trial_sql "$1"; }
+  open_texts() { kubectl get configmaps,endpoints,pods,statefulsets -o yaml && kubectl logs -l "cluster-name=$trial_release" --tail=-1; }
+  address=$(of_pods '{.status.podIP}' role=primary) &&
+    mapfile -t secrets < <(kubectl get secret "$trial_release" -o json | jq -r '.data | to_entries[] | select(.key | endswith("-password")).value | @base64d') &&
+    expect "passwords in the Secret" 3 "${#secrets[@]}" &&
+    check_against_strangers "$trial_dir" "http://$address:8008" "$address" 5432 "${secrets[@]}"
+)
+
 trial_of_faults() {
   kubectl label namespace "$chart_namespace" pod-security.kubernetes.io/enforce=restricted >/dev/null &&
     { [ -n "$chart_context" ] || trial_step "the API server accepts the optional objects" objects_are_accepted; } &&
     { [ -n "$chart_context" ] || { set_zone a && show_another_zone; }; } &&
     trial_step "helm install, five pods ready, a first write" install_and_write &&
     trial_step "the replicas' service leads to a replica" await 60 "a replica" replicas_answer &&
+    { [ -n "$chart_context" ] || ! type -P tcpdump >/dev/null || trial_step "strangers change nothing and read no secret" keeps_strangers_out; } &&
     { [ -n "$chart_context" ] || under_writes "pods start in three zones" spread_over_zones; } &&
     { [ -n "$chart_context" ] || under_writes "the primary's zone loses its network" cut_zone_off; } &&
     under_writes "the primary's pod is deleted" delete_primary &&

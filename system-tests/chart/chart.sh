@@ -27,6 +27,8 @@
 . system-tests/chart/chart-backups.sh
 # shellcheck source=system-tests/chart/chart-node-loss.sh
 . system-tests/chart/chart-node-loss.sh
+# shellcheck source=system-tests/strangers/checks.sh
+. system-tests/strangers/checks.sh
 
 chart=deploy/helm/matriarch
 chart_namespace=trial
