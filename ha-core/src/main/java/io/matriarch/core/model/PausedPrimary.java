@@ -1,9 +1,10 @@
 package io.matriarch.core.model;
 
+import java.util.List;
 import java.util.Optional;
 
 /**
- * Decides whether a manual failover could start a second primary after a pause. A pause disarms the
+ * Decides whether a manual failover or a restore could start a second primary after a pause. A pause disarms the
  * leash (watchdog process), so a free leader lock does not prove that the last primary has stopped.
  * Agents and clients apply the same rule. All methods are pure functions, and do not block.
  */
@@ -40,11 +41,7 @@ public final class PausedPrimary {
     }
     Optional<NodeName> replica = streaming.or(() -> streamingFrom(primary, view));
     if (replica.isPresent()) {
-      return Optional.of(
-          ("%1$s led during a pause, and %2$s still streams from it, so a failover would start a"
-                  + " second primary. Start the agent on %1$s, or stop its PostgreSQL. If its machine"
-                  + " is down, try again after wal_receiver_timeout (60 s by default)")
-              .formatted(primary, replica.get()));
+      return Optional.of(stillStreams(primary, replica.get()));
     }
     if (request.confirmedStopped().stream().anyMatch(name -> name.value().equals(primary))) {
       return Optional.empty();
@@ -54,6 +51,27 @@ public final class PausedPrimary {
                 + " If that is impossible, make sure that its PostgreSQL or its machine is down, and"
                 + " run matriarchctl failover --confirm-stopped %1$s")
             .formatted(primary));
+  }
+
+  /**
+   * {@return why the operator's confirmation cannot be believed, with the remedy; empty if no
+   * replica contradicts it}
+   *
+   * @param view the state of the store
+   * @param confirmedStopped the members whose PostgreSQL the operator believes to be down
+   */
+  public static Optional<String> contradiction(ClusterView view, List<NodeName> confirmedStopped) {
+    return confirmedStopped.stream()
+        .map(NodeName::value)
+        .flatMap(name -> streamingFrom(name, view).map(it -> stillStreams(name, it)).stream())
+        .findFirst();
+  }
+
+  private static String stillStreams(String primary, NodeName replica) {
+    return ("%1$s led during a pause, and %2$s still streams from it, so there would be two"
+            + " primaries. Start the agent on %1$s, or stop its PostgreSQL. If its machine"
+            + " is down, try again after wal_receiver_timeout (60 s by default)")
+        .formatted(primary, replica);
   }
 
   private static Optional<NodeName> streamingFrom(String primary, ClusterView view) {

@@ -4,6 +4,7 @@ import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.PausedPrimary;
 import io.matriarch.core.model.Role;
 import java.util.List;
 import java.util.Optional;
@@ -94,7 +95,7 @@ public final class UnleashedPrimary {
    */
   public static Optional<String> refusal(Restore restore, ClusterView view) {
     return refusal(
-        awaitedBy(restore, view), view, "that the restore would lose", "restore again with");
+        awaitedBy(restore, view), view, "that the restore would lose", "restore again with").or(() -> PausedPrimary.contradiction(view, restore.confirmedStopped()));
   }
 
   /** Returns why the run cannot be rolled back, if that waits for a member that has no agent. */

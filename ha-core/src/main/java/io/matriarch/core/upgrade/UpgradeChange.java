@@ -3,6 +3,7 @@ package io.matriarch.core.upgrade;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.PausedPrimary;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.upgrade.UpgradeRun.Phase;
 import java.util.List;
@@ -103,6 +104,7 @@ public sealed interface UpgradeChange {
       UpgradeRun run, ClusterView view, List<NodeName> confirmedStopped) {
     UpgradeRun next = run.confirmingStopped(confirmedStopped).withPhase(Phase.RETURNING);
     return UnleashedPrimary.refusalOfRollback(next, view)
+        .or(() -> PausedPrimary.contradiction(view, confirmedStopped))
         .map(UpgradeChange::refused)
         .orElse(new To(next));
   }

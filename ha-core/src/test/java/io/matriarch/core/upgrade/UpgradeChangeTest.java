@@ -15,6 +15,7 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
+import io.matriarch.core.model.Signal;
 import io.matriarch.core.model.Tags;
 import io.matriarch.core.model.Term;
 import io.matriarch.core.model.Versioned;
@@ -254,6 +255,20 @@ class UpgradeChangeTest {
         .asString()
         .endsWith("--confirm-stopped a");
     assertThat(awaitedBy(restoreAlone(B, A))).isEmpty();
+  }
+
+  @Test
+  void aStreamFromThePrimaryOfAPauseOutweighsTheConfirmation() {
+    status = status.withSlots(new TreeMap<>(Map.of(LeaderBeacon.UNGUARDED + A, 1L)));
+    members.remove(A);
+    members.put(B, member(B, true, new Tags(Map.of(Signal.UNGUARDED_SOURCE.tag(), "a"))));
+
+    for (UpgradeChange change : List.of(restoreAlone(B, A), back(view(OPEN), HELD, A))) {
+      assertThat(((UpgradeChange.Refused) change).reasons())
+          .singleElement()
+          .asString()
+          .contains("b still streams from it");
+    }
   }
 
   @Test

@@ -18,6 +18,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.postgresql.util.PSQLException;
 
 /**
  * Refuses to promote a standby cluster while a server of the primary cluster accepts writes, or has
@@ -31,7 +33,12 @@ record ClusterPromotion(Instance instance) {
   private static final String OVERRIDE =
       "run matriarchctl edit-config --no-check -s standby_cluster=null";
 
-  private record Remote(String address, boolean writable, Identity identity) {}
+  private sealed interface Answer {}
+
+  private record Remote(String address, boolean writable, Identity identity) implements Answer {}
+
+  /** A server that rejects the connection runs, and may be a primary in crash recovery. */
+  private record Rejection(String address, String sqlState) implements Answer {}
 
   /** Blocks for a few seconds if this change promotes the cluster and this member is its leader. */
   Optional<String> refusal(String stored, String proposed, List<MemberRecord> members) {
@@ -46,24 +53,27 @@ record ClusterPromotion(Instance instance) {
         || ClusterConfig.parse(proposed).standbyCluster().isPresent()) {
       return Optional.empty();
     }
-    List<CompletableFuture<Optional<Remote>>> asked =
+    List<CompletableFuture<Optional<Answer>>> asked =
         followed.get().source().servers().stream().map(this::ask).toList();
-    List<Remote> remotes = asked.stream().flatMap(answer -> answer.join().stream()).toList();
+    List<Answer> remotes = asked.stream().flatMap(answer -> answer.join().stream()).toList();
+    if (remotes.isEmpty()) {
+      return Optional.empty();
+    }
     try (Connection here = instance.connections().localReplication(WITHIN)) {
       return judge(ReplicationProtocol.identify(here), remotes);
     } catch (SQLException e) {
-      return remotes.stream()
-          .findFirst()
-          .map(
-              remote ->
-                  "standby_cluster: the standby leader's server does not answer, so it cannot be compared with %s; try again, or %s"
-                      .formatted(remote.address(), OVERRIDE));
+      return Optional.of(uncompared("the standby leader's server does not answer"));
     }
   }
 
-  private static Optional<String> judge(Identity own, List<Remote> remotes) {
+  private static String uncompared(String why) {
+    return "standby_cluster: the two clusters cannot be compared, because %s; try again, or %s"
+        .formatted(why, OVERRIDE);
+  }
+
+  private static Optional<String> judge(Identity own, List<Answer> answers) {
     List<Remote> related =
-        remotes.stream().filter(it -> it.identity().systemId().equals(own.systemId())).toList();
+        only(Remote.class, answers).filter(it -> it.identity().systemId().equals(own.systemId())).toList();
     Optional<Remote> primary = related.stream().filter(Remote::writable).findFirst();
     if (primary.isPresent()) {
       return Optional.of(
@@ -78,24 +88,31 @@ record ClusterPromotion(Instance instance) {
             ahead ->
                 "standby_cluster: %s has WAL up to %s, but the standby leader only up to %s, so commits would be lost; let this cluster catch up first, if necessary by promoting the other cluster again. To accept the loss, %s"
                     .formatted(
-                        ahead.address(), ahead.identity().flushed(), own.flushed(), OVERRIDE));
+                        ahead.address(), ahead.identity().flushed(), own.flushed(), OVERRIDE))
+        .or(() -> only(Rejection.class, answers).findFirst().map(it -> uncompared("%s runs but rejects the replication connection (SQLSTATE %s)".formatted(it.address(), it.sqlState()))));
   }
 
-  private CompletableFuture<Optional<Remote>> ask(ReplicationSource server) {
+  private static <T extends Answer> Stream<T> only(Class<T> kind, List<Answer> answers) {
+    return answers.stream().filter(kind::isInstance).map(kind::cast);
+  }
+
+  private CompletableFuture<Optional<Answer>> ask(ReplicationSource server) {
     return OwnThread.call("matriarch-review", () -> look(server))
         .toCompletableFuture()
         .completeOnTimeout(Optional.empty(), WITHIN.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  private Optional<Remote> look(ReplicationSource server) {
+  private Optional<Answer> look(ReplicationSource server) {
     try (Connection there = instance.connections().replication(server, WITHIN)) {
       return Optional.of(
           new Remote(
               server.address(),
               Connections.isWritable(there),
               ReplicationProtocol.identify(there)));
-    } catch (SQLException unreachable) {
-      return Optional.empty();
+    } catch (SQLException e) {
+      return e instanceof PSQLException error && error.getServerErrorMessage() != null
+          ? Optional.of(new Rejection(server.address(), e.getSQLState()))
+          : Optional.empty();
     }
   }
 }

@@ -96,6 +96,9 @@ class StandbyClusterEndToEnd {
     String streams = "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'";
     Wait.until("the end of the stream", SOON, () -> mixed.value(east.get(0), streams).equals("0"));
     sql(east, "INSERT INTO t VALUES (" + ++rows + ")");
+    sql(east, "ALTER ROLE replicator NOLOGIN");
+    assertThat(output(west, "promote-cluster", "--force")).contains("rejects the replication");
+    sql(east, "ALTER ROLE replicator LOGIN");
     ctl(east, "demote-cluster", "--force", "--host", hosts(west));
 
     assertThat(output(west, "promote-cluster", "--force")).contains("commits would be lost");

@@ -79,9 +79,10 @@ class ExemptionsTest {
     String twoPrimaries =
         Files.readString(CASES.resolve("pause.case"))
                 .replaceFirst("(?m)^nodes .*", "nodes 3")
-                .replaceFirst("(?m)^disturbed_for .*", "disturbed_for 90s")
-                .replaceFirst("for \\S+ CUT_OFF", "for 80s CUT_OFF")
-            + "at 40s for 20s FAILOVER_REQUEST leader+1\n";
+                .replaceFirst("(?m)^disturbed_for .*", "disturbed_for 110s")
+                .replaceFirst("for \\S+ CUT_OFF", "for 100s CUT_OFF")
+            // The restored store has no note of the pause, so the failover is not refused.
+            + "at 0.5s for 15s STORE_RESTORED leader\nat 20s for 80s FAILOVER_REQUEST leader+1\n";
 
     TracedRun run = CaseFile.read("pause.case", twoPrimaries).run(HaMachine.standard());
 
