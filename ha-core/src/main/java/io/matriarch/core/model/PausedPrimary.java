@@ -4,9 +4,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Decides whether a manual failover or a restore could start a second primary after a pause. A pause disarms the
- * leash (watchdog process), so a free leader lock does not prove that the last primary has stopped.
- * Agents and clients apply the same rule. All methods are pure functions, and do not block.
+ * Decides whether a manual failover or a restore could start a second primary after a pause. A
+ * pause disarms the leash (watchdog process), so a free leader lock does not prove that the last
+ * primary has stopped. Agents and clients apply the same rule. All methods are pure functions, and
+ * do not block.
  */
 public final class PausedPrimary {
   private PausedPrimary() {}

@@ -95,7 +95,8 @@ public final class UnleashedPrimary {
    */
   public static Optional<String> refusal(Restore restore, ClusterView view) {
     return refusal(
-        awaitedBy(restore, view), view, "that the restore would lose", "restore again with").or(() -> PausedPrimary.contradiction(view, restore.confirmedStopped()));
+            awaitedBy(restore, view), view, "that the restore would lose", "restore again with")
+        .or(() -> PausedPrimary.contradiction(view, restore.confirmedStopped()));
   }
 
   /** Returns why the run cannot be rolled back, if that waits for a member that has no agent. */

@@ -73,7 +73,9 @@ record ClusterPromotion(Instance instance) {
 
   private static Optional<String> judge(Identity own, List<Answer> answers) {
     List<Remote> related =
-        only(Remote.class, answers).filter(it -> it.identity().systemId().equals(own.systemId())).toList();
+        only(Remote.class, answers)
+            .filter(it -> it.identity().systemId().equals(own.systemId()))
+            .toList();
     Optional<Remote> primary = related.stream().filter(Remote::writable).findFirst();
     if (primary.isPresent()) {
       return Optional.of(
@@ -89,7 +91,15 @@ record ClusterPromotion(Instance instance) {
                 "standby_cluster: %s has WAL up to %s, but the standby leader only up to %s, so commits would be lost; let this cluster catch up first, if necessary by promoting the other cluster again. To accept the loss, %s"
                     .formatted(
                         ahead.address(), ahead.identity().flushed(), own.flushed(), OVERRIDE))
-        .or(() -> only(Rejection.class, answers).findFirst().map(it -> uncompared("%s runs but rejects the replication connection (SQLSTATE %s)".formatted(it.address(), it.sqlState()))));
+        .or(
+            () ->
+                only(Rejection.class, answers)
+                    .findFirst()
+                    .map(
+                        it ->
+                            uncompared(
+                                "%s runs but rejects the replication connection (SQLSTATE %s)"
+                                    .formatted(it.address(), it.sqlState()))));
   }
 
   private static <T extends Answer> Stream<T> only(Class<T> kind, List<Answer> answers) {

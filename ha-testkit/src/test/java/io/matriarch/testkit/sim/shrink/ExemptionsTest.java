@@ -79,10 +79,11 @@ class ExemptionsTest {
     String twoPrimaries =
         Files.readString(CASES.resolve("pause.case"))
                 .replaceFirst("(?m)^nodes .*", "nodes 3")
+                .replaceFirst("(?m)^guarded .*", "guarded false")
                 .replaceFirst("(?m)^disturbed_for .*", "disturbed_for 110s")
                 .replaceFirst("for \\S+ CUT_OFF", "for 100s CUT_OFF")
-            // The restored store has no note of the pause, so the failover is not refused.
-            + "at 0.5s for 15s STORE_RESTORED leader\nat 20s for 80s FAILOVER_REQUEST leader+1\n";
+            // The restored store has no note of the pause, so a replica takes over.
+            + "at 0.5s for 15s STORE_RESTORED leader\n";
 
     TracedRun run = CaseFile.read("pause.case", twoPrimaries).run(HaMachine.standard());
 
