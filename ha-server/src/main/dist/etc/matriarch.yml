@@ -65,7 +65,7 @@ bootstrap:
         archive_timeout: 60
       recovery_conf:
         restore_command: pgbackrest --stanza=demo archive-get %f "%p"
-  # A restored cluster does not write to the original's archive unless you set archive_owner.
+  # A restored cluster uses the original's archive and subscriptions only if you set archive_owner.
   #method: restore          # by default initdb
   #restore:
   #  command: /usr/bin/pgbackrest --stanza=demo restore
