@@ -88,7 +88,7 @@ final class SpringSupport implements ContextCustomizerFactory {
     }
     if (prefix.equals(STARTER)) {
       properties.put(STARTER + "database", Nodes.DATABASE);
-      // The test's cluster has no TLS.
+      // The application's certificates are not those of the test's cluster.
       if (application.containsProperty(STARTER + "properties.sslmode")
           || application.containsProperty(STARTER + "properties.sslrootcert")) {
         properties.put(STARTER + "properties.sslmode", "disable");

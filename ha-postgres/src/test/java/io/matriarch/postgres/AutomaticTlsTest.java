@@ -12,6 +12,8 @@ import io.matriarch.core.model.Tags;
 import io.matriarch.core.tls.Identity;
 import io.matriarch.postgres.os.OsUser;
 import io.matriarch.postgres.sql.Connections;
+import io.matriarch.postgres.sql.Dsn;
+import io.matriarch.postgres.sql.RunningServer;
 import io.matriarch.postgres.tls.SourceTrust;
 import io.matriarch.testkit.store.InMemoryConnection;
 import java.nio.file.Files;
@@ -85,6 +87,12 @@ class AutomaticTlsTest {
           .allSatisfy(file -> assertThat(file).content().doesNotContain("data.tls"));
     }
 
+    Dsn server =
+        new Dsn("127.0.0.1", ports.get("b"), "postgres", reloaded.serverConfig().superuser());
+    assertThat(RunningServer.ask(server).parameters())
+        .as("a generated configuration")
+        .doesNotContainKey("ssl");
+
     await().atMost(SOON).until(() -> switchOver("b"));
     awaitStreams("b", "a true");
     assertThat(nodes.get("b").caCertificate()).contains(ca);
@@ -97,7 +105,7 @@ class AutomaticTlsTest {
     start("a", any -> {}).awaitRole(Role.PRIMARY, SOON);
     start("b", any -> {});
     awaitStreams("a", "b true");
-    Path file = data("a").resolveSibling("data.tls").resolve("server.key");
+    Path file = data("a").resolveSibling("data.tls").resolve("matriarch-server.key");
     String own = Files.readString(file);
     Identity other =
         io.matriarch.core.tls.Certificates.authority("Matriarch CA of orders", Instant.now());

@@ -8,6 +8,9 @@ import java.util.Optional;
 
 /** Converts {@link MemberTls} to and from a JSON object. */
 public final class TlsCodec {
+  /** The field that must not be shown to callers without credentials. */
+  public static final String ENCRYPTED_KEY = "encrypted_key";
+
   private TlsCodec() {}
 
   /**
@@ -18,7 +21,7 @@ public final class TlsCodec {
   public static Map<String, Object> encode(MemberTls tls) {
     Map<String, Object> fields = new LinkedHashMap<>();
     fields.put("ca", tls.certificate());
-    fields.put("encrypted_key", tls.encryptedKey());
+    fields.put(ENCRYPTED_KEY, tls.encryptedKey());
     fields.put("serving", tls.serving());
     return fields;
   }
@@ -34,7 +37,7 @@ public final class TlsCodec {
             fields ->
                 new MemberTls(
                     Fields.text(fields.get("ca")),
-                    Fields.text(fields.get("encrypted_key")),
+                    Fields.text(fields.get(ENCRYPTED_KEY)),
                     Boolean.TRUE.equals(fields.get("serving"))))
         .filter(tls -> !tls.certificate().isEmpty());
   }

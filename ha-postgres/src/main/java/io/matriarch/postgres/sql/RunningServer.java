@@ -1,6 +1,7 @@
 package io.matriarch.postgres.sql;
 
 import io.matriarch.postgres.parameters.SessionSettings;
+import io.matriarch.postgres.tls.AutomaticTls;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -89,6 +90,10 @@ public record RunningServer(
       while (row.next()) {
         parameters.put(row.getString(1), row.getString(2));
       }
+    }
+    if (AutomaticTls.isServerFile(parameters.getOrDefault("ssl_cert_file", ""))) {
+      // As configured values, they would end the renewal of that certificate.
+      parameters.keySet().removeAll(List.of("ssl", "ssl_cert_file", "ssl_key_file"));
     }
     return parameters;
   }

@@ -164,6 +164,11 @@ public final class AutomaticTls implements SourceTrust {
     return parts.filter(own -> own.certificate().file().equals(file)).isPresent();
   }
 
+  /** Whether some agent has written the file with this path for its server. */
+  public static boolean isServerFile(String path) {
+    return path.endsWith(TlsFolder.SUFFIX + "/" + ServerCertificate.FILE);
+  }
+
   /** Records whether other members can verify the running server. */
   public void serving(boolean now) {
     serving = now;

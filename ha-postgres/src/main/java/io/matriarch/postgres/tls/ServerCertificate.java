@@ -18,6 +18,8 @@ import java.util.stream.Collectors;
  * finds one without the other. One thread at a time may call {@link #update}.
  */
 final class ServerCertificate {
+  static final String FILE = "matriarch-server.key";
+
   private final TlsFolder folder;
   private final String name;
   private final Set<String> hosts;
@@ -30,7 +32,7 @@ final class ServerCertificate {
   }
 
   Path file() {
-    return folder.file("server.key");
+    return folder.file(FILE);
   }
 
   /** Whether the certificate that {@link #update} has left must be renewed. Does not block. */

@@ -11,12 +11,14 @@ import java.nio.file.Path;
  * rewinds, upgrades and backups neither copy nor remove its files.
  */
 final class TlsFolder {
+  static final String SUFFIX = ".tls";
+
   private final DataDirectory data;
   private final Path path;
 
   TlsFolder(DataDirectory data) {
     this.data = data;
-    this.path = NodeFiles.of(data.path(), data.path().getFileName() + ".tls");
+    this.path = NodeFiles.of(data.path(), data.path().getFileName() + SUFFIX);
   }
 
   Path file(String name) {

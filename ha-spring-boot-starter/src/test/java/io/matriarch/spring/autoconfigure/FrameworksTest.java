@@ -190,7 +190,7 @@ class FrameworksTest {
                     .untilAsserted(
                         () ->
                             assertThatThrownBy(context.getBean(DataSource.class)::getConnection)
-                                .hasStackTraceContaining("does not support SSL")));
+                                .hasStackTraceContaining("SSL root certificate")));
   }
 
   /** As Spring Boot derives it for {@code spring.flyway.user} and {@code spring.liquibase.user}. */

@@ -6,8 +6,10 @@ import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.FactSet;
 import io.matriarch.core.internal.plan.TaskSpec;
 import io.matriarch.core.internal.policy.rules.RuleTable;
+import io.matriarch.core.model.MemberTls;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.settings.Secrets;
+import io.matriarch.core.wire.TlsCodec;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -40,7 +42,7 @@ import java.util.stream.Stream;
  */
 public final class RecordingFormat {
   public static final String NAME = "matriarch-recording";
-  public static final int VERSION = 18;
+  public static final int VERSION = 19;
 
   private static final String KIND = "is";
 
@@ -89,9 +91,13 @@ public final class RecordingFormat {
       return number.isPresent() ? number.getAsLong() : null;
     } else if (value instanceof Collection<?> elements) {
       return elements.stream().map(element -> plain(element, argument(type, 0))).toList();
+    } else if (value instanceof MemberTls tls) {
+      // The encrypted key would let a reader guess the replication password offline.
+      return components(new MemberTls(tls.certificate(), "", tls.serving()), raw(type));
     } else if (value instanceof Map<?, ?> map) {
       Map<Object, Object> plain = new LinkedHashMap<>();
       map.forEach((key, element) -> plain.put(key, plain(element, argument(type, 1))));
+      plain.replace(TlsCodec.ENCRYPTED_KEY, "");
       return plain;
     }
     return value instanceof Record record ? components(record, raw(type)) : value;
