@@ -48,6 +48,8 @@ job_schedules_backups_before_it_replaces_pods() {
     say "$wanted" >stored && : >applied && job_does '{"ttl": 20}' 3 && job_said 'still has a schedule'
 }
 
+job_copies_the_ca_certificate() { CA_SECRET=db-ca job_does '{"ttl": 20}' 0 db-ca pem; }
+
 job_leaves_a_restore_alone() {
   say '{"run": {"phase": "open"}}' >restore && pods_are 'old ready' 'old unready' 'old ready' &&
     job_does '{"ttl": 20}' 3 && job_said 'a restore has not ended'
@@ -196,5 +198,5 @@ image_scripts_work() {
     job_stops_at_a_crashing_agent job_keeps_strict_mode_for_ready_pods job_fails_at_a_refusal job_tells_what_the_pods_ignore \
     job_outlives_a_new_password job_upgrades_by_a_value job_mends_sites_once site_is_the_node_in_one_zone \
     wal_moves_to_its_volume image_takes_a_major_version job_schedules_backups_before_it_replaces_pods job_leaves_a_restore_alone \
-    job_gives_defaults_only_to_new_clusters job_keeps_the_former_wal_limit job_names_a_store_without_data
+    job_gives_defaults_only_to_new_clusters job_keeps_the_former_wal_limit job_copies_the_ca_certificate job_names_a_store_without_data
 }

@@ -92,7 +92,9 @@ chart_renders_the_same_twice() {
   local values='application: {database: shop, existingSecret: app}'
   chart_does template 1 'auth.existingSecret: is empty' --set auth.existingSecret= &&
     chart_does template 1 'application.existingSecret: is empty' --set application.database=shop &&
-    renders "$values" 'kind: StatefulSet' '!kind: Secret' && diff <(render "$values") <(render "$values")
+    renders "$values" 'kind: StatefulSet' &&
+    expect "the Secrets" ca.yaml "$(render "$values" | awk '/^# Source: /{n = split($3, path, "/")} /^kind: Secret/{print path[n]}')" &&
+    diff <(render "$values") <(render "$values")
 }
 
 # new_cluster_has VALUES TEXT...: as renders, in the settings with which a cluster is created.

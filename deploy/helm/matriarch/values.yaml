@@ -123,7 +123,8 @@ pgbouncer:
   resources: {}
   followerResources: {} # For the container that points PgBouncer at the primary. Allow it 192Mi of memory.
 
-# TLS for PostgreSQL and PgBouncer. When it is enabled, both refuse remote connections without TLS.
+# Your own certificate for PostgreSQL and PgBouncer. When it is enabled, both refuse remote connections without TLS.
+# Otherwise PostgreSQL offers TLS with certificates of the cluster's own CA, which is in the Secret NAME-ca.
 tls:
   enabled: false
   existingSecret: "" # A Secret with the keys tls.crt and tls.key.

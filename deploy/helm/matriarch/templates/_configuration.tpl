@@ -150,8 +150,12 @@ postgresql:
   authentication:
     superuser: {username: {{ quote .Values.auth.superuser }}}
     replication: {username: {{ quote .Values.auth.replicationUser }}}
+  {{- if or .Values.tls.enabled .Values.backup.enabled }}
   parameters:
-    ssl: {{ ternary "on" "off" .Values.tls.enabled | quote }}
+  {{- end }}
+    {{- if .Values.tls.enabled }}
+    ssl: "on"
+    {{- end }}
     {{- if .Values.backup.enabled }}
     archive_mode: "on"
     archive_command: pgbackrest --stanza={{ include "matriarch.name" . }} archive-push "%p"

@@ -37,6 +37,7 @@ rules:
   - {apiGroups: [""], resources: [pods], verbs: [delete], resourceNames: {{ toJson $pods }}}
   - {apiGroups: [""], resources: [configmaps], verbs: [get, patch], resourceNames: [{{ $name }}-agent]}
   - {apiGroups: [""], resources: [services], verbs: [get], resourceNames: [{{ quote $name }}]}
+  - {apiGroups: [""], resources: [secrets], verbs: [patch], resourceNames: [{{ $name }}-ca]}
   - {apiGroups: [apps], resources: [statefulsets], verbs: [get], resourceNames: [{{ quote $name }}]}
   {{- else }}
   {{- $endpoints := $.Values.store.useEndpoints }}

@@ -57,6 +57,9 @@ spec:
             - name: PGPASSWORD
               valueFrom: {secretKeyRef: {name: {{ include "matriarch.secret" . | quote }}, key: superuser-password}}
             {{- end }}
+            {{- if not .Values.tls.enabled }}
+            - {name: CA_SECRET, value: {{ $name }}-ca}
+            {{- end }}
             - {name: SYNCHRONOUS, value: "{{ .Values.synchronous.enabled }}"}
             - {name: REMOVE_STORE, value: {{ include "matriarch.removeStore" . | quote }}}
             - {name: NEW_CLUSTER_DEFAULTS, value: {{ include "matriarch.newClusterDefaults" . | quote }}}
