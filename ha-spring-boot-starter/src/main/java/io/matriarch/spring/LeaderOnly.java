@@ -14,7 +14,9 @@ import java.lang.annotation.Target;
  *
  * <p>The method must return {@code void}, and must not be private, static or final. Otherwise, the
  * application fails to start. It also fails to start if the bean calls the method on {@code this},
- * which would bypass Spring's proxy, unless the caller is leader-only in the same election.
+ * which would bypass Spring's proxy, unless the caller is leader-only in the same election. A
+ * {@code Scheduled} method that consists only of that call is skipped like the method that it
+ * calls.
  *
  * <h2>Scheduling</h2>
  *

@@ -36,6 +36,7 @@ final class CallsOnThis {
 
   private final Map<Target, List<Call>> calls = new LinkedHashMap<>();
   private final Set<String> beanTypes = new HashSet<>();
+  private final Set<Target> singleCalls = new HashSet<>();
   private final Set<String> read = new HashSet<>();
 
   /**
@@ -58,6 +59,11 @@ final class CallsOnThis {
     return calls.getOrDefault(method, List.of());
   }
 
+  /** Whether the method's whole body is one call on {@code this}, without arguments. */
+  boolean isSingleCall(Target method) {
+    return singleCalls.contains(method) && in(method).size() == 1;
+  }
+
   private void read(Class<?> neighbour, String owner) {
     if (!read.add(owner)) {
       return;
@@ -73,8 +79,9 @@ final class CallsOnThis {
                     return null;
                   }
                   List<Call> found = new ArrayList<>();
-                  calls.put(new Target(owner, name, descriptor), found);
-                  return new Body(neighbour, owner, found);
+                  Target method = new Target(owner, name, descriptor);
+                  calls.put(method, found);
+                  return new Body(neighbour, method, found);
                 }
               },
               ClassReader.SKIP_DEBUG | ClassReader.EXPAND_FRAMES);
@@ -100,20 +107,22 @@ final class CallsOnThis {
             + "44444445444344334433"; // 180: objects
 
     private final Class<?> neighbour;
-    private final String owner;
+    private final Target method;
     private final List<Call> found;
     private final BitSet bean = new BitSet();
     private int size;
+    private int steps;
 
-    Body(Class<?> neighbour, String owner, List<Call> found) {
+    Body(Class<?> neighbour, Target method, List<Call> found) {
       super(SpringAsmInfo.ASM_VERSION);
       this.neighbour = neighbour;
-      this.owner = owner;
+      this.method = method;
       this.found = found;
     }
 
     /** Returns whether the deepest of the removed slots held the bean. */
     private boolean replace(int removed, int added) {
+      steps++;
       size = Math.max(0, size - removed);
       boolean wasBean = removed > 0 && bean.get(size);
       bean.clear(size, Integer.MAX_VALUE);
@@ -134,7 +143,7 @@ final class CallsOnThis {
     @Override
     public void visitVarInsn(int opcode, int variable) {
       visitInsn(opcode);
-      if (opcode == Opcodes.ALOAD && variable == 0 && beanTypes.contains(owner)) {
+      if (opcode == Opcodes.ALOAD && variable == 0 && beanTypes.contains(method.owner())) {
         bean.set(size - 1);
       }
     }
@@ -203,6 +212,13 @@ final class CallsOnThis {
       }
       size = actual;
       replace(0, 0);
+    }
+
+    @Override
+    public void visitEnd() {
+      if (steps == 3) { // It loads this, calls, and returns.
+        singleCalls.add(method);
+      }
     }
 
     @Override

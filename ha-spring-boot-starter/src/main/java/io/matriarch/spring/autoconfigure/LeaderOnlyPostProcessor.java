@@ -9,6 +9,7 @@ import java.lang.reflect.Modifier;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -29,7 +30,9 @@ import org.springframework.aop.SpringProxy;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.autoproxy.AbstractBeanFactoryAwareAdvisingPostProcessor;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.aop.support.ComposablePointcut;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
+import org.springframework.aop.support.StaticMethodMatcher;
 import org.springframework.aop.support.annotation.AnnotationMatchingPointcut;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.EmbeddedValueResolver;
@@ -76,6 +79,13 @@ final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPost
   private final List<Consumer<Call>> callListeners = new CopyOnWriteArrayList<>();
   private final Set<String> scheduledMethods = new ConcurrentSkipListSet<>();
   private final Set<Class<?>> withoutSelfCalls = ConcurrentHashMap.newKeySet();
+
+  /**
+   * The elections of the scheduled methods that only call a leader-only method of their own bean.
+   * Skipping such a method is the same as skipping its call, so it is guarded and not refused.
+   */
+  private final Map<Class<?>, Map<Method, String>> triggers = new ConcurrentHashMap<>();
+
   private volatile boolean hasPlainMethods;
   private volatile Optional<ScheduledTaskRegistrar> tasks = Optional.empty();
 
@@ -84,7 +94,14 @@ final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPost
     this.beans = beans;
     advisor =
         new DefaultPointcutAdvisor(
-            new AnnotationMatchingPointcut(null, LeaderOnly.class, true),
+            new ComposablePointcut(new AnnotationMatchingPointcut(null, LeaderOnly.class, true))
+                .union(
+                    new StaticMethodMatcher() {
+                      @Override
+                      public boolean matches(Method method, Class<?> type) {
+                        return triggerOf(type, method).isPresent();
+                      }
+                    }),
             (MethodInterceptor) this::invoke);
     setProxyTargetClass(true);
     // Around a transaction, so that its commit is waited for. AdviceOrder finishes the placement.
@@ -96,18 +113,30 @@ final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPost
     return advisor;
   }
 
+  /** Refuses a bean before its PostConstruct method can run leader-only code. */
+  @Override
+  public boolean postProcessAfterInstantiation(Object bean, String beanName) {
+    postProcessBeforeInitialization(bean, beanName);
+    return true;
+  }
+
   /** A method that no proxy can guard would run in every process. */
   @Override
   public Object postProcessBeforeInitialization(Object bean, String beanName) {
     ReflectionUtils.doWithMethods(
         ClassUtils.getUserClass(bean),
         method -> {
-          if (method.getReturnType() != void.class
-              || (method.getModifiers() & (Modifier.PRIVATE | Modifier.STATIC | Modifier.FINAL))
-                  != 0) {
+          if (!canBeSkipped(method)) {
             throw wrong(
                 method,
                 "the method cannot be skipped; make it void, and not private, static or final");
+          }
+          if (Stream.of(method.getAnnotations())
+              .anyMatch(each -> each.annotationType().getSimpleName().equals("PostConstruct"))) {
+            throw wrong(
+                method,
+                "Spring calls a @PostConstruct method without its proxy, so it would run in every"
+                    + " process; listen for ElectedEvent instead");
           }
           electionOf(method);
           refuseSelfCalls(ClassUtils.getUserClass(bean));
@@ -125,14 +154,15 @@ final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPost
     if (withoutSelfCalls.contains(type)) {
       return;
     }
-    Optional<SelfCalls.Found> found =
-        new SelfCalls(
-                type,
-                method ->
-                    Optional.of(method)
-                        .filter(each -> AnnotatedElementUtils.hasAnnotation(each, LeaderOnly.class))
-                        .map(this::electionOf))
-            .find();
+    SelfCalls calls = new SelfCalls(type, method -> electionOf(type, method));
+    Map<Method, String> guarded = new HashMap<>();
+    ReflectionUtils.doWithMethods(
+        type,
+        method ->
+            calls.onlyCallOf(method).ifPresent(called -> guarded.put(method, electionOf(called))),
+        method -> canBeSkipped(method) && !schedulesOf(method).isEmpty());
+    triggers.put(type, guarded);
+    Optional<SelfCalls.Found> found = calls.find();
     if (found.isPresent()) {
       throw wrong(
           found.get().called(),
@@ -142,6 +172,25 @@ final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPost
               + " the two methods to another bean");
     }
     withoutSelfCalls.add(type);
+  }
+
+  private static boolean canBeSkipped(Method method) {
+    return method.getReturnType() == void.class
+        && (method.getModifiers() & (Modifier.PRIVATE | Modifier.STATIC | Modifier.FINAL)) == 0;
+  }
+
+  /** Empty if every process may run the method. */
+  private Optional<String> electionOf(Class<?> type, Method method) {
+    return AnnotatedElementUtils.hasAnnotation(method, LeaderOnly.class)
+        ? Optional.of(electionOf(method))
+        : triggerOf(type, method);
+  }
+
+  private Optional<String> triggerOf(Class<?> type, Method method) {
+    return Optional.ofNullable(triggers.get(ClassUtils.getUserClass(type)))
+        .map(
+            guarded ->
+                guarded.get(AopUtils.getMostSpecificMethod(method, ClassUtils.getUserClass(type))));
   }
 
   private String electionOf(Method method) {
@@ -324,7 +373,7 @@ final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPost
   private Object invoke(MethodInvocation call) throws Throwable {
     Class<?> type = AopUtils.getTargetClass(call.getThis());
     Method method = AopUtils.getMostSpecificMethod(call.getMethod(), type);
-    ManagedElection election = election(electionOf(method));
+    ManagedElection election = election(electionOf(type, method).orElseThrow());
     String name = ClassUtils.getQualifiedMethodName(method, type);
     Call outer = current.get();
     Optional<Job> job =

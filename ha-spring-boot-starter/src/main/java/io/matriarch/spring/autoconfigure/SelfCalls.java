@@ -59,7 +59,16 @@ final class SelfCalls {
     }
   }
 
-  /** The first unsafe call. Reads the class files. */
+  /** The leader-only method that this one calls, if it does nothing else. */
+  Optional<Method> onlyCallOf(Method method) {
+    return Optional.of(targetOf(method))
+        .filter(calls::isSingleCall)
+        .map(from -> calls.in(from).get(0))
+        .map(call -> methods.get(resolve(call.target(), call.virtual())))
+        .filter(called -> electionOf.apply(called).isPresent());
+  }
+
+  /** The first unsafe call. */
   Optional<Found> find() {
     for (Class<?> type : types) {
       for (Target from : calls.methodsOf(type)) {

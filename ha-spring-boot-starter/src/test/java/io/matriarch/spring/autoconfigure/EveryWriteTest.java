@@ -202,6 +202,32 @@ class EveryWriteTest extends OnOneServer {
     assertThat(takeItems()).isEmpty();
   }
 
+  static class Triggered {
+    @Autowired private DataSource source;
+
+    @Scheduled(fixedDelay = 1000)
+    void tick() {
+      bill();
+    }
+
+    @LeaderOnly
+    void bill() {
+      new JdbcTemplate(source).update("INSERT INTO item SELECT count(*) + 1 FROM item");
+    }
+  }
+
+  @Test
+  void aScheduledMethodThatOnlyCallsALeaderOnlyMethodRunsOnTheLeader() {
+    ApplicationContextRunner process = service.withBean(Triggered.class);
+    process.run(
+        leader -> {
+          elected(leader);
+          leader.getBean(Triggered.class).tick();
+          process.run(other -> other.getBean(Triggered.class).tick());
+        });
+    assertThat(takeItems()).containsExactly(1);
+  }
+
   static final class Final extends DelegatingDataSource {
     Final(DataSource target) {
       super(target);

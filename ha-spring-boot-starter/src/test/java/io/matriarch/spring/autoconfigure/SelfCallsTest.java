@@ -3,6 +3,8 @@ package io.matriarch.spring.autoconfigure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.spring.LeaderOnly;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -12,6 +14,7 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.scheduling.annotation.Scheduled;
 
 /** A service does not start if a bean would run its own leader-only method in every process. */
 class SelfCallsTest {
@@ -78,6 +81,17 @@ class SelfCallsTest {
     }
   }
 
+  static class TriggerWithMoreWork extends Billing {
+    @Scheduled(fixedDelay = 1000)
+    void tick() {
+      bill();
+      total++;
+    }
+
+    @LeaderOnly("a")
+    void bill() {}
+  }
+
   abstract static class Template<T> {
     void tick(T value) {
       bill(value);
@@ -101,6 +115,7 @@ class SelfCallsTest {
         Reference.class,
         Inner.class,
         OtherElection.class,
+        TriggerWithMoreWork.class,
         Templated.class
       })
   void theRefusalNamesBothMethods(Class<?> bean) {
@@ -111,6 +126,23 @@ class SelfCallsTest {
                 assertThat(context)
                     .getFailure()
                     .hasMessageContainingAll(".bill: ", ".tick calls it"));
+  }
+
+  /** The starter knows the annotation by its name, because its library is optional. */
+  @Retention(RetentionPolicy.RUNTIME)
+  @interface PostConstruct {}
+
+  static class Early {
+    @PostConstruct
+    @LeaderOnly("a")
+    void start() {}
+  }
+
+  @Test
+  void aMethodThatSpringCallsWithoutTheProxyIsRefused() {
+    service
+        .withBean(Early.class)
+        .run(context -> assertThat(context).getFailure().hasMessageContaining("ElectedEvent"));
   }
 
   static class Safe extends Billing {
