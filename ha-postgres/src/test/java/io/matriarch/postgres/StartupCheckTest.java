@@ -172,6 +172,8 @@ class StartupCheckTest {
         PostgresConfig.builder(name, "orders", harness.folder().resolve(directory))
             .binDir(PostgresHarness.binDir())
             .listen(List.of("127.0.0.1"), onPort)
+            .superuser(Credentials.of("postgres", "super-secret"))
+            .replication(Credentials.of("replicator", "repl-secret"))
             .parameters(TestNode.parameters(Map.of()))
             .build();
     return PostgresNode.builder(server)
