@@ -106,6 +106,10 @@ final class Commands {
     if (words.get(1).equals("tags")) {
       return "tags " + MemberRecordFactory.tags(stage.state()).values();
     }
+    if (words.get(1).equals("unguarded")) {
+      return "unguarded "
+          + stage.store.status.slots().containsKey(LeaderBeacon.UNGUARDED + stage.state().self());
+    }
     if (words.get(1).equals("required")) {
       return "required " + stage.store.status.required().map(Object::toString).orElse("(none)");
     }

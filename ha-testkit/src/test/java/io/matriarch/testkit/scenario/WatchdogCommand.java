@@ -7,13 +7,13 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Before the start {@code watchdog wanted|required} and {@code watchdog inherits FENCE KILL}; at
- * any time {@code watchdog answers|unavailable|silent}.
+ * Before the start {@code watchdog wanted|required|required_to_start} and {@code watchdog inherits
+ * FENCE KILL}; at any time {@code watchdog answers|unavailable|silent}.
  */
 final class WatchdogCommand implements Command {
   @Override
   public void run(Stage stage, Words words) {
-    if (words.has("wanted") || words.has("required")) {
+    if (words.has("wanted") || words.has("required") || words.has("required_to_start")) {
       stage.watchdog.need = Need.valueOf(words.get(1).toUpperCase(Locale.ROOT));
     } else if (words.has("inherits")) {
       MonoTime begin = new MonoTime(0);

@@ -212,7 +212,10 @@ public final class UnledPrimary {
   public static boolean needsNote(Situation s, LeaderBeacon before) {
     WatchdogState leash = s.state().watchdog();
     return namesMe(s, before)
-        ? s.state().leftAlone() || leash.pendingAt(s.now()) || leash.missing()
+        ? s.state().leftAlone()
+            || leash.pendingAt(s.now())
+            || leash.missing()
+            || (leash.need() == WatchdogState.Need.SPARING && leash.problem().isPresent())
         : s.state().leftAlone() && s.running(Role.PRIMARY);
   }
 
