@@ -676,7 +676,7 @@ components:
     Text: {description: "A one-sentence message.", content: {text/html: {schema: {type: string}}}}
     Page: {description: An error page., content: {"text/html;charset=utf-8": {schema: {type: string}}}}
     Unauthorized:
-      description: The credentials are missing or wrong. The body is 'no auth header received' or 'not authenticated'.
+      description: The credentials are missing or wrong. The body is 'no auth header received' or 'not authenticated'. An API without credentials, an allowlist or client certificates answers so to every change that is not signed, and names the settings that admit it.
       headers: {WWW-Authenticate: {schema: {type: string}}}
       content: {text/html: {schema: {type: string}}}
     Forbidden: {description: "The client is not allowed to use this route. The body is 'Access is denied' or 'client certificate required'.", content: {text/html: {schema: {type: string}}}}

@@ -39,12 +39,6 @@ final class AgentRisks extends Risks {
         "No leash (watchdog process) guards %s. If the JVM dies or freezes, a server outside the JVM stays writable after a failover, which causes split brain.",
         "Call HaNodeBuilder.leash. If you already do, look for the cause in the node's log. A resource inside the JVM must check writableUntil instead.");
     members(
-        "open-api",
-        WARNING,
-        MemberFacts::apiOpen,
-        "Anybody who reaches the REST API of %s can reconfigure the cluster.",
-        "Set restapi.authentication, restapi.allowlist or restapi.verify_client, and reload the agent.");
-    members(
         "superuser-trusted",
         WARNING,
         MemberFacts::trustsSuperuser,

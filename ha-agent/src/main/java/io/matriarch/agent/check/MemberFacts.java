@@ -238,10 +238,6 @@ public record MemberFacts(
     return Boolean.FALSE.equals(facts.get("reads_store"));
   }
 
-  boolean apiOpen() {
-    return Boolean.TRUE.equals(facts.get("api_open"));
-  }
-
   boolean trustsSuperuser() {
     return flag(server(), "trusts_superuser");
   }

@@ -98,7 +98,6 @@ final class CheckRoutes implements AutoCloseable {
       new ThreadPoolExecutor(
           0, 8, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), CheckRoutes::thread);
 
-  private volatile boolean apiOpen;
   private volatile boolean placeholderPassword;
   private volatile List<X509Certificate> shown = List.of();
 
@@ -138,14 +137,6 @@ final class CheckRoutes implements AutoCloseable {
             .filter(login -> Secrets.isPlaceholder(login.password()))
             .isPresent();
     shown = tls.map(ServerTls::chain).orElse(List.of());
-    apiOpen =
-        section.authentication().isEmpty()
-            && section.allowlist().isEmpty()
-            && !section.allowlistIncludeMembers()
-            && section
-                .tls()
-                .filter(one -> one.verifyClient() != TlsSection.VerifyClient.NONE)
-                .isEmpty();
   }
 
   /** Takes the members that are missing now as removed for good. */
@@ -210,7 +201,6 @@ final class CheckRoutes implements AutoCloseable {
     json.put("version", Versions.OURS);
     json.put("commit", ProgramVersion.commit());
     json.put("reads_store", status.view().isPresent());
-    json.put("api_open", apiOpen);
     if (placeholderPassword) {
       json.put("placeholder_password", true);
     }

@@ -158,7 +158,6 @@ class CheckTest {
         row(
             "WARNING member-stuck [c]",
             c -> c.c.tags.put("stuck", Map.of("reason", "no room", "remedy", "Make room."))),
-        row("WARNING open-api [c]", c -> c.c.facts.put("api_open", true)),
         row("WARNING archiving-fails [a]", c -> c.a.server.put("archiving_fails", true)),
         row("", c -> c.a.facts.put("backups", Map.of("late", false))),
         row("WARNING backup-late [a]", c -> c.a.facts.put("backups", Map.of("late", true))),
@@ -287,10 +286,10 @@ class CheckTest {
         row("UNKNOWN member-unchecked [b]", c -> c.b.facts.clear()),
         row("UNKNOWN member-unchecked [b]", c -> c.b.facts.remove("resource")),
         row(
-            "WARNING open-api [a], UNKNOWN member-silent [b]",
+            "WARNING backup-late [a], UNKNOWN member-silent [b]",
             c -> {
               c.b.silent();
-              c.a.facts.put("api_open", true);
+              c.a.facts.put("backups", Map.of("late", true));
             }));
   }
 
@@ -884,9 +883,9 @@ class CheckTest {
       node.status = Statuses.primary().with(s -> s.inView = false).build();
       ticker.advance(Duration.ofSeconds(2));
       assertThat(http.get("/ha/check").body())
-          .contains("store-away", "open-api", "\"survives\": null");
+          .contains("store-away", "\"survives\": null");
       assertThat(http.get("/ha/metrics").body()).doesNotContain("patroni_check_candidates");
-      assertThat(http.get("/ha/facts").body()).contains("\"api_open\": true");
+      assertThat(http.get("/ha/facts").statusCode()).isEqualTo(200);
     }
   }
 

@@ -91,7 +91,7 @@ class HttpsTest {
     serve(section(VerifyClient.OPTIONAL));
 
     assertThat(Http.to(server, trusting(Optional.empty())).get("/ha/facts").body())
-        .contains("\"restapi.certfile\": {", "\"until\": ", "\"api_open\": false");
+        .contains("\"restapi.certfile\": {", "\"until\": ");
   }
 
   @Test

@@ -44,6 +44,9 @@ final class ValidateConfig {
       List<String> problems = Validation.problems(document, read, ports, programs(document));
       problems.forEach(err::println);
       Validation.warnings(document, read, stores).forEach(line -> err.println("Warning: " + line));
+      if (problems.isEmpty()) {
+        Validation.signedOnly(document).ifPresent(line -> err.println("Note: " + line));
+      }
       if (problems.isEmpty() && print) {
         out.print(document.toYaml(secrets));
       }

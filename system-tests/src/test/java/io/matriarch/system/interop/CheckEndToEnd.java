@@ -96,7 +96,6 @@ class CheckEndToEnd {
           "archiving-fails",
           "certificate-expires",
           "no-leash",
-          "open-api",
           "settings-differ",
           "slot-holds-wal",
           "slot-would-not-survive");

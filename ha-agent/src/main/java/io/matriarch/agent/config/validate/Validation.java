@@ -123,6 +123,20 @@ public final class Validation {
     return lines;
   }
 
+  /** Says which setting admits tools that cannot sign, if the file has none. Does not block. */
+  public static Optional<String> signedOnly(Document document) {
+    Tree tree = new Tree(document.values());
+    boolean signedOnly =
+        tree.has("restapi")
+            && Stream.of("authentication", "allowlist", "allowlist_include_members", "verify_client")
+                .noneMatch(key -> tree.has("restapi." + key));
+    return signedOnly
+        ? Optional.of(
+            "restapi: only matriarchctl and the members can change this member; set"
+                + " restapi.authentication or restapi.allowlist to admit patronictl and curl")
+        : Optional.empty();
+  }
+
   /**
    * The keys of a dynamic configuration that no member reads. Does not block.
    *
