@@ -32,7 +32,7 @@ POST ha/peer-lease {}
 POST ha/config-revert {"steps":1}
 POST ha/rolling-restart {}
 POST ha/upgrade {"action":"start"}
-POST ha/page/pause {}
+POST ha/ui/pause {}
 REQUESTS
   [ "$(superuser_sql 'SHOW work_mem')" != 77MB ] || strangers_fail "a stranger has changed work_mem" || return 1
   for route in "$2" /tmp /var/run/postgresql; do
@@ -94,8 +94,8 @@ check_against_strangers() {
     shows_none "the traffic" "$folder/traffic" marked-row 'Authorization: Basic' "$@" || return 1
   [[ $api == https:* ]] || grep -aqi '^Signature: ' "$folder/traffic" || strangers_fail "no signed request was captured" || return 1
   strangers_change_nothing "$api" "$host" "$port" || return 1
-  for route in patroni cluster config history failsafe metrics \
-    ha/{page,overview,check,facts,metrics,explain,journal,recording,config-history,upgrade,restore,rolling-restart}; do
+  for route in patroni cluster config history failsafe metrics ha/ui \
+    ha/{overview,check,facts,metrics,explain,journal,recording,config-history,upgrade,restore,rolling-restart}; do
     stranger curl -ks --noproxy '*' -m 60 "$api/$route" </dev/null || strangers_fail "GET /$route failed" >&2 || return 1
   done >"$folder/open"
   grep -q archive_cleanup_command "$folder/open" || strangers_fail "no route has shown the changed configuration" || return 1
