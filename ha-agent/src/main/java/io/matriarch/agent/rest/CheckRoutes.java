@@ -9,7 +9,6 @@ import io.matriarch.agent.client.Assessment;
 import io.matriarch.agent.client.Assessment.Finding;
 import io.matriarch.agent.config.ProgramVersion;
 import io.matriarch.agent.config.RestSection;
-import io.matriarch.agent.config.TlsSection;
 import io.matriarch.agent.peers.Peers;
 import io.matriarch.agent.peers.Reply;
 import io.matriarch.agent.peers.Roster;

@@ -882,8 +882,7 @@ class CheckTest {
       node.reread = () -> CompletableFuture.failedFuture(new IllegalStateException("away"));
       node.status = Statuses.primary().with(s -> s.inView = false).build();
       ticker.advance(Duration.ofSeconds(2));
-      assertThat(http.get("/ha/check").body())
-          .contains("store-away", "\"survives\": null");
+      assertThat(http.get("/ha/check").body()).contains("store-away", "\"survives\": null");
       assertThat(http.get("/ha/metrics").body()).doesNotContain("patroni_check_candidates");
       assertThat(http.get("/ha/facts").statusCode()).isEqualTo(200);
     }

@@ -110,7 +110,8 @@ class RestAccessTlsTest {
     RestAccess broken =
         new RestAccess(
             Optional.empty(),
-            "", "",
+            "",
+            "",
             false,
             Optional.of(new PemFile("ctl.cacert", folder.resolve("none.pem"))),
             Optional.empty(),
@@ -126,7 +127,8 @@ class RestAccessTlsTest {
       boolean insecure, Optional<TestKeys> authority, Optional<TestKeys> self) {
     return new RestAccess(
         Optional.empty(),
-        "", "",
+        "",
+        "",
         insecure,
         authority.map(keys -> new PemFile("ctl.cacert", keys.certificate())),
         self.map(keys -> new PemFile("ctl.certfile", keys.certificate())),

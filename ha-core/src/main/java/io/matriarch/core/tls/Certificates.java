@@ -57,7 +57,6 @@ public final class Certificates {
   private static final Duration AUTHORITY_LIFE = Duration.ofDays(50 * 365);
   private static final Duration LIFE = Duration.ofDays(365);
   private static final Duration CLOCK_SKEW = Duration.ofDays(1);
-  private static final SecureRandom RANDOM = new SecureRandom();
 
   private Certificates() {}
 
@@ -208,7 +207,11 @@ public final class Certificates {
       throws GeneralSecurityException {
     byte[] version3 = hex("a003020102");
     byte[] serial =
-        der(2, new BigInteger(SERIAL_BITS - 1, RANDOM).setBit(SERIAL_BITS - 1).toByteArray());
+        der(
+            2,
+            new BigInteger(SERIAL_BITS - 1, new SecureRandom())
+                .setBit(SERIAL_BITS - 1)
+                .toByteArray());
     byte[] body =
         der(
             SEQUENCE,

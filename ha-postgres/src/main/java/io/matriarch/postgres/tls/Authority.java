@@ -33,9 +33,6 @@ import org.slf4j.LoggerFactory;
 final class Authority {
   private static final Logger LOG = LoggerFactory.getLogger(Authority.class);
   private static final String END = "-----END CERTIFICATE-----\n";
-  private static final Comparator<Identity> OLDEST_FIRST =
-      Comparator.comparing((Identity ca) -> ca.chain().get(0).getNotBefore().toInstant())
-          .thenComparing(ca -> ca.chain().get(0).getSerialNumber());
 
   private final ClusterId cluster;
   private final TlsFolder folder;
@@ -79,7 +76,7 @@ final class Authority {
       Optional<PrivateKey> key = envelope.decrypt(offer);
       if (key.isPresent()) {
         Identity other = new Identity(List.of(parse(offer.certificate())), key.get());
-        if (chosen.isEmpty() || OLDEST_FIRST.compare(other, chosen.get()) < 0) {
+        if (chosen.isEmpty() || oldestFirst().compare(other, chosen.get()) < 0) {
           chosen = Optional.of(other);
         }
       }
@@ -135,5 +132,10 @@ final class Authority {
     return (X509Certificate)
         CertificateFactory.getInstance("X.509")
             .generateCertificate(new ByteArrayInputStream(pem.getBytes(UTF_8)));
+  }
+
+  private static Comparator<Identity> oldestFirst() {
+    return Comparator.comparing((Identity ca) -> ca.chain().get(0).getNotBefore().toInstant())
+        .thenComparing(ca -> ca.chain().get(0).getSerialNumber());
   }
 }

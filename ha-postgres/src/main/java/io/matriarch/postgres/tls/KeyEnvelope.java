@@ -25,7 +25,6 @@ import javax.crypto.spec.SecretKeySpec;
 final class KeyEnvelope {
   private static final int NONCE_BYTES = 12;
   private static final int TAG_BYTES = 16;
-  private static final SecureRandom RANDOM = new SecureRandom();
 
   private final SecretKeySpec key;
 
@@ -36,7 +35,7 @@ final class KeyEnvelope {
 
   String encrypt(String certificate, PrivateKey secret) throws GeneralSecurityException {
     byte[] nonce = new byte[NONCE_BYTES];
-    RANDOM.nextBytes(nonce);
+    new SecureRandom().nextBytes(nonce);
     byte[] encrypted = cipher(Cipher.ENCRYPT_MODE, nonce, certificate).doFinal(secret.getEncoded());
     return Base64.getEncoder()
         .encodeToString(

@@ -128,7 +128,8 @@ public final class Validation {
     Tree tree = new Tree(document.values());
     boolean signedOnly =
         tree.has("restapi")
-            && Stream.of("authentication", "allowlist", "allowlist_include_members", "verify_client")
+            && Stream.of(
+                    "authentication", "allowlist", "allowlist_include_members", "verify_client")
                 .noneMatch(key -> tree.has("restapi." + key));
     return signedOnly
         ? Optional.of(
