@@ -2,6 +2,7 @@ package io.matriarch.postgres.parameters;
 
 import io.matriarch.core.config.UnknownSettings;
 import io.matriarch.core.settings.Problem;
+import io.matriarch.core.settings.Secrets;
 import io.matriarch.core.settings.ValueText;
 import java.math.BigDecimal;
 import java.util.Collection;
@@ -116,10 +117,12 @@ public record ParameterFault(
   }
 
   /**
-   * The fault with its place. A misspelt name may be that of a command, which may hold a secret.
+   * The fault with its place, and with the value unless that can hold a secret. A misspelt name may
+   * be that of a command.
    */
   public Problem problem(String path, String value) {
-    return wrong.equals(UNKNOWN) && value.contains(" ")
+    return (wrong.equals(UNKNOWN) && value.contains(" "))
+            || !Secrets.parameter(name, value).equals(value)
         ? Problem.of(path, wrong, remedy)
         : Problem.of(path, value, wrong, remedy);
   }

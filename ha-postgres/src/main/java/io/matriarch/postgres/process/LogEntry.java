@@ -1,6 +1,7 @@
 package io.matriarch.postgres.process;
 
 import io.matriarch.core.config.Json;
+import io.matriarch.core.settings.Secrets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,13 @@ record LogEntry(String severity, String message, String process) {
       Pattern.compile("(?m)^(?=\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d:\\d\\d\\.\\d{3} [^, ]+,)");
   private static final Pattern CSV_FIELD =
       Pattern.compile("\\G(?:\"((?:[^\"]++|\"\")*+)\"|([^,\"\\n]*+))[,\\n]");
+
+  /** The messages that repeat a parameter's value. The groups are the name and the value. */
+  private static final Pattern SETTING =
+      Pattern.compile(
+          "(?:(?:invalid value for )?parameter \"|(?=\\w+_command \"))([\\w.$]+)"
+              + "(?:\" changed to|\":|) \"(.*)\"");
+
   private static final int CSV_SEVERITY = 11;
   private static final int CSV_MESSAGE = 13;
   private static final int CSV_PROCESS = 23;
@@ -47,9 +55,17 @@ record LogEntry(String severity, String message, String process) {
     return severity.equals("FATAL") || severity.equals("PANIC");
   }
 
+  /** The text may go into a member's tags, which anybody can read, so commands are masked. */
   @Override
   public String toString() {
-    return severity.isEmpty() || severity.equals("LOG") ? message : severity + ":  " + message;
+    Matcher setting = SETTING.matcher(message);
+    String shown =
+        setting.lookingAt()
+            ? message.substring(0, setting.start(2))
+                + Secrets.parameter(setting.group(1), setting.group(2))
+                + message.substring(setting.end(2))
+            : message;
+    return severity.isEmpty() || severity.equals("LOG") ? shown : severity + ":  " + shown;
   }
 
   private static LogEntry ofLine(String line) {

@@ -51,6 +51,24 @@ class LogCausesTest {
   }
 
   @Test
+  void aCommandThatTheServerRepeatsIsNotQuoted() {
+    String failure =
+        """
+        LOG:  parameter "archive_command" changed to "KEY=secret push "%p""
+        FATAL:  recovery_end_command "tell "secret": now": command not found
+        """;
+
+    assertThat(LogCauses.ofStart(stderr(failure)))
+        .contains(
+            "parameter \"archive_command\" changed to \"***\""
+                + " | FATAL:  recovery_end_command \"***\": command not found");
+    assertThat(LogCauses.ofStart(stderr("FATAL:  invalid value for parameter \"a.b\": \"secret\"")))
+        .contains("FATAL:  invalid value for parameter \"a.b\": \"***\"");
+    assertThat(LogCauses.ofStart(stderr("LOG:  parameter \"work_mem\" changed to \"much\"")))
+        .contains("parameter \"work_mem\" changed to \"much\"");
+  }
+
+  @Test
   void jsonTellsWhoWroteAMessage() {
     String log =
         """
