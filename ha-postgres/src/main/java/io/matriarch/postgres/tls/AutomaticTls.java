@@ -159,9 +159,15 @@ public final class AutomaticTls implements SourceTrust {
     return own.authority().published().map(any -> file).filter(Files::exists);
   }
 
-  /** Whether this is the file that {@link #prepare} writes. */
+  /**
+   * Whether this is the file that {@link #prepare} writes. Also works before {@link #join}, because
+   * a restarted agent looks at its running server first.
+   */
   public boolean isOwn(Path file) {
-    return parts.filter(own -> own.certificate().file().equals(file)).isPresent();
+    return parts
+        .map(own -> own.certificate().file())
+        .orElseGet(() -> new TlsFolder(data).file(ServerCertificate.FILE))
+        .equals(file);
   }
 
   /** Whether some agent has written the file with this path for its server. */

@@ -115,14 +115,27 @@ class SharedAuthorityTest {
     assertThat(restarted.secure(ROLE, A)).isEqualTo(ROLE);
   }
 
-  private AutomaticTls agent(String name, String password, boolean leading) {
+  /** Otherwise the member withdraws its TLS, and each replica reconnects without verifying it. */
+  @Test
+  void aRestartedAgentKnowsItsCertificateAtTheFirstLook() {
+    Path loaded = agent("a", "secret", true).prepare(true).orElseThrow();
+
+    assertThat(beforeJoining("a", "secret").isOwn(loaded)).isTrue();
+    assertThat(beforeJoining("b", "secret").isOwn(loaded)).isFalse();
+  }
+
+  private AutomaticTls beforeJoining(String name, String password) {
     PostgresConfig config =
         PostgresConfig.builder(name, "orders", folder.resolve(name))
             .replication(Credentials.of("replicator", password))
             .build();
     DataDirectory data =
         new DataDirectory(config.dataDir(), OsUser.forThisProcess(System.getProperty("user.name")));
-    AutomaticTls tls = new AutomaticTls(() -> config, data, () -> now);
+    return new AutomaticTls(() -> config, data, () -> now);
+  }
+
+  private AutomaticTls agent(String name, String password, boolean leading) {
+    AutomaticTls tls = beforeJoining(name, password);
     tls.join(
         new ClusterId("service", "orders"),
         Set.of(name),
