@@ -41,6 +41,16 @@ final class FencedConnection {
   /** The states of commands such as VACUUM, and of procedures that commit, in a transaction. */
   private static final Set<String> NEEDS_AUTO_COMMIT = Set.of("25001", "2D000");
 
+  /** For each advisory lock of the session, the statement that releases it. */
+  private static final String UNLOCKS =
+      """
+      SELECT format('SELECT pg_catalog.pg_advisory_unlock%s(%s)',
+                    CASE mode WHEN 'ShareLock' THEN '_shared' END,
+                    CASE objsubid WHEN 1 THEN (classid::bigint << 32 | objid::bigint)::text
+                                  ELSE classid::int || ', ' || objid::int END)
+        FROM pg_catalog.pg_locks WHERE locktype = 'advisory' AND pid = pg_catalog.pg_backend_pid()
+      """;
+
   private static final Set<String> ROW_CHANGES = Set.of("insertRow", "updateRow", "deleteRow");
 
   /** The data source that has lent the connection. */
@@ -340,6 +350,10 @@ final class FencedConnection {
       }
       return call.run();
     }
+    Optional<Set<String>> locks =
+        repeatable && StatementKind.runsProcedure(sql)
+            ? Optional.of(rows(UNLOCKS))
+            : Optional.empty();
     target.setAutoCommit(false);
     inOwnTransaction = true;
     if (begins) {
@@ -353,9 +367,40 @@ final class FencedConnection {
           || !NEEDS_AUTO_COMMIT.contains(String.valueOf(e.getSQLState()))) {
         throw e;
       }
+      if (locks.isPresent()) {
+        releaseLocksExcept(locks.get());
+      }
       owner.calls().forEach(running -> running.permit().orThrow());
       return call.run();
     }
+  }
+
+  /**
+   * A session's advisory lock survives the rollback of a procedure's first attempt. The second
+   * attempt would take it again and release it only once, so the pooled connection would keep it.
+   */
+  private void releaseLocksExcept(Set<String> earlier) throws Throwable {
+    for (String unlock : rows(UNLOCKS)) {
+      if (!earlier.contains(unlock)) {
+        rows(unlock);
+      }
+    }
+  }
+
+  private Set<String> rows(String query) throws Throwable {
+    Set<String> values = new HashSet<>();
+    inside(
+        owner,
+        () -> {
+          try (Statement statement = target.createStatement();
+              ResultSet rows = statement.executeQuery(query)) {
+            while (rows.next()) {
+              values.add(rows.getString(1));
+            }
+          }
+          return null;
+        });
+    return values;
   }
 
   /** Runs the transaction's last statement, and returns to auto-commit mode. */

@@ -20,6 +20,7 @@ final class StatementKind {
   private static final Pattern BEGIN = Pattern.compile("(?i)\\s*(?:BEGIN|START)\\b");
   private static final Pattern COMMIT =
       Pattern.compile("(?i)\\s*(?:COMMIT|END|PREPARE\\s+TRANSACTION)\\b");
+  private static final Pattern PROCEDURE = Pattern.compile("(?i)[\\s{?=]*(?:CALL|DO)\\b");
   private static final Pattern STAYS_OPEN = Pattern.compile("(?i)\\b(?:TO|AND\\s+CHAIN)\\b");
   private static final Pattern QUERY =
       Pattern.compile("(?i)[\\s(]*(?:SELECT|WITH|VALUES|TABLE|EXPLAIN|FETCH|LISTEN|UNLISTEN)\\b");
@@ -62,6 +63,11 @@ final class StatementKind {
 
   static boolean commits(String sql) {
     return commands(sql).anyMatch(command -> COMMIT.matcher(command).lookingAt());
+  }
+
+  /** Whether the text runs a procedure or a block, which may commit by itself. */
+  static boolean runsProcedure(String sql) {
+    return commands(sql).anyMatch(command -> PROCEDURE.matcher(command).lookingAt());
   }
 
   static boolean begins(String sql) {

@@ -163,6 +163,37 @@ class EveryWriteTest extends OnOneServer {
             });
   }
 
+  /** As the maintenance of pg_partman does, the procedure skips its work if the lock is taken. */
+  @Test
+  void aProcedureThatCommitsLeavesNoAdvisoryLockInThePool() {
+    operator.execute(
+        """
+        SET ROLE app;
+        CREATE PROCEDURE app.alone() LANGUAGE plpgsql AS 'BEGIN
+          IF NOT pg_try_advisory_lock(-7) OR NOT pg_try_advisory_lock_shared(-1, -2) THEN RETURN; END IF;
+          INSERT INTO item VALUES (1); COMMIT;
+          PERFORM pg_advisory_unlock(-7), pg_advisory_unlock_shared(-1, -2);
+        END'
+        """);
+    Work onTwoConnections =
+        (connection, statement) -> {
+          statement.execute("SELECT pg_advisory_lock(8)");
+          statement.execute("CALL alone()");
+          assertThat(takeItems()).containsExactly(1);
+
+          try (Connection next = direct("postgres").getConnection();
+              Statement other = next.createStatement()) {
+            other.execute("CALL alone()");
+            assertThat(takeItems()).containsExactly(1);
+            ResultSet free =
+                other.executeQuery("SELECT pg_try_advisory_lock(-1, -2), pg_try_advisory_lock(8)");
+            assertThat(free.next() && free.getBoolean(1)).isTrue();
+            assertThat(free.getBoolean(2)).as("the job keeps its own lock").isFalse();
+          }
+        };
+    service.run(context -> run(context, jdbc(onTwoConnections)));
+  }
+
   @Test
   void aResultSetIsCompleteAndDoesNotLeadAroundTheFence() {
     Work late =
