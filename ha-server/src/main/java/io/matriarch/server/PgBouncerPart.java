@@ -58,7 +58,9 @@ final class PgBouncerPart implements AutoCloseable {
       Leaders leaders = open(setup);
       stop();
       running =
-          Optional.of(new Running(setup, leaders, new Follower(settings, login, leaders, ticker)));
+          Optional.of(
+              new Running(
+                  setup, leaders, new Follower(cluster.scope(), settings, login, leaders, ticker)));
     }
   }
 

@@ -44,6 +44,13 @@ public final class Follower implements AutoCloseable {
   private static final Duration CHANGE_ENDS_WITHIN = Duration.ofSeconds(10);
   private static final String AWAY = "08001";
 
+  /** The cluster_name of a server that no agent has started says nothing about its cluster. */
+  private static final String STARTED_AS =
+      "SELECT setting FROM pg_catalog.pg_settings WHERE name = 'cluster_name' AND source = 'command line'";
+
+  /** PostgreSQL shortens a longer cluster_name, and replaces other characters in it. */
+  private static final String SHOWN_UNCHANGED = "[ -~]{1,63}";
+
   /**
    * A leader's server.
    *
@@ -51,6 +58,7 @@ public final class Follower implements AutoCloseable {
    */
   private record Leader(HostPort server, CompletableFuture<Void> replaced) {}
 
+  private final String scope;
   private final Leaders leaders;
   private final Poller poller;
   private final PgBouncerSettings.Login login;
@@ -72,10 +80,16 @@ public final class Follower implements AutoCloseable {
   /**
    * Starts to follow, and returns at once.
    *
+   * @param scope of the only cluster whose servers are followed
    * @param leaders closed with this follower
    */
   public Follower(
-      PgBouncerSettings settings, PgBouncerSettings.Login login, Leaders leaders, Ticker ticker) {
+      String scope,
+      PgBouncerSettings settings,
+      PgBouncerSettings.Login login,
+      Leaders leaders,
+      Ticker ticker) {
+    this.scope = scope;
     this.leaders = leaders;
     this.login = login;
     this.ticker = ticker;
@@ -298,6 +312,7 @@ public final class Follower implements AutoCloseable {
   private Connection awaitWritable(Connection connection, Leader target, MonoTime deadline)
       throws SQLException, InterruptedException {
     try {
+      refuseOtherCluster(connection);
       while (!standbyCluster && isInRecovery(connection)) {
         steering.pause();
         if (await(target.replaced(), ASK_EVERY) || ticker.now().hasReached(deadline)) {
@@ -308,6 +323,25 @@ public final class Follower implements AutoCloseable {
     } catch (SQLException | InterruptedException e) {
       Console.discard(connection);
       throw e;
+    }
+  }
+
+  /** The last leader's address can pass to another cluster before the next leader is known. */
+  private void refuseOtherCluster(Connection connection) throws SQLException {
+    try (Statement statement = connection.createStatement();
+        ResultSet row = statement.executeQuery(STARTED_AS)) {
+      // In a store, the name may include a Citus group or a part of the namespace.
+      if (row.next()
+          && scope.matches(SHOWN_UNCHANGED)
+          && !("/" + scope + "/").contains("/" + row.getString(1) + "/")) {
+        String problem =
+            "the server belongs to the cluster %s, not to %s; correct the member's connect_address, or restart the server if its cluster was renamed"
+                .formatted(row.getString(1), scope);
+        if (steering.pauseWithoutTimeout()) {
+          LOG.warn("PgBouncer stays paused: {}", problem);
+        }
+        throw new SQLException(problem, AWAY);
+      }
     }
   }
 

@@ -108,11 +108,24 @@ final class Steering implements AutoCloseable {
     }
   }
 
+  /**
+   * Makes clients wait also after the timeout, because PgBouncer points at a wrong server.
+   *
+   * @return false if it was already paused like this
+   */
+  synchronized boolean pauseWithoutTimeout() {
+    MonoTime now = ticker.now();
+    boolean begins = goal.pauseEnd().filter(now.plus(pauseTimeout)::isBefore).isEmpty();
+    aim(new Goal(goal.primary(), Optional.of(now.plus(IDLE)), goal.drained()));
+    return begins;
+  }
+
   /** Pauses if this is another server. The timeout leaves PgBouncer there, not at the former. */
   synchronized void expect(HostPort leader) {
     if (!goal.primary().equals(Optional.of(leader))) {
-      pause();
-      aim(new Goal(Optional.of(leader), goal.pauseEnd(), goal.drained()));
+      MonoTime latest = ticker.now().plus(pauseTimeout);
+      MonoTime end = goal.pauseEnd().filter(at -> at.isBefore(latest)).orElse(latest);
+      aim(new Goal(Optional.of(leader), Optional.of(end), goal.drained()));
     }
   }
 

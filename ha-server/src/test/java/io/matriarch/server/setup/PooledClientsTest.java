@@ -39,6 +39,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
@@ -77,6 +78,7 @@ class PooledClientsTest {
   @TempDir private Path root;
   private Pooler files;
   private String version;
+  private String pauseTimeout = "";
 
   private final class NamedLeader implements Leaders {
     private volatile int port = first;
@@ -141,10 +143,13 @@ class PooledClientsTest {
     String console = "  host: 127.0.0.1\n  port: %d\n  username: app\n  password: secret\n";
     Files.writeString(
         files.follower(), Files.readString(files.follower()).replaceFirst("  auth_file: .*\n", ""));
-    Files.writeString(files.follower(), console.formatted(pooled), StandardOpenOption.APPEND);
+    Files.writeString(
+        files.follower(), console.formatted(pooled) + pauseTimeout, StandardOpenOption.APPEND);
     PgBouncerSettings settings =
         FollowerConfig.read(ConfigSource.file(files.follower()).read(), Set.of()).pgbouncer();
-    open.add(new Follower(settings, settings.login().orElseThrow(), leaders, new SystemTicker()));
+    open.add(
+        new Follower(
+            "demo", settings, settings.login().orElseThrow(), leaders, new SystemTicker()));
     await(() -> once("shop", "SELECT 1").equals("1"));
   }
 
@@ -405,14 +410,62 @@ class PooledClientsTest {
     assertThat(ask(waiting, "SHOW port")).isEqualTo(Integer.toString(second));
   }
 
+  @Test
+  void noClientReachesAnotherClusterAtTheLeadersAddress() throws Exception {
+    pauseTimeout = "  pause_timeout: 3\n";
+    connect("transaction", "");
+    admin("CREATE TABLE orders (cluster text); GRANT ALL ON orders TO app");
+    int second = new LoopbackPorts().next();
+    postgres(
+        "pg_basebackup",
+        "-D",
+        "data" + second,
+        "-d",
+        "host=127.0.0.1 user=postgres port=" + first,
+        "-c",
+        "fast",
+        "-N");
+    serve(second);
+    Connection client = DriverManager.getConnection(url(pooled, "postgres", "app"));
+    open.add(() -> client.abort(Runnable::run));
+    long resumes = commands("RESUME");
+    postgres("pg_ctl", "-D", "data" + first, "-m", "fast", "-w", "stop");
+    await(() -> commands("RESUME") > resumes);
+    long pauses = pauses();
+
+    serve(first, "staging");
+    await(() -> pauses() > pauses);
+    FutureTask<String> order =
+        background(
+            () ->
+                ask(
+                    client,
+                    "INSERT INTO orders SELECT current_setting('cluster_name') RETURNING *"));
+
+    assertThatThrownBy(() -> order.get(5, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
+    leaders.name(second);
+    assertThat(order.get(AMPLE.toSeconds(), TimeUnit.SECONDS)).isEqualTo("demo");
+    assertThat(admin("SELECT count(*) FROM orders")).isEqualTo("0");
+  }
+
   private long pauses() throws IOException {
+    return commands("PAUSE");
+  }
+
+  private long commands(String name) throws IOException {
     return Files.readAllLines(root.resolve("output")).stream()
-        .filter(line -> line.contains("PAUSE command issued"))
+        .filter(line -> line.contains(name + " command issued"))
         .count();
   }
 
   private void serve(int port) throws Exception {
-    String options = "-h 127.0.0.1 -k '' -c fsync=off -c max_connections=40 -p " + port;
+    serve(port, "demo");
+  }
+
+  private void serve(int port, String cluster) throws Exception {
+    String options =
+        "-h 127.0.0.1 -k '' -c fsync=off -c max_connections=40 -c cluster_name=%s -p %d"
+            .formatted(cluster, port);
     String data = "data" + port;
     postgres("pg_ctl", "-D", data, "-w", "-l", data + ".log", "-o", options, "start");
     open.add(() -> launch(program("pg_ctl"), "-D", data, "-m", "immediate", "stop").waitFor());
