@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.SystemTicker;
+import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.Tags;
@@ -157,6 +158,19 @@ class AutomaticTlsTest {
     awaitStreams("a", "b false");
     assertThatThrownBy(() -> verified("a", ca)).hasMessageContaining("does not support SSL");
     assertThat(sql("a", "SELECT pg_postmaster_start_time()")).isEqualTo(started);
+  }
+
+  @Test
+  @DisplayName("refuses ssl = on without files, because the automatic certificate would go")
+  void sslWithoutFiles() throws Exception {
+    PostgresNode a = start("a", any -> {});
+    a.awaitRole(Role.PRIMARY, SOON);
+    await().atMost(SOON).until(() -> a.status().view().flatMap(ClusterView::config).isPresent());
+    String change = "{\"postgresql\": {\"parameters\": {\"ssl\": \"on\"}}}";
+
+    assertThat(a.ha().submit(new Command.PatchConfig(change)).toCompletableFuture().get())
+        .asString()
+        .contains("'server.crt' does not exist");
   }
 
   @Test

@@ -4,6 +4,7 @@ import io.matriarch.core.config.UnknownSettings;
 import io.matriarch.core.config.Values;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.settings.Problem;
+import io.matriarch.postgres.tls.AutomaticTls;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -124,7 +125,13 @@ public record ChangeFaults(
   private Map<String, String> values(EffectiveSettings settings, ServerRole role) {
     Map<String, String> values = new HashMap<>(running);
     values.keySet().removeAll(change.values(change.before(), role).keySet());
-    values.putAll(change.values(settings, role));
+    Map<String, String> configured = change.values(settings, role);
+    if (configured.containsKey("ssl")
+        && AutomaticTls.isServerFile(values.getOrDefault("ssl_cert_file", ""))) {
+      // Setting ssl ends automatic TLS, so PostgreSQL's default files would count.
+      values.putAll(Map.of("ssl_cert_file", "server.crt", "ssl_key_file", "server.key"));
+    }
+    values.putAll(configured);
     return values;
   }
 
