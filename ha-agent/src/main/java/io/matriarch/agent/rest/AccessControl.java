@@ -19,9 +19,12 @@ final class AccessControl {
   private static final String NO_PASSWORD = "no auth header received";
   private static final String WRONG_PASSWORD = "not authenticated";
   private static final String SIGNED_ONLY =
-      "this member accepts only changes that are signed with the replication password; run"
-          + " matriarchctl with the member's configuration file, or admit patronictl and curl with"
-          + " restapi.authentication or restapi.allowlist";
+      "this member accepts only changes that are signed with the replication password; run a"
+          + " current matriarchctl with the member's configuration file, or admit patronictl and curl"
+          + " with restapi.authentication (apiCredentials in Java) or restapi.allowlist";
+  private static final String WRONG_SIGNATURE =
+      "the request is signed with another replication password than this member has; if you have"
+          + " changed the password, reload the member's agent with SIGHUP";
 
   private final RestSection section;
   private final Allowlist allowlist;
@@ -106,10 +109,11 @@ final class AccessControl {
   }
 
   private Answer challenge(Verifier.Verdict verdict) {
+    boolean wrong = verdict == Verifier.Verdict.WRONG;
     String why =
         section.authentication().isPresent()
-            ? verdict == Verifier.Verdict.STALE ? NO_PASSWORD : WRONG_PASSWORD
-            : SIGNED_ONLY;
+            ? (wrong ? WRONG_PASSWORD : NO_PASSWORD)
+            : (wrong ? WRONG_SIGNATURE : SIGNED_ONLY);
     return refused(why).withHeader(Verifier.CHALLENGE, verifier.challenge(verdict));
   }
 

@@ -60,8 +60,8 @@ class SignedOnlyTest {
   @Test
   void obeysAClientWithTheReplicationPasswordOnly() throws Exception {
     assertThat(restart(ClusterClient.builder()).httpStatus()).hasValue(401);
-    assertThat(restart(ClusterClient.builder().replicationPassword("guess")).httpStatus())
-        .hasValue(401);
+    assertThat(restart(ClusterClient.builder().replicationPassword("guess")).message())
+        .contains("signed with another replication password");
     assertThat(node.commands).isEmpty();
 
     assertThat(restart(ClusterClient.builder().replicationPassword(PASSWORD)).isDone()).isTrue();

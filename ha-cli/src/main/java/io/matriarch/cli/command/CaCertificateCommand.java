@@ -27,7 +27,7 @@ final class CaCertificateCommand implements Runnable {
         .orElseThrow(
             () ->
                 new CtlException(
-                    "no running member has a CA of its own making; if ssl is set, use the CA of ssl_cert_file, which is /etc/matriarch/ca.crt after matriarch init"))
+                    "no running member has a CA of its own making; if the leader runs Patroni or an older Matriarch, upgrade it first; if ssl is set, use the CA of ssl_cert_file, which is /etc/matriarch/ca.crt after matriarch init"))
         .lines()
         .forEach(session.terminal()::line);
   }

@@ -1,5 +1,6 @@
 package io.matriarch.testkit.architecture;
 
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
@@ -30,6 +31,7 @@ import java.util.UUID;
  */
 @AnalyzeClasses(packages = "io.matriarch.core", importOptions = MainClasses.class)
 class PurityTest {
+  private static final String SECRETS = "io\\.matriarch\\.core\\.settings\\.Secrets(\\$.*)?";
   private static final String CORE = "io.matriarch.core.";
   private static final String INTERNAL = CORE + "internal.";
   private static final String[] PURE = {
@@ -107,6 +109,8 @@ class PurityTest {
       classes()
           .that()
           .resideInAnyPackage(CORE + "wire..", CORE + "config..")
+          .or()
+          .haveNameMatching(SECRETS)
           .should()
           .onlyDependOnClassesThat(
               HARMLESS
@@ -118,6 +122,7 @@ class PurityTest {
                           CORE + "resource..",
                           "tools.jackson..",
                           "java.util.regex"))
+                  .or(nameMatching(SECRETS))
                   .or(
                       describe(
                           "text in memory",
