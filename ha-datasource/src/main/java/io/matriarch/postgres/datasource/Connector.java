@@ -124,7 +124,7 @@ final class Connector {
       return new Link((BaseConnection) connection, tenure, answer.recovery(), use);
 
     } catch (SQLException e) {
-      connection.close();
+      Closing.close(connection);
       throw e;
     }
   }

@@ -125,7 +125,7 @@ final class Loan {
             // The pool replaces it. The borrower's work is over, so this is not its failure.
           }
           if (!usable) {
-            driver().close();
+            Closing.close(driver());
           } else if (clean.obstacle() == null) {
             connection.borrowing.ends();
           }

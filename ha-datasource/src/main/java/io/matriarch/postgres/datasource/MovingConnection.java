@@ -189,7 +189,7 @@ final class MovingConnection {
       throw new SQLException(refusal, "55000");
     }
     // A pool that does not tell of its borrowers would lend the session again and again.
-    link.driver().close();
+    Closing.close(link.driver());
     throw commits.uncommitted(new SQLException(refusal, "08006"), link, CallKind.SENDS);
   }
 
@@ -302,6 +302,8 @@ final class MovingConnection {
     closed = true;
     try {
       how.on(link.driver());
+    } catch (SQLException e) {
+      Closing.rethrowUnlessBroken(e);
     } finally {
       gate.remove(this);
     }
@@ -369,21 +371,21 @@ final class MovingConnection {
       link = open(state, within, networkTimeoutMillis);
       borrowing.leaves(state.leftBehind());
       if (closed) {
-        link.driver().close();
+        Closing.close(link.driver());
       }
     } catch (SQLException e) {
       if (!mustLeave && answers(within)) {
         staysOnPrimary = true;
         return;
       }
-      former.driver().close();
+      Closing.close(former.driver());
       String text =
           "the session on %s has ended and cannot go on elsewhere: %s"
               .formatted(former.tenure().server().name(), e.getMessage());
       LOG.warn("{}", text);
       throw new SQLException(text, "08006", e);
     }
-    former.driver().close();
+    Closing.close(former.driver());
   }
 
   private boolean answers(Duration within) throws SQLException {
@@ -408,7 +410,7 @@ final class MovingConnection {
       driver.setNetworkTimeout(Runnable::run, networkTimeoutMillis);
       return next;
     } catch (SQLException | RuntimeException e) {
-      driver.close();
+      Closing.close(driver);
       throw e;
     }
   }

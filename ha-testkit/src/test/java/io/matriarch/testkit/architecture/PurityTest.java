@@ -1,8 +1,8 @@
 package io.matriarch.testkit.architecture;
 
-import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
@@ -31,7 +31,8 @@ import java.util.UUID;
  */
 @AnalyzeClasses(packages = "io.matriarch.core", importOptions = MainClasses.class)
 class PurityTest {
-  private static final String SECRETS = "io\\.matriarch\\.core\\.settings\\.Secrets(\\$.*)?";
+  private static final String SECRETS =
+      "io\\.matriarch\\.core\\.settings\\.(Secrets|ValueText)(\\$.*)?";
   private static final String CORE = "io.matriarch.core.";
   private static final String INTERNAL = CORE + "internal.";
   private static final String[] PURE = {
