@@ -72,7 +72,7 @@ final class AccessControl {
     if (section.authentication().isPresent()) {
       return passwordRefusal(request);
     }
-    return betweenMembers && isFromMemberThatCannotSign(request)
+    return betweenMembers && mayBeFromMember(request)
         ? Optional.empty()
         : Optional.of(refused(SIGNED_ONLY));
   }
@@ -117,22 +117,24 @@ final class AccessControl {
     return refused(why).withHeader(Verifier.CHALLENGE, verifier.challenge(verdict));
   }
 
-  /** Without a key of its own, this member must assume that no other member has one. */
-  private boolean isFromMemberThatCannotSign(Request request) {
+  /**
+   * Whether an unsigned message of failsafe mode or fast failover may be a member's. While a member
+   * that cannot sign is listed, every address counts: that member may call from behind NAT, and its
+   * own API is open anyway. If the cluster has no key, only the members' addresses count.
+   */
+  private boolean mayBeFromMember(Request request) {
     return lastView.get().stream()
         .flatMap(view -> view.members().values().stream())
-        .filter(member -> !member.signs() || !verifier.hasKey())
-        .anyMatch(member -> Allowlist.isAt(request.client(), member));
+        .anyMatch(
+            member ->
+                !member.signs()
+                    || (!verifier.hasKey() && Allowlist.isAt(request.client(), member)));
   }
 
-  /**
-   * Whether {@link #refusal} may look up host names for a message of fast failover.
-   *
-   * @param canSign the message's sender can sign
-   */
-  boolean mayBlock(boolean canSign) {
+  /** Whether {@link #refusal} may look up host names for a message of fast failover. */
+  boolean mayBlock() {
     boolean signedOnly = section.authentication().isEmpty() && !admitsWithoutSecret();
-    return !allowlist.hosts().isEmpty() || (signedOnly && !(canSign && verifier.hasKey()));
+    return !allowlist.hosts().isEmpty() || (signedOnly && !verifier.hasKey());
   }
 
   private boolean isAllowed(Request request, Route.Guard guard) {

@@ -3,7 +3,6 @@ package io.matriarch.agent.rest;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import io.matriarch.agent.config.RestSection;
-import io.matriarch.agent.signing.Verifier;
 import io.matriarch.core.wire.Versions;
 import java.io.IOException;
 import java.util.LinkedHashMap;
@@ -112,9 +111,7 @@ final class ExchangeHandler implements HttpHandler {
       answer(pending, threads.quick());
       return;
     }
-    if (isPeerLease(exchange)
-        && !rules.access().mayBlock(exchange.getRequestHeaders().containsKey(Verifier.CAN_SIGN))
-        && hasArrived(exchange)) {
+    if (isPeerLease(exchange) && !rules.access().mayBlock() && hasArrived(exchange)) {
       answer(pending, threads.peerLease());
       return;
     }

@@ -81,7 +81,8 @@ class SignedOnlyTest {
   }
 
   @Test
-  void takesOnlyHeartbeatsFromTheAddressOfAMemberThatCannotSign() throws Exception {
+  void takesUnsignedHeartbeatsButNoCommandsWhileAMemberCannotSign() throws Exception {
+    url = "http://192.0.2.1:8008/patroni"; // Behind NAT, it calls from another address.
     list(false);
 
     assertThat(curl.send("POST", "/ha/peer-lease", "{}").statusCode()).isEqualTo(200);

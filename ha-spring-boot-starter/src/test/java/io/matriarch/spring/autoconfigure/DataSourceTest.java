@@ -183,6 +183,7 @@ class DataSourceTest {
         .listen("127.0.0.1", ports.next())
         .superuser("postgres", "super-secret")
         .replication("replicator", "repl-secret")
+        .configuration("{\"synchronous_mode\": false}")
         .peers(new HttpPeerGateway())
         .apiUrl("http://127.0.0.1:" + ports.next() + "/patroni")
         .build();

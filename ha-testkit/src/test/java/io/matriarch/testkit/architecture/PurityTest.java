@@ -32,7 +32,7 @@ import java.util.UUID;
 @AnalyzeClasses(packages = "io.matriarch.core", importOptions = MainClasses.class)
 class PurityTest {
   private static final String SECRETS =
-      "io\\.matriarch\\.core\\.settings\\.(Secrets|ValueText)(\\$.*)?";
+      "io\\.matriarch\\.core\\.settings\\.(Secrets|ValueText|InvisibleCharacters)(\\$.*)?";
   private static final String CORE = "io.matriarch.core.";
   private static final String INTERNAL = CORE + "internal.";
   private static final String[] PURE = {
