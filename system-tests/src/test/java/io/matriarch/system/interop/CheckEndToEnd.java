@@ -166,6 +166,7 @@ class CheckEndToEnd {
         "ALTER SYSTEM SET ssl_key_file = '" + pem + "'",
         "ALTER SYSTEM SET ssl = on",
         "SELECT pg_reload_conf()");
+    sql(mixed.node(2), "ALTER SYSTEM SET ssl = off", "SELECT pg_reload_conf()");
   }
 
   private void mendRisks() throws Exception {
@@ -178,8 +179,9 @@ class CheckEndToEnd {
     sql(
         mixed.node(1),
         "SELECT pg_drop_replication_slot('left_behind')",
-        "ALTER SYSTEM RESET ssl",
+        "ALTER SYSTEM RESET ALL",
         "SELECT pg_reload_conf()");
+    sql(mixed.node(2), "ALTER SYSTEM RESET ssl", "SELECT pg_reload_conf()");
     MixedCluster.edit(
         cluster.nodes(),
         "restapi:\n",
