@@ -4,8 +4,8 @@ import io.matriarch.core.resource.StopMode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.stream.Stream;
 import org.postgresql.util.PasswordUtil;
 
@@ -50,11 +50,15 @@ final class Template {
     node.sql("ALTER ROLE " + role + " PASSWORD '" + secret + "'");
   }
 
+  /** A leash that is ending deletes its own files meanwhile. */
   static void remove(Path folder) {
-    try (Stream<Path> all = Files.walk(folder)) {
-      for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(path);
+    try {
+      if (Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS)) {
+        try (Stream<Path> entries = Files.list(folder)) {
+          entries.toList().forEach(Template::remove);
+        }
       }
+      Files.deleteIfExists(folder);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
