@@ -87,6 +87,10 @@ public final class MemberApplication {
     List<Integer> ports = Ports.free(2);
     try (Member starter = new Member(store, folder, "a", ports)) {
       starter.awaitLead();
+      Wait.until(
+          "the stored configuration",
+          SOON,
+          () -> starter.status().view().flatMap(view -> view.config()).isPresent());
       Outcome paused = starter.client.pause();
       Wait.until("the pause, " + paused, SOON, () -> starter.status().config().paused());
     }
