@@ -26,7 +26,9 @@ final class Listener {
     setDefault("sun.net.httpserver.timerMillis", "5000");
     setDefault("sun.net.httpserver.idleInterval", "60");
     // What connections and headers hold is limited; whoever sends too long a body gets to read why.
-    setDefault("jdk.httpserver.maxConnections", "500");
+    // A connection that sends nothing holds only a descriptor, and RestThreads limits all others.
+    // The limit leaves the agent 1,000 descriptors under Linux's default hard limit of 4,096.
+    setDefault("jdk.httpserver.maxConnections", "3000");
     setDefault("sun.net.httpserver.maxIdleConnections", "100");
     setDefault("sun.net.httpserver.drainAmount", "4194304");
     // The server closes a connection beyond these without an answer. They lie above the limits of

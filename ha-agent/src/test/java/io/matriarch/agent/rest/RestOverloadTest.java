@@ -73,6 +73,16 @@ class RestOverloadTest {
         .untilAsserted(() -> assertThat(primary()).isEqualTo(200));
   }
 
+  @Test
+  void healthChecksAreAnsweredWhileManyConnectionsSendNothing() throws Exception {
+    // In batches below the listen backlog, because TCP repeats a dropped connect after a second.
+    for (int batch = 0; batch < 30; batch++) {
+      flood(50, "");
+
+      assertThat(primary()).isEqualTo(200);
+    }
+  }
+
   private void flood(int connections, String request) throws IOException {
     for (int i = 0; i < connections; i++) {
       Socket socket = new Socket("127.0.0.1", server.port());
