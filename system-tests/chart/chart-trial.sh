@@ -284,11 +284,21 @@ keeps_strangers_out() (
   on_the_wire() { nsenter -t "$node_pid" --net "$@"; }
   operator() { kubectl exec "$trial_release-0" -- matriarchctl "$@"; }
   superuser_sql() { trial_sql "$1"; }
-  open_texts() { kubectl get configmaps,endpoints,pods,statefulsets -o yaml && kubectl logs -l "cluster-name=$trial_release" --tail=-1; }
+  # A command of the dynamic configuration stands in the store's own annotation, and PostgreSQL logs its new value.
+  # docs/security.md says so. Only the marked key is hidden in these two places, so a password there still fails the check.
+  open_texts() {
+    kubectl get configmaps,endpoints,pods,statefulsets -o json |
+      jq --arg name "$trial_release-config" --arg key "$marked_key" \
+        '(.items[].metadata | select(.name == $name).annotations.config // empty) |= sub($key; "")' &&
+      kubectl logs -l "cluster-name=$trial_release" --tail=-1 | sed "/LOG:  parameter \"archive_cleanup_command\" changed/s/$marked_key//"
+  }
   address=$(of_pods '{.status.podIP}' role=primary) &&
     mapfile -t secrets < <(kubectl get secret "$trial_release" -o json | jq -r '.data | to_entries[] | select(.key | endswith("-password")).value | @base64d') &&
     expect "passwords in the Secret" 3 "${#secrets[@]}" &&
-    check_against_strangers "$trial_dir" "http://$address:8008" "$address" 5432 "${secrets[@]}"
+    check_against_strangers "$trial_dir" "http://$address:8008" "$address" 5432 "${secrets[@]}" &&
+    kubectl get secret "$trial_release-ca" -o json | jq -r '.data["ca.crt"] | @base64d' | kubectl exec -i writer -- tee /tmp/ca.crt >/dev/null &&
+    expect "a login that verifies the server with the Secret's CA" 1 \
+      "$(kubectl exec writer -- timeout 60 psql -XAt 'sslmode=verify-ca sslrootcert=/tmp/ca.crt' -c 'SELECT 1')"
 )
 
 trial_of_faults() {
