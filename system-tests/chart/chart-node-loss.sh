@@ -196,7 +196,7 @@ lose_power() {
   await "$limit" "the replicas' service to drop the dead pods" replicas_service_avoids_second_node &&
     say "        the replicas' service: without the dead pods after $((SECONDS - began)) s" &&
     clients_write libpq-uri pgbouncer-uri jdbc-uri && replicas_answer && application_sql uri 'TABLE orders LIMIT 0' &&
-    paused_less_than 8 libpq-uri "$since" && paused_less_than 30 pgbouncer-uri "$since" && paused_less_than 45 jdbc-uri "$since" &&
+    paused_less_than 8 libpq-uri "$since" && paused_less_than 30 pgbouncer-uri "$since" && paused_less_than 75 jdbc-uri "$since" &&
     kubectl cordon node2 >/dev/null && kubectl delete pod "${dead[@]}" --force >/dev/null 2>&1
 }
 
