@@ -2,15 +2,28 @@ package io.matriarch.postgres.os;
 
 import java.util.Collection;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /** What PostgreSQL's programs may see of this process's environment. */
 public final class Environment {
+  /**
+   * The variables that change where libpq connects, how it logs in and what its session looks like,
+   * and those that give PostgreSQL's programs other directories, ports or output.
+   */
+  private static final Pattern REDIRECTING =
+      Pattern.compile(
+          "PG(HOST|HOSTADDR|DATABASE|USER|PASSWORD|PASSFILE|SERVICE|SERVICEFILE|SYSCONFDIR|OPTIONS"
+              + "|APPNAME|(SSL|GSS|REQUIRE|OAUTH).*|CHANNELBINDING|KRBSRVNAME|CONNECT_TIMEOUT"
+              + "|TARGETSESSIONATTRS|LOADBALANCEHOSTS|(MIN|MAX)PROTOCOLVERSION|CLIENTENCODING"
+              + "|DATESTYLE|TZ|GEQO|LOCALEDIR|(PORT|DATA|BIN)(OLD|NEW)|PORT|DATA|SOCKETDIR|CLUSTER"
+              + "|CTLTIMEOUT|_COLORS?|_MALLOC_ARENA_MAX)");
+
   private Environment() {}
 
   /**
    * Removes what belongs to the agent (its own settings may hold secrets), what tells libpq where
-   * to connect (we always say so; the scores of the server's processes and pgBackRest's settings
-   * stay), and what describes the agent's user where another one takes over.
+   * to connect (we always say so), and what describes the agent's user where another one takes
+   * over.
    */
   public static void clean(Map<String, String> environment, boolean otherUser) {
     String arenas = environment.get("PG_MALLOC_ARENA_MAX");
@@ -21,7 +34,7 @@ public final class Environment {
                 name.startsWith("PATRONI_")
                     || name.equals("MATRIARCH_TOKEN")
                     || name.startsWith("KUBERNETES_")
-                    || name.startsWith("PG") && !name.matches("(PG_OOM_ADJUST|PGBACKREST)_.*")
+                    || REDIRECTING.matcher(name).matches()
                     || name.equals("NOTIFY_SOCKET"));
     // What suits the agent need not suit a server.
     environment.remove("MALLOC_ARENA_MAX");
@@ -54,7 +67,7 @@ public final class Environment {
         .entrySet()
         .removeIf(
             variable ->
-                variable.getKey().matches("(?i)(?!PG).*(PASS|SECRET).*")
+                variable.getKey().matches("(?i)(?!PGBACKREST_).*(PASS|SECRET).*")
                     && passwords.contains(variable.getValue()));
   }
 

@@ -3,6 +3,7 @@ package io.matriarch.postgres.os;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -46,6 +47,21 @@ class EnvironmentTest {
                 "/bin",
                 "HOME",
                 "/root"));
+  }
+
+  @Test
+  void anArchiveCommandKeepsItsOwnVariablesThatBeginWithPg() {
+    Map<String, String> own = Map.of("PGARCHIVE", "/wal", "PG_BUCKET", "b", "PGHOARD_SITE", "s");
+    Map<String, String> environment = new HashMap<>(own);
+    for (String name : "PGHOST PGSSLMODE PGOPTIONS PGSERVICE PGDATA PGDATAOLD".split(" ")) {
+      environment.put(name, "misleading");
+    }
+    environment.put("PG_SUPERUSER_PASSWORD", "secret");
+
+    Environment.clean(environment, false);
+    Environment.removePasswords(environment, List.of("secret"));
+
+    assertThat(environment).isEqualTo(own);
   }
 
   @Test
