@@ -51,7 +51,7 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <maven.compiler.showWarnings>true</maven.compiler.showWarnings>
     <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
@@ -60,35 +60,35 @@
     <project.build.outputTimestamp>2026-11-23T00:00:00Z</project.build.outputTimestamp>
 
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.5.38</logback.version>
-    <jackson.version>3.2.3</jackson.version>
+    <logback.version>1.6.10</logback.version>
+    <jackson.version>3.3.1</jackson.version>
     <snakeyaml.version>2.7</snakeyaml.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <jna.version>5.19.1</jna.version>
     <picocli.version>4.7.7</picocli.version>
-    <java-diff-utils.version>4.15</java-diff-utils.version>
+    <java-diff-utils.version>4.18</java-diff-utils.version>
     <curator.version>5.9.0</curator.version>
-    <!-- Newer 3.9.x releases are incomplete in the public repository. -->
-    <zookeeper.version>3.9.5</zookeeper.version>
+    <zookeeper.version>3.10.0</zookeeper.version>
     <jetcd.version>0.8.7</jetcd.version>
-    <!-- What jetcd brings; the library between them asks for an older line. -->
-    <grpc.version>1.82.0</grpc.version>
-    <error-prone-annotations.version>2.48.0</error-prone-annotations.version>
-    <guava.version>33.6.0-jre</guava.version>
-    <netty.version>4.2.20.Final</netty.version>
+    <grpc.version>1.86.0</grpc.version>
+    <error-prone-annotations.version>2.54.0</error-prone-annotations.version>
+    <guava.version>33.8.0-jre</guava.version>
+    <netty.version>4.2.22.Final</netty.version>
     <!-- What ZooKeeper's server part needs beside the client; it declares both as "provided". -->
-    <snappy.version>1.1.10.5</snappy.version>
-    <dropwizard-metrics.version>4.1.12.1</dropwizard-metrics.version>
-    <postgresql.version>42.7.14</postgresql.version>
-    <micrometer.version>1.17.2</micrometer.version>
-    <hikaricp.version>7.0.2</hikaricp.version>
-    <junit.version>5.14.4</junit.version>
+    <snappy.version>1.1.10.13</snappy.version>
+    <dropwizard-metrics.version>4.2.40</dropwizard-metrics.version>
+    <postgresql.version>42.7.15</postgresql.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <hikaricp.version>7.1.0</hikaricp.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <spring.version>7.1.1</spring.version>
+    <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <archunit.version>1.5.0</archunit.version>
-    <google-java-format.version>1.28.0</google-java-format.version>
-    <!-- The newest that runs on Java 17. -->
-    <error-prone.version>2.42.0</error-prone.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <archunit.version>1.5.1</archunit.version>
+    <!-- Spotless cannot run 1.37, and release 2 would reformat hundreds of unchanged files. -->
+    <google-java-format.version>1.36.1</google-java-format.version>
+    <error-prone.version>2.54.0</error-prone.version>
+    <!-- The processor of release 53 is not in the public repository. -->
     <record-builder.version>52</record-builder.version>
     <testcontainers.version>2.0.5</testcontainers.version>
 
@@ -226,9 +226,11 @@
 
       <!-- Documents -->
       <dependency>
-        <groupId>tools.jackson.core</groupId>
-        <artifactId>jackson-core</artifactId>
+        <groupId>tools.jackson</groupId>
+        <artifactId>jackson-bom</artifactId>
         <version>${jackson.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
       </dependency>
       <dependency>
         <groupId>org.yaml</groupId>
@@ -240,21 +242,15 @@
       <dependency>
         <groupId>com.fasterxml.jackson.core</groupId>
         <artifactId>jackson-annotations</artifactId>
-        <version>2.22</version>
+        <version>2.23</version>
       </dependency>
       <!-- fabric8 and its Jackson bring different ones. -->
       <dependency>
         <groupId>org.snakeyaml</groupId>
         <artifactId>snakeyaml-engine</artifactId>
-        <version>3.1.1</version>
+        <version>3.2</version>
       </dependency>
 
-      <!-- Calls of the C library that Java lacks -->
-      <dependency>
-        <groupId>net.java.dev.jna</groupId>
-        <artifactId>jna</artifactId>
-        <version>${jna.version}</version>
-      </dependency>
       <!-- Certificates for tests -->
       <dependency>
         <groupId>org.bouncycastle</groupId>
@@ -363,32 +359,25 @@
             <groupId>io.netty</groupId>
             <artifactId>netty-tcnative-classes</artifactId>
           </exclusion>
+          <!-- For Vert.x's JSON mapping, which jetcd does not use. -->
+          <exclusion>
+            <groupId>tools.jackson.core</groupId>
+            <artifactId>jackson-databind</artifactId>
+          </exclusion>
         </exclusions>
       </dependency>
       <dependency>
         <groupId>io.grpc</groupId>
-        <artifactId>grpc-api</artifactId>
+        <artifactId>grpc-bom</artifactId>
         <version>${grpc.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
       </dependency>
+      <!-- gRPC's parts ask for two patches of the line that jetcd's classes were generated for. -->
       <dependency>
-        <groupId>io.grpc</groupId>
-        <artifactId>grpc-core</artifactId>
-        <version>${grpc.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.grpc</groupId>
-        <artifactId>grpc-netty</artifactId>
-        <version>${grpc.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.grpc</groupId>
-        <artifactId>grpc-protobuf</artifactId>
-        <version>${grpc.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.grpc</groupId>
-        <artifactId>grpc-stub</artifactId>
-        <version>${grpc.version}</version>
+        <groupId>com.google.protobuf</groupId>
+        <artifactId>protobuf-java</artifactId>
+        <version>3.25.9</version>
       </dependency>
 
       <!-- PostgreSQL -->
@@ -415,6 +404,13 @@
         <version>${micrometer.version}</version>
       </dependency>
 
+      <!-- JUnit, Guava, Micrometer and Spring bring different ones. -->
+      <dependency>
+        <groupId>org.jspecify</groupId>
+        <artifactId>jspecify</artifactId>
+        <version>1.0.1</version>
+      </dependency>
+
       <!-- Tests -->
       <dependency>
         <groupId>org.assertj</groupId>
@@ -428,7 +424,7 @@
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>
-        <artifactId>archunit-junit5</artifactId>
+        <artifactId>archunit-junit6</artifactId>
         <version>${archunit.version}</version>
       </dependency>
     </dependencies>
@@ -492,9 +488,9 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
-            <argLine>${test.compiler} -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xshare:auto</argLine>
+            <argLine>${test.compiler} -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xshare:auto --enable-native-access=ALL-UNNAMED</argLine>
             <forkCount>1</forkCount>
             <reuseForks>true</reuseForks>
             <trimStackTrace>false</trimStackTrace>
@@ -531,7 +527,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-source-plugin</artifactId>
-          <version>3.4.0</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -567,12 +563,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -582,7 +578,7 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
-        <version>1.7.3</version>
+        <version>1.10.2</version>
         <executions>
           <execution>
             <!-- After "package", where shading replaces a POM. -->
@@ -634,7 +630,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>build-rules</id>
@@ -644,10 +640,10 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.8.7,)</version>
+                  <version>[3.10.0,)</version>
                 </requireMavenVersion>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
                 </requireJavaVersion>
                 <dependencyConvergence/>
                 <requireUpperBoundDeps/>
@@ -681,7 +677,7 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
+        <version>3.12.0</version>
         <configuration>
           <lineEndings>UNIX</lineEndings>
           <java>

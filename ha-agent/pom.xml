@@ -23,7 +23,7 @@
       <groupId>io.matriarch</groupId>
       <artifactId>ha-core</artifactId>
     </dependency>
-    <!-- Only PostgresMember needs it. Users of ClusterClient inherit neither the JDBC driver nor JNA. -->
+    <!-- Only PostgresMember needs it. Users of ClusterClient do not inherit the JDBC driver. -->
     <dependency>
       <groupId>io.matriarch</groupId>
       <artifactId>ha-postgres</artifactId>

@@ -105,17 +105,17 @@
         <artifactId>ha-cli</artifactId>
         <version>${project.version}</version>
       </dependency>
-      <!-- Kubernetes' client needs newer ones than Spring Boot 3 sets. They serve every Jackson 2. -->
+      <!-- Kubernetes' client needs newer ones than Spring Boot may set. They serve every Jackson 2. -->
       <dependency>
         <groupId>com.fasterxml.jackson.core</groupId>
         <artifactId>jackson-annotations</artifactId>
-        <version>2.22</version>
+        <version>2.23</version>
       </dependency>
-      <!-- etcd's client needs Netty 4.2; gRPC, ZooKeeper and Spring Boot 3 would mix parts of 4.1 in. -->
+      <!-- etcd's client needs Netty 4.2; gRPC and ZooKeeper would mix parts of 4.1 in. -->
       <dependency>
         <groupId>io.netty</groupId>
         <artifactId>netty-bom</artifactId>
-        <version>4.2.20.Final</version>
+        <version>4.2.22.Final</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -138,12 +138,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -153,7 +153,7 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
-        <version>1.7.3</version>
+        <version>1.10.2</version>
         <executions>
           <execution>
             <!-- After "package", where shading replaces a POM. -->

@@ -15,8 +15,6 @@
 
   <properties>
     <module.name>io.matriarch.junit</module.name>
-    <!-- As in ha-spring-boot-starter: the oldest supported line. -->
-    <spring.version>6.1.21</spring.version>
   </properties>
 
   <dependencyManagement>
@@ -79,13 +77,6 @@
       <version>${spring.version}</version>
       <optional>true</optional>
     </dependency>
-    <!-- Annotations on Spring's classes, without which the compiler warns. -->
-    <dependency>
-      <groupId>com.google.code.findbugs</groupId>
-      <artifactId>jsr305</artifactId>
-      <version>3.0.2</version>
-      <scope>provided</scope>
-    </dependency>
 
     <dependency>
       <groupId>io.matriarch</groupId>
@@ -95,7 +86,7 @@
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-test</artifactId>
-      <version>3.3.13</version>
+      <version>${spring-boot.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

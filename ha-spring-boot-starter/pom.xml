@@ -16,8 +16,6 @@
   <properties>
     <module.name>io.matriarch.spring</module.name>
     <internal.packages>io.matriarch.spring.autoconfigure</internal.packages>
-    <!-- The oldest supported line; the application's own version replaces it. -->
-    <spring-boot.version>3.3.13</spring-boot.version>
   </properties>
 
   <dependencyManagement>
@@ -58,21 +56,8 @@
 
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-actuator</artifactId>
-      <version>${spring-boot.version}</version>
-      <optional>true</optional>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <!-- Where Spring Boot 4 keeps health indicators. -->
-    <dependency>
-      <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-health</artifactId>
-      <version>4.0.10</version>
+      <version>${spring-boot.version}</version>
       <optional>true</optional>
       <exclusions>
         <exclusion>
@@ -94,7 +79,7 @@
     <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-jdbc</artifactId>
-      <version>6.1.21</version>
+      <version>${spring.version}</version>
       <optional>true</optional>
     </dependency>
     <dependency>
@@ -107,13 +92,7 @@
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-annotations</artifactId>
-      <version>2.22</version>
-      <scope>provided</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.google.code.findbugs</groupId>
-      <artifactId>jsr305</artifactId>
-      <version>3.0.2</version>
+      <version>2.23</version>
       <scope>provided</scope>
     </dependency>
 
@@ -123,34 +102,10 @@
       <version>${spring-boot.version}</version>
       <scope>test</scope>
     </dependency>
-    <!-- What applications put on top of the data source, in the versions of that Spring Boot. -->
     <dependency>
-      <groupId>org.springframework</groupId>
-      <artifactId>spring-orm</artifactId>
-      <version>6.1.21</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.hibernate.orm</groupId>
-      <artifactId>hibernate-core</artifactId>
-      <version>6.5.3.Final</version>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>net.bytebuddy</groupId>
-          <artifactId>byte-buddy</artifactId>
-        </exclusion>
-        <!-- Hibernate's libraries ask for two versions of it. -->
-        <exclusion>
-          <groupId>jakarta.activation</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>jakarta.activation</groupId>
-      <artifactId>jakarta.activation-api</artifactId>
-      <version>2.1.3</version>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-hibernate</artifactId>
+      <version>${spring-boot.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -4,9 +4,9 @@
 published=target/repository
 consumer=target/consumer
 
-# Spring Boot as parent: the oldest supported version and the newest patch of each minor one, each with a store.
-# examples/spring-service itself adds 3.5, on etcd.
-spring_boots=(3.3.0:etcd3 3.3.13:zookeeper 3.4.13:zookeeper 4.0.11:etcd3 4.1.4:etcd3 4.2.1:etcd3)
+# Spring Boot as parent: the newest patch of each older supported line, each with a store.
+# examples/spring-service itself adds the newest line, on etcd.
+spring_boots=(4.0.11:etcd3 4.1.4:zookeeper)
 
 # These programs get only what the tests leave of the processors.
 consumer_seconds=900

@@ -27,7 +27,7 @@ error_prone() {
   done
   for package in code comp; do access+=("-J--add-opens=jdk.compiler/com.sun.tools.javac.$package=ALL-UNNAMED"); done
   "${java}c" -J-XX:+UseSerialGC -J-XX:TieredStopAtLevel=1 -J-XX:ReservedCodeCacheSize=200m -J-Xms1g -J-XX:+UseTransparentHugePages \
-    "${access[@]}" --release 17 -proc:none -Xmaxerrs 1000 \
+    "${access[@]}" -proc:none -Xmaxerrs 1000 \
     -XDcompilePolicy=simple --should-stop=ifError=FLOW --should-stop=ifNoError=FLOW "$@" \
     -processorpath "$(cat "$logs/error-prone")" -Xplugin:"ErrorProne $flags" -cp "$(class_path_of_all)" @"$files"
 }

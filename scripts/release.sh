@@ -5,13 +5,6 @@ for script in scripts/{lib,setup,fetch,kubernetes,neighbours,build,consumer,rele
   . "$script"
 done
 
-# What the libraries need beside java.base: jdk.crypto.ec for TLS with elliptic curves, jdk.naming.dns for etcd's SRV
-# records, the security modules for Kerberos, jdk.unsupported for Netty and signals. java.instrument and
-# jdk.management.agent are for an operator's -javaagent and remote JMX.
-runtime_modules=(java.instrument java.logging java.management java.naming java.net.http java.security.jgss java.sql
-  jdk.charsets jdk.crypto.ec jdk.httpserver jdk.management jdk.management.agent jdk.naming.dns jdk.net jdk.security.auth
-  jdk.security.jgss jdk.unsupported)
-
 # A step that fails ends the run, also inside of quietly.
 must() { quietly "$logs/$1.log" "$2" strictly "${@:3}" || die "see $logs/$1.log"; }
 strictly() { "$BASH" -euo pipefail -c "$(declare -p logs work home jdk version package_version epoch); . scripts/release.sh; \"\$@\"" "$0" "$@"; }
@@ -24,7 +17,7 @@ begin_release() {
   [ "$(uname -s)" = Linux ] || die "a release is built on Linux, for the processor that builds it"
   require_java_and_maven
   jdk=$("${JAVA_HOME:+$JAVA_HOME/bin/}java" -XshowSettings:properties -version 2>&1 | sed -n 's/^ *java.home = //p')
-  [ -x "$jdk/bin/jlink" ] || die "no jlink in $jdk: install a JDK (Debian: apt-get install openjdk-17-jdk-headless)"
+  [ -x "$jdk/bin/jlink" ] || die "no jlink in $jdk: install a full JDK 25 (Debian 13: apt-get install openjdk-25-jdk-headless)"
   for program in cc objdump; do
     command -v "$program" >/dev/null || die "no $program found: install a C compiler (Debian: apt-get install gcc libc6-dev)"
   done
@@ -47,21 +40,12 @@ release_tool() {
   "$jdk/bin/java" "${brief_jvm[@]}" -cp "system-tests/target/classes:system-tests/target/lib/*" "io.matriarch.system.release.$1" "${@:2}"
 }
 
-# jlink takes its files from the JDK's modules, so none is a link into /etc, and cacerts is not this machine's.
 link_runtime() {
-  local modules
-  modules=$("$jdk/bin/java" --list-modules | sed 's/@.*//' | grep -Fx "${runtime_modules[@]/#/-e}" | paste -s -d ,)
-  jdk_tool jlink --add-modules "$modules" --no-header-files --no-man-pages --output "$home/runtime"
+  scripts/link-runtime "$home/runtime"
   grep -E '^(IMPLEMENTOR|JAVA_RUNTIME_VERSION)=' "$jdk/release" >>"$home/runtime/release" || true
 }
 
-add_native_programs() {
-  local library
-  cc -O2 -s -o "$home/libexec/leash" ha-postgres/src/main/resources/io/matriarch/postgres/leash/leash.c
-  library=com/sun/jna/linux-$(uname -m | tr _ -)/libjnidispatch.so
-  (cd "$work" && jdk_tool jar xf "$home"/lib/jna-*.jar "$library")
-  [ ! -e "$work/$library" ] || mv "$work/$library" "$home/libexec"
-}
+add_leash() { cc -O2 -s -o "$home/libexec/leash" ha-postgres/src/main/resources/io/matriarch/postgres/leash/leash.c; }
 
 # One jar names all others, in the order that the class archive is made for.
 add_class_path() {
@@ -97,7 +81,7 @@ gather() {
   scripts/commit >"$home/lib/commit"
   add_manual
   link_runtime
-  add_native_programs
+  add_leash
   add_class_path
   add_completion
   chmod -R u=rwX,go=rX "$home"

@@ -19,7 +19,8 @@ build_released() {
   [ -d "$new/source/$server" ] || server=examples/launcher
   (
     cd "$new/source" || exit 1
-    build=(mvn -B -Dmaven.test.skip=true -Dspotless.check.skip=true
+    # Today's compiler and Maven object to more than those of its time.
+    build=(mvn -B -Dmaven.test.skip=true -Dspotless.check.skip=true -Denforcer.skip -Dmaven.compiler.failOnWarning=false
       -pl "$(published_modules | paste -s -d ,),$server" package)
     "${build[@]}" -o || "${build[@]}" || exit 1
     for module in $(published_libraries); do

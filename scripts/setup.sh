@@ -6,8 +6,14 @@ NEWEST_POSTGRES=18
 # that cannot read: 15.20 marks columns with pg_attver, which 18.6 rejects.
 UPGRADED_POSTGRES=15.18
 
-# Without a Maven on the machine, the wrapper fetches one.
-if ! command -v mvn >/dev/null; then
+# Linux distributions ship older versions than the build needs.
+has_current_maven() {
+  local program
+  program=$(type -P mvn) && "$program" -B --version 2>/dev/null | grep -E '^Apache Maven (3\.[1-9][0-9]|[4-9])' >/dev/null
+}
+
+# Without Maven 3.10 on the machine, the wrapper fetches it.
+if ! has_current_maven; then
   export MATRIARCH_MVNW=$PWD/mvnw
   mvn() { "$MATRIARCH_MVNW" "$@"; }
   export -f mvn
@@ -16,11 +22,12 @@ fi
 require_java_and_maven() {
   local java=java version
   [ -z "${JAVA_HOME:-}" ] || java=$JAVA_HOME/bin/java
-  command -v "$java" >/dev/null 2>&1 || die "no Java found: install a JDK 17 or newer (Debian: apt-get install openjdk-17-jdk-headless)"
+  command -v "$java" >/dev/null 2>&1 || die "no Java found: install a JDK 25 or newer (Debian 13: apt-get install openjdk-25-jdk-headless)"
   version=$("$java" -version 2>&1 | sed -n 's/.* version "\([0-9]*\).*/\1/p')
-  [ "${version:-0}" -ge 17 ] || die "$java is too old: install a JDK 17 or newer and set JAVA_HOME or PATH"
+  [ "${version:-0}" -ge 25 ] || die "$java is too old: install a JDK 25 or newer and set JAVA_HOME or PATH"
   # Without unzip, the wrapper would take another file than the one of its checksum.
-  [ -n "$(type -P mvn unzip)" ] || die "no Maven found, and no unzip with which ./mvnw fetches one: install either (Debian: apt-get install maven)"
+  [ -z "${MATRIARCH_MVNW:-}" ] || command -v unzip >/dev/null ||
+    die "no Maven 3.10 or newer found, and no unzip with which ./mvnw fetches it: install either (Debian: apt-get install unzip)"
 }
 
 # postgres_major BIN_DIR: major version of the server there, empty if there is none.

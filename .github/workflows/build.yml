@@ -22,12 +22,16 @@ jobs:
       - name: Install the tools
         run: |
           apt-get update -q
-          apt-get install -qy --no-install-recommends bzip2 ca-certificates curl gcc git iproute2 libc6-dev openjdk-17-jdk-headless procps unzip
+          apt-get install -qy --no-install-recommends bzip2 ca-certificates curl gcc git iproute2 libc6-dev procps unzip
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # The released versions are built from their commits.
           persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -6,10 +6,12 @@
 ARG DEBIAN=bookworm
 
 FROM debian:${DEBIAN} AS build
-RUN apt-get update && apt-get install -y --no-install-recommends default-jdk-headless maven git gcc libc6-dev
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates curl unzip git gcc libc6-dev
+COPY --from=eclipse-temurin:25-jdk /opt/java/openjdk /opt/jdk
 WORKDIR /source
 COPY . .
-RUN mvn -B -q -Dmaven.test.skip=true -pl ha-server -am package && deploy/image/collect /opt/matriarch
+RUN export JAVA_HOME=/opt/jdk PATH="/opt/jdk/bin:$PATH" && \
+    ./mvnw -B -q -Dmaven.test.skip=true -pl ha-server -am package && deploy/image/collect /opt/matriarch
 
 FROM debian:${DEBIAN}-slim
 ARG POSTGRES=
@@ -18,7 +20,7 @@ RUN mkdir -p /usr/share/man/man1 /etc/postgresql-common \
  && echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.conf \
  && sh /tmp/add-packages "$POSTGRES" \
  && rm -rf /var/lib/apt/lists/* /tmp/packages /tmp/add-packages /etc/ssl/private/ssl-cert-snakeoil.key
-ENV PATH=/opt/matriarch/bin:/opt/postgresql/bin:/usr/sbin:/usr/bin:/sbin:/bin
+ENV PATH=/opt/matriarch/bin:/opt/matriarch/java/bin:/opt/postgresql/bin:/usr/sbin:/usr/bin:/sbin:/bin
 ENV LANG=C.UTF-8
 ENV HOME=/tmp
 ENV XDG_CACHE_HOME=/opt/matriarch/cache

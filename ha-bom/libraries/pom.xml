@@ -105,11 +105,11 @@
         <artifactId>ha-cli</artifactId>
         <version>${project.version}</version>
       </dependency>
-      <!-- Kubernetes' client needs newer ones than Spring Boot 3 sets. They serve every Jackson 2. -->
+      <!-- Kubernetes' client needs newer ones than Spring Boot may set. They serve every Jackson 2. -->
       <dependency>
         <groupId>com.fasterxml.jackson.core</groupId>
         <artifactId>jackson-annotations</artifactId>
-        <version>2.22</version>
+        <version>2.23</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -130,12 +130,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -145,7 +145,7 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
-        <version>1.7.3</version>
+        <version>1.10.2</version>
         <executions>
           <execution>
             <!-- After "package", where shading replaces a POM. -->

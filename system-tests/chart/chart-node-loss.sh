@@ -31,7 +31,8 @@ start_application() {
   for key in "${connection_strings[@]}"; do
     variables+="{name: ${key//-/_}, valueFrom: {secretKeyRef: {name: $trial_release-app, key: $key}}}, "
   done
-  kubectl create configmap application --from-file=system-tests/chart/JdbcWriter.java >/dev/null &&
+  "${JAVA_HOME:+$JAVA_HOME/bin/}javac" -d "$node_dir/writer" system-tests/chart/JdbcWriter.java &&
+    kubectl create configmap application --from-file="$node_dir/writer" >/dev/null &&
     kubectl create -f - >/dev/null <<YAML || return 1
 apiVersion: v1
 kind: Pod
@@ -59,8 +60,8 @@ spec:
           write "\$libpq_uri" >/tmp/libpq-uri &
           write "\$pgbouncer_uri" >/tmp/pgbouncer-uri &
           write "\$uri" >/tmp/uri &
-          URI=\$jdbc_uri java -Xmx96m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp "\$(echo /opt/matriarch/lib/postgresql-*.jar)" \\
-            /source/JdbcWriter.java >/tmp/jdbc-uri
+          URI=\$jdbc_uri java -Xmx96m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp "/source:\$(echo /opt/matriarch/lib/postgresql-*.jar)" \\
+            JdbcWriter >/tmp/jdbc-uri
 YAML
   clients_write "${connection_strings[@]}"
 }

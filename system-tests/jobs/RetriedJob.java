@@ -8,7 +8,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 import org.springframework.transaction.annotation.Transactional;
 
-/** A job whose first attempt fails. Spring has these annotations since Spring Boot 4. */
+/** A job whose first attempt fails. */
 @Component
 @EnableResilientMethods
 class RetriedJob {

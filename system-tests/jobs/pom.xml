@@ -17,7 +17,7 @@
   <packaging>pom</packaging>
 
   <properties>
-    <shedlock.version>7.6.0</shedlock.version>
+    <shedlock.version>7.12.0</shedlock.version>
   </properties>
 
   <dependencies>

@@ -7,7 +7,7 @@ import java.util.logging.LogManager;
 
 /**
  * The threads in which the libraries wait for the network. Java delays its exit by 300 ms while a
- * thread is in a system call, and neither jetcd nor Java 17's HTTP client can be told to end them.
+ * thread is in a system call, and the libraries do not end them when their clients are closed.
  */
 final class NetworkThreads {
   private NetworkThreads() {}

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * A JUnit 5 extension that runs a cluster of real PostgreSQL servers. It needs neither Docker nor a
+ * A JUnit 6 extension that runs a cluster of real PostgreSQL servers. It needs neither Docker nor a
  * DCS (distributed configuration store).
  *
  * <pre>

@@ -1,5 +1,5 @@
 /**
- * A JUnit 5 extension for testing an application against a real PostgreSQL failover. Start with
+ * A JUnit 6 extension for testing an application against a real PostgreSQL failover. Start with
  * {@link io.matriarch.junit.PostgresCluster}.
  */
 package io.matriarch.junit;

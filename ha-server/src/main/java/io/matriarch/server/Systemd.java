@@ -1,9 +1,13 @@
 package io.matriarch.server;
 
-import com.sun.jna.LastErrorException;
-import com.sun.jna.Library;
-import com.sun.jna.Native;
-import com.sun.jna.NativeLong;
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import io.matriarch.postgres.os.CFunction;
+import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -20,16 +24,11 @@ final class Systemd {
   private static final int SOCK_DGRAM_CLOEXEC = 2 | 0x80000;
   private static final int MSG_DONTWAIT = 0x40;
 
-  /** Java has no Unix datagram sockets, and systemd listens to the main process only. */
-  interface C extends Library {
-    int socket(int domain, int type, int protocol) throws LastErrorException;
-
-    NativeLong sendto(
-        int socket, byte[] text, NativeLong length, int flags, byte[] address, int addressLength)
-        throws LastErrorException;
-
-    int close(int socket);
-  }
+  // Java has no Unix datagram sockets, and systemd listens to the main process only.
+  static final CFunction SOCKET = CFunction.of("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
+  static final CFunction CLOSE = CFunction.of("close", JAVA_INT, JAVA_INT);
+  private static final CFunction SENDTO =
+      CFunction.of("sendto", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT);
 
   private Systemd() {}
 
@@ -52,15 +51,20 @@ final class Systemd {
     }
     byte[] text = state.getBytes(StandardCharsets.UTF_8);
     byte[] address = address(name);
-    try {
-      C c = Native.load("c", C.class);
-      int socket = c.socket(AF_UNIX, SOCK_DGRAM_CLOEXEC, 0);
+    try (Arena arena = Arena.ofConfined()) {
+      int socket = (int) SOCKET.call(AF_UNIX, SOCK_DGRAM_CLOEXEC, 0);
       try {
-        c.sendto(socket, text, new NativeLong(text.length), MSG_DONTWAIT, address, address.length);
+        SENDTO.call(
+            socket,
+            arena.allocateFrom(JAVA_BYTE, text),
+            text.length,
+            MSG_DONTWAIT,
+            arena.allocateFrom(JAVA_BYTE, address),
+            address.length);
       } finally {
-        c.close(socket);
+        CLOSE.call(socket);
       }
-    } catch (LastErrorException | LinkageError e) {
+    } catch (IOException e) {
       LOG.warn(
           "NOTIFY_SOCKET: '{}' cannot be told: {}; use Type=exec in the unit",
           name,

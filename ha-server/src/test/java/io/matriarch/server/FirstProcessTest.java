@@ -24,7 +24,7 @@ class FirstProcessTest {
   private static final String JAVA =
       """
       #!/bin/sh
-      case "$*" in *-version*) echo 'openjdk version "17.0.1"' >&2; exit 0 ;; esac
+      case "$*" in *-version*) echo 'openjdk version "25.0.1"' >&2; exit 0 ;; esac
       trap 'echo reload >>events' HUP
       trap 'echo end >>events; exit 7' TERM
       # An orphan, which only the first process can collect.

@@ -25,7 +25,7 @@ class SupervisionTest {
   private static final String JAVA =
       """
       #!/bin/sh
-      case "$*" in *-version*) echo 'openjdk version "17.0.1"' >&2; exit 0 ;; esac
+      case "$*" in *-version*) echo 'openjdk version "25.0.1"' >&2; exit 0 ;; esac
       trap 'echo reload >>events' HUP
       trap 'echo end >>events; exit 0' TERM
       echo "$LC_ALL instead of $MATRIARCH_LC_ALL" >locale

@@ -1,12 +1,16 @@
 package io.matriarch.server;
 
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.sun.jna.LastErrorException;
-import com.sun.jna.Native;
-import com.sun.jna.NativeLong;
-import java.nio.charset.StandardCharsets;
+import io.matriarch.postgres.os.CFunction;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -14,20 +18,19 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SystemdTest {
   private static final int NON_BLOCKING_DATAGRAMS = 2 | 0x800;
+  private static final CFunction BIND = CFunction.of("bind", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
+  private static final CFunction READ =
+      CFunction.of("read", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG);
 
-  interface Receiver extends Systemd.C {
-    int bind(int socket, byte[] address, int length) throws LastErrorException;
-
-    NativeLong read(int socket, byte[] into, NativeLong length);
-  }
-
-  private final Receiver c = Native.load("c", Receiver.class);
-  private final int socket = c.socket(1, NON_BLOCKING_DATAGRAMS, 0);
+  private final Arena arena = Arena.ofAuto();
+  private int socket;
 
   @Test
   void readinessAndAReloadWithItsTimeAreTold(@TempDir Path folder) throws Exception {
     String name = folder.resolve("notify").toString();
-    c.bind(socket, Systemd.address(name), Systemd.address(name).length);
+    byte[] address = Systemd.address(name);
+    socket = (int) Systemd.SOCKET.call(1, NON_BLOCKING_DATAGRAMS, 0);
+    BIND.call(socket, arena.allocateFrom(JAVA_BYTE, address), address.length);
     NodeProcess node = new NodeProcess(folder);
     try {
       node.start(Map.of("NOTIFY_SOCKET", name), node.write(node.yaml()));
@@ -41,18 +44,16 @@ class SystemdTest {
       assertThat(next()).isEqualTo("READY=1");
     } finally {
       node.kill();
-      c.close(socket);
+      Systemd.CLOSE.call(socket);
     }
   }
 
   private String next() {
-    byte[] text = new byte[256];
-    int length =
-        await()
-            .atMost(NodeProcess.PATIENCE)
-            .until(
-                () -> c.read(socket, text, new NativeLong(text.length)).intValue(),
-                read -> read > 0);
-    return new String(text, 0, length, StandardCharsets.UTF_8);
+    MemorySegment text = arena.allocate(256);
+    await()
+        .atMost(NodeProcess.PATIENCE)
+        .ignoreException(IOException.class)
+        .until(() -> READ.call(socket, text, 255L) > 0);
+    return text.getString(0);
   }
 }

@@ -5,6 +5,7 @@ import io.matriarch.core.model.Endpoint;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
+import java.net.URI;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -127,7 +128,7 @@ final class SrvRecords {
   }
 
   private List<Address> members(Address peer) throws IOException {
-    URL url = new URL((peer.tls() ? "https://" : "http://") + peer + "/members");
+    URL url = URI.create((peer.tls() ? "https://" : "http://") + peer + "/members").toURL();
     HttpURLConnection connection = (HttpURLConnection) url.openConnection();
     connection.setConnectTimeout(PATIENCE_MILLIS);
     connection.setReadTimeout(PATIENCE_MILLIS);

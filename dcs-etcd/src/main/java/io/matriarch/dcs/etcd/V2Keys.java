@@ -14,7 +14,7 @@ import java.net.ConnectException;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.SocketTimeoutException;
-import java.net.URL;
+import java.net.URI;
 import java.net.URLEncoder;
 import java.time.Duration;
 import java.util.Base64;
@@ -93,7 +93,9 @@ final class V2Keys {
     String origin = (server.address().tls() ? "https://" : "http://") + server.dialled();
     HttpURLConnection request =
         (HttpURLConnection)
-            new URL(origin + "/v2/keys" + path + "?recursive=true").openConnection(Proxy.NO_PROXY);
+            URI.create(origin + "/v2/keys" + path + "?recursive=true")
+                .toURL()
+                .openConnection(Proxy.NO_PROXY);
     try {
       prepare(request, server.access(), (int) Math.max(1, timeout.toMillis()));
       int status = request.getResponseCode();

@@ -11,6 +11,7 @@ import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreRejectedException;
 import io.matriarch.core.store.StoreSettings;
 import java.net.HttpURLConnection;
+import java.net.URI;
 import java.net.URL;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -86,7 +87,7 @@ class V2KeysTest {
   }
 
   private static void v2(String method, String key) throws Exception {
-    URL url = new URL("http://" + server.address() + "/v2/keys/service/" + key);
+    URL url = URI.create("http://" + server.address() + "/v2/keys/service/" + key).toURL();
     HttpURLConnection request = (HttpURLConnection) url.openConnection();
     request.setRequestMethod(method);
     assertThat(request.getResponseCode()).isBetween(200, 201);

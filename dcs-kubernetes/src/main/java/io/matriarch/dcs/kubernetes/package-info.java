@@ -43,8 +43,8 @@
  *       lease renewal, which proves that the watch still works.
  *   <li>The store rereads the service account's token every minute. A reload also rereads the
  *       kubeconfig file, but rejects a change of the API server.
- *   <li>On Java 17, one daemon thread of the JDK's HTTP client keeps running after {@code close()},
- *       until the next garbage collection.
+ *   <li>One daemon thread of the JDK's HTTP client may keep running after {@code close()}, until
+ *       the next garbage collection.
  * </ul>
  */
 package io.matriarch.dcs.kubernetes;

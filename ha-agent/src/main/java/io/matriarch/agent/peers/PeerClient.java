@@ -308,7 +308,7 @@ public final class PeerClient implements AutoCloseable {
 
   /**
    * Keeps no HTTP client from now on, and lets the requests that are under way finish. The thread
-   * of Java 17's client ends only when nothing refers to the client.
+   * of a client ends when nothing refers to the client.
    */
   synchronized void release() {
     released = true;

@@ -18,8 +18,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * An answer of any length, for one reading thread. Unlike the stream of Java 17's own client, a
- * read ends when the thread is interrupted.
+ * An answer of any length, for one reading thread. Unlike the stream of Java's own client, a read
+ * ends when the thread is interrupted.
  */
 final class StreamedBody extends InputStream implements HttpResponse.BodySubscriber<InputStream> {
 

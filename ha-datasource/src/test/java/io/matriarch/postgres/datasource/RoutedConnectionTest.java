@@ -113,7 +113,7 @@ class RoutedConnectionTest {
           @Override
           public Object invoke(Object proxy, Method method, Object[] arguments) {
             if (method.getName().equals("execSQLQuery")) {
-              long[] self = {Thread.currentThread().getId()};
+              long[] self = {Thread.currentThread().threadId()};
               monitors.add(
                   ManagementFactory.getThreadMXBean()
                       .getThreadInfo(self, true, false)[0]

@@ -1,7 +1,7 @@
 package io.matriarch.postgres.os;
 
-import com.sun.jna.Library;
-import com.sun.jna.Native;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
@@ -21,19 +21,11 @@ public final class ProcessFiles {
   private static final int SYS_PTRACE = 19;
   private static final boolean AS_ITS_USER = isRoot() && !mayLookAtAll();
 
+  // By whose rights this thread uses files; the rest of the process is not concerned.
+  private static final CFunction SETFSUID = CFunction.of("setfsuid", JAVA_INT, JAVA_INT);
+  private static final CFunction SETFSGID = CFunction.of("setfsgid", JAVA_INT, JAVA_INT);
+
   private ProcessFiles() {}
-
-  /** By whose rights this thread uses files; the rest of the process is not concerned. */
-  interface C extends Library {
-    int setfsuid(int user);
-
-    int setfsgid(int group);
-  }
-
-  /** Loaded only where it is needed. */
-  private static final class Loaded {
-    private static final C C_LIBRARY = Native.load("c", C.class);
-  }
 
   /** Reads one of the files of a process. */
   @FunctionalInterface
@@ -45,10 +37,10 @@ public final class ProcessFiles {
   public static Optional<String> problem() {
     try {
       if (AS_ITS_USER) {
-        Loaded.C_LIBRARY.setfsuid(0);
+        SETFSUID.call(0);
       }
       return Optional.empty();
-    } catch (LinkageError e) {
+    } catch (IOException e) {
       return Optional.of(
           "as root without CAP_SYS_PTRACE this agent cannot see whether PostgreSQL runs: start it as"
               + " the user that owns the data, or add that capability");
@@ -65,17 +57,12 @@ public final class ProcessFiles {
     }
     Map<String, Object> owner = Files.readAttributes(process, "unix:uid,gid");
     try {
-      C c = Loaded.C_LIBRARY;
-      c.setfsgid((int) owner.get("gid"));
-      c.setfsuid((int) owner.get("uid"));
-      try {
-        return look.at(process);
-      } finally {
-        c.setfsuid(0);
-        c.setfsgid(0);
-      }
-    } catch (LinkageError e) {
-      throw new IOException(e);
+      SETFSGID.call(owner.get("gid"));
+      SETFSUID.call(owner.get("uid"));
+      return look.at(process);
+    } finally {
+      SETFSUID.call(0);
+      SETFSGID.call(0);
     }
   }
 

@@ -1,11 +1,14 @@
 package io.matriarch.postgres.watchdog;
 
-import com.sun.jna.LastErrorException;
-import com.sun.jna.Library;
-import com.sun.jna.Memory;
-import com.sun.jna.Native;
-import com.sun.jna.NativeLong;
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import io.matriarch.postgres.os.CFunction;
 import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
 
 /** Opened by the system's own call: Java has no ioctl, and would wait for the reader of a FIFO. */
@@ -15,58 +18,46 @@ final class NativeFile implements DeviceFile {
   // A child that held the device open would keep the kernel from seeing that this process has died.
   private static final int NOT_FOR_CHILDREN = 0x80000;
 
-  /** The calls, as the C library names them. */
-  interface C extends Library {
-    int open(String path, int flags, Object... mode) throws LastErrorException;
+  private static final CFunction OPEN =
+      CFunction.variadic("open", JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT);
+  private static final CFunction IOCTL =
+      CFunction.variadic("ioctl", JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS);
+  private static final CFunction WRITE =
+      CFunction.of("write", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG);
+  private static final CFunction CLOSE = CFunction.of("close", JAVA_INT, JAVA_INT);
 
-    int ioctl(int file, NativeLong request, Object... argument) throws LastErrorException;
-
-    NativeLong write(int file, byte[] bytes, NativeLong count) throws LastErrorException;
-
-    int close(int file) throws LastErrorException;
-  }
-
-  /** Loaded when the first device is opened: most nodes have none. */
-  private static final class Loaded {
-    private static final C C_LIBRARY = Native.load("c", C.class);
-  }
-
-  private final C c;
   private final int file;
 
-  private NativeFile(C c, int file) {
-    this.c = c;
+  private NativeFile(int file) {
     this.file = file;
   }
 
   static NativeFile open(Path device) throws IOException {
-    try {
-      C c = Loaded.C_LIBRARY;
-      return new NativeFile(
-          c, c.open(device.toString(), WRITE_ONLY | NON_BLOCKING | NOT_FOR_CHILDREN));
-    } catch (LastErrorException e) {
+    try (Arena arena = Arena.ofConfined()) {
+      int flags = WRITE_ONLY | NON_BLOCKING | NOT_FOR_CHILDREN;
+      return new NativeFile((int) OPEN.call(arena.allocateFrom(device.toString()), flags, 0));
+    } catch (IOException e) {
       throw said("cannot be opened", e);
-    } catch (LinkageError e) {
-      throw new IOException("cannot be opened: no access to the C library: " + e.getMessage(), e);
     }
   }
 
   @Override
   public void write(char sign) throws IOException {
-    try {
-      c.write(file, new byte[] {(byte) sign}, new NativeLong(1));
-    } catch (LastErrorException e) {
+    try (Arena arena = Arena.ofConfined()) {
+      WRITE.call(file, arena.allocateFrom(JAVA_BYTE, (byte) sign), 1L);
+    } catch (IOException e) {
       throw said("cannot be written", e);
     }
   }
 
   @Override
   public void ask(int request, byte[] data) throws IOException {
-    try (Memory memory = new Memory(data.length)) {
-      memory.write(0, data, 0, data.length);
-      c.ioctl(file, new NativeLong(Integer.toUnsignedLong(request), true), memory);
-      memory.read(0, data, 0, data.length);
-    } catch (LastErrorException e) {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment memory = arena.allocate(data.length, Long.BYTES);
+      IOCTL.call(
+          file, Integer.toUnsignedLong(request), memory.copyFrom(MemorySegment.ofArray(data)));
+      MemorySegment.ofArray(data).copyFrom(memory);
+    } catch (IOException e) {
       throw said("refuses", e);
     }
   }
@@ -74,14 +65,13 @@ final class NativeFile implements DeviceFile {
   @Override
   public void close() throws IOException {
     try {
-      c.close(file);
-    } catch (LastErrorException e) {
+      CLOSE.call(file);
+    } catch (IOException e) {
       throw said("cannot be closed", e);
     }
   }
 
-  /** Without the number that stands before the system's words. */
-  private static IOException said(String what, LastErrorException e) {
-    return new IOException(what + ": " + e.getMessage().replaceFirst("^\\[\\d+] ", ""), e);
+  private static IOException said(String what, IOException e) {
+    return new IOException(what + ": " + e.getMessage(), e);
   }
 }

@@ -116,7 +116,7 @@ final class GenerateConfig {
     return all;
   }
 
-  @SuppressWarnings("SystemConsoleNull") // It is null without a terminal before Java 22.
+  @SuppressWarnings("SystemConsoleNull") // It is null without a terminal.
   private Optional<String> askPassword(Dsn dsn) {
     err.print("Password for " + dsn.role().user() + ": ");
     err.flush();

@@ -5,10 +5,13 @@ import io.matriarch.core.api.ExitReason;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
 
 /** The health of all elections. Not to lead is healthy; to be unable to take part is not. */
-record ElectionHealth(String status, Map<String, Object> details) {
-  static ElectionHealth of(Iterable<ManagedElection> elections) {
+record ElectionHealth(Iterable<ManagedElection> elections) implements HealthIndicator {
+  @Override
+  public Health health() {
     boolean up = true;
     Map<String, Object> details = new TreeMap<>();
     for (ManagedElection election : elections) {
@@ -22,6 +25,6 @@ record ElectionHealth(String status, Map<String, Object> details) {
       detail.put("why", end == null ? election.why().reason() : end.message());
       details.put(election.name(), detail);
     }
-    return new ElectionHealth(up ? "UP" : "DOWN", details);
+    return (up ? Health.up() : Health.down()).withDetails(details).build();
   }
 }

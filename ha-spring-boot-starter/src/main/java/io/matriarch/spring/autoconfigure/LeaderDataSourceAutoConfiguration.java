@@ -34,10 +34,7 @@ import org.springframework.util.ClassUtils;
 /** The application's data source: a HikariCP pool of connections to the current primary. */
 @AutoConfiguration(
     after = MatriarchAutoConfiguration.class,
-    beforeName = {
-      "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
-      "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration"
-    })
+    beforeName = "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration")
 @Conditional(LeaderDataSourceAutoConfiguration.Wanted.class)
 @EnableConfigurationProperties(MatriarchProperties.class)
 public class LeaderDataSourceAutoConfiguration {

@@ -16,9 +16,9 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -161,37 +161,13 @@ public class MatriarchAutoConfiguration {
   }
 
   @Configuration(proxyBeanMethods = false)
-  @ConditionalOnClass(name = "org.springframework.boot.actuate.health.HealthIndicator")
+  @ConditionalOnClass(HealthIndicator.class)
   @ConditionalOnProperty(name = "management.health.leadership.enabled", matchIfMissing = true)
-  static class HealthOfBoot3 {
+  static class LeadershipHealth {
     @Bean
     @ConditionalOnMissingBean(name = "leadershipHealthIndicator")
-    org.springframework.boot.actuate.health.HealthIndicator leadershipHealthIndicator(
-        ObjectProvider<ManagedElection> elections) {
-      return () -> {
-        ElectionHealth health = ElectionHealth.of(elections);
-        return org.springframework.boot.actuate.health.Health.status(health.status())
-            .withDetails(health.details())
-            .build();
-      };
-    }
-  }
-
-  @Configuration(proxyBeanMethods = false)
-  @ConditionalOnClass(name = "org.springframework.boot.health.contributor.HealthIndicator")
-  @ConditionalOnMissingClass("org.springframework.boot.actuate.health.HealthIndicator")
-  @ConditionalOnProperty(name = "management.health.leadership.enabled", matchIfMissing = true)
-  static class HealthOfBoot4 {
-    @Bean
-    @ConditionalOnMissingBean(name = "leadershipHealthIndicator")
-    org.springframework.boot.health.contributor.HealthIndicator leadershipHealthIndicator(
-        ObjectProvider<ManagedElection> elections) {
-      return () -> {
-        ElectionHealth health = ElectionHealth.of(elections);
-        return org.springframework.boot.health.contributor.Health.status(health.status())
-            .withDetails(health.details())
-            .build();
-      };
+    HealthIndicator leadershipHealthIndicator(ObjectProvider<ManagedElection> elections) {
+      return new ElectionHealth(elections);
     }
   }
 }

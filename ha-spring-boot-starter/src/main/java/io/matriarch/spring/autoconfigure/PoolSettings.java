@@ -2,7 +2,6 @@ package io.matriarch.spring.autoconfigure;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,11 +30,9 @@ final class PoolSettings {
           "hikari.data-source-class-name",
           "hikari.data-source-jndi");
 
-  /** In Spring Boot 3, and in 4. */
-  private static final List<String> CONNECTION_DETAILS =
-      List.of(
-          "org.springframework.boot.autoconfigure.jdbc.JdbcConnectionDetails",
-          "org.springframework.boot.jdbc.autoconfigure.JdbcConnectionDetails");
+  /** Absent if the application lacks Spring Boot's JDBC module. */
+  private static final String CONNECTION_DETAILS =
+      "org.springframework.boot.jdbc.autoconfigure.JdbcConnectionDetails";
 
   private final MatriarchProperties.Datasource own;
   private final Binder binder;
@@ -73,13 +70,11 @@ final class PoolSettings {
 
   private static List<String> connectionDetails(ListableBeanFactory beans) {
     ClassLoader loader = ClassUtils.getDefaultClassLoader();
-    return CONNECTION_DETAILS.stream()
-        .filter(type -> ClassUtils.isPresent(type, loader))
-        .map(
-            type ->
-                beans.getBeanNamesForType(ClassUtils.resolveClassName(type, loader), true, false))
-        .flatMap(Arrays::stream)
-        .toList();
+    if (!ClassUtils.isPresent(CONNECTION_DETAILS, loader)) {
+      return List.of();
+    }
+    Class<?> type = ClassUtils.resolveClassName(CONNECTION_DETAILS, loader);
+    return List.of(beans.getBeanNamesForType(type, true, false));
   }
 
   private void refuse(String key, Predicate<String> allowed, String remedy) {

@@ -162,7 +162,11 @@ class FencedJobsTest extends OnOneServer {
         .run(
             web -> {
               daily(withoutWork, database -> {}).run(worker -> until(() -> !items().isEmpty()));
-              assertThat(ElectionHealth.of(web.getBeanProvider(ManagedElection.class)).status())
+              assertThat(
+                      new ElectionHealth(web.getBeanProvider(ManagedElection.class))
+                          .health()
+                          .getStatus()
+                          .getCode())
                   .isEqualTo("UP");
               assertThat(web.getBean(LeaderElection.class).why().reason()).contains("no part");
             });

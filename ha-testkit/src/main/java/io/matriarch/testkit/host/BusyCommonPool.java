@@ -26,7 +26,6 @@ import org.slf4j.LoggerFactory;
  * pool.
  */
 public final class BusyCommonPool {
-  /** With fewer than two, Java 17 makes a thread for each task instead. */
   private static final int THREADS = 3;
 
   private static final int MOST_MINUTES = 5;

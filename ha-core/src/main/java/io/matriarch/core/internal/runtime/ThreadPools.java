@@ -257,9 +257,6 @@ public final class ThreadPools implements AutoCloseable {
   }
 
   private void end() {
-    if (state != State.ENDED) {
-      JdkReferences.clearRecordCachesSoon();
-    }
     state = State.ENDED;
     loops.shutdown();
     timer.shutdownNow();

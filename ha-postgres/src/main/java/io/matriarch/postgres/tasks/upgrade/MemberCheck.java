@@ -178,9 +178,9 @@ final class MemberCheck {
     for (String name :
         catalogs.ask(
             """
-        SELECT application_name FROM pg_stat_replication JOIN pg_stat_activity USING (pid, application_name)
-         WHERE datname IS NULL
-        """)) {
+            SELECT application_name FROM pg_stat_replication JOIN pg_stat_activity USING (pid, application_name)
+             WHERE datname IS NULL
+            """)) {
       String member = StandbyNames.member(name).replace('/', '_');
       if (member.isBlank() || !memberSlots.contains(SlotNames.of(NodeName.of(member)))) {
         notes.add(
@@ -420,7 +420,6 @@ final class MemberCheck {
         .ifPresent(refusals::add);
   }
 
-  /** The agent can withhold only the commands that it writes itself. */
   /**
    * pgBackRest refuses a version that is newer than itself, and tells that only of a data
    * directory. Without the agent's environment, it writes into no repository of the operator's.
@@ -452,6 +451,7 @@ final class MemberCheck {
     }
   }
 
+  /** The agent can withhold only the commands that it writes itself. */
   private void archiveSettings() throws SQLException {
     if (!catalogs
         .ask("SELECT name FROM pg_settings WHERE name = 'archive_library' AND setting <> ''")
@@ -462,9 +462,9 @@ final class MemberCheck {
     for (String row :
         catalogs.ask(
             """
-        SELECT concat_ws(chr(10), lower(name), sourcefile, setting) FROM pg_file_settings
-         WHERE name IS NOT NULL AND sourcefile <> current_setting('config_file')
-        """)) {
+            SELECT concat_ws(chr(10), lower(name), sourcefile, setting) FROM pg_file_settings
+             WHERE name IS NOT NULL AND sourcefile <> current_setting('config_file')
+            """)) {
       String[] fields = row.split("\n", 3);
       if (OldArchive.reachesArchive(fields[0], fields[2]) && !instance.files().isOwn(fields[1])) {
         refusals.add(
