@@ -70,7 +70,7 @@ public final class ConnInfo {
       int major,
       boolean services,
       String name) {
-    Credentials role = trust.secure(config.replication(), source);
+    Credentials role = secure(trust, config.replication(), source);
     Map<String, String> pairs = new LinkedHashMap<>();
     pairs.put("dbname", config.database());
     pairs.put("user", role.user());
@@ -87,6 +87,19 @@ public final class ConnInfo {
     putProtection(pairs, config, role, major);
     refuseCleartext(pairs, role, major);
     return format(pairs);
+  }
+
+  /**
+   * libpq looks for a client certificate in the home directory, and gives up TLS if it may not read
+   * that directory. A role that the agent has switched to verified TLS could then not connect.
+   */
+  private static Credentials secure(SourceTrust trust, Credentials role, ReplicationSource source) {
+    Map<String, String> options = new TreeMap<>(trust.secure(role, source).connection());
+    boolean switched = !SourceTrust.verifies(role) && !options.equals(role.connection());
+    if (switched && !options.containsKey("sslkey")) {
+      options.putIfAbsent("sslcert", "/nonexistent");
+    }
+    return role.connecting(options);
   }
 
   private static void putServers(Map<String, String> pairs, ReplicationSource source) {
@@ -133,7 +146,7 @@ public final class ConnInfo {
   /** How {@code pg_basebackup} connects; files for secrets are named by the environment. */
   public static String backup(
       PostgresConfig config, SourceTrust trust, ReplicationSource source, int major) {
-    Credentials role = trust.secure(config.replication(), source);
+    Credentials role = secure(trust, config.replication(), source);
     Map<String, String> pairs = program(config, role, source, major, PassFile.REPLICATION);
     refuseCleartext(pairs, role, major);
     pairs.remove("dbname");
@@ -146,7 +159,7 @@ public final class ConnInfo {
     return format(
         program(
             config,
-            trust.secure(config.replication(), source),
+            secure(trust, config.replication(), source),
             source,
             major,
             PassFile.REPLICATION));
@@ -170,7 +183,7 @@ public final class ConnInfo {
    */
   public static String rewind(
       PostgresConfig config, SourceTrust trust, ReplicationSource source, int major) {
-    Credentials role = trust.secure(config.rewind(), source);
+    Credentials role = secure(trust, config.rewind(), source);
     Map<String, String> pairs = program(config, role, source, major, PassFile.REWIND);
     refuseCleartext(pairs, role, major);
     pairs.put("target_session_attrs", "read-write");
