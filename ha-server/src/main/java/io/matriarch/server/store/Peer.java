@@ -199,7 +199,11 @@ final class Peer extends QuorumPeerMain {
     try {
       Properties line = new Properties();
       line.load(new StringReader(self.line()));
-      return new QuorumMaj(line);
+      QuorumVerifier alone = new QuorumMaj(line);
+      // ZooKeeper remembers this from its first configuration. Without it, the server would close
+      // its client port when the voters change, because their lines name none.
+      alone.getAllMembers().get(self.number()).isSecureClientAddrFromStatic = true;
+      return alone;
     } catch (IOException | QuorumPeerConfig.ConfigException e) {
       throw new IllegalArgumentException(e);
     }
