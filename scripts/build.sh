@@ -41,16 +41,20 @@ listing_classes() {
   "$@"
 }
 
+# dump_archive PROGRAM LIST ARCHIVE: through the program's script, because an archive fits only its class path and module options.
+dump_archive() {
+  local options="-Xshare:dump -Xmx256m -XX:SharedClassListFile=$2 -XX:SharedArchiveFile=$3"
+  MATRIARCH_JAVA_OPTS=$options MATRIARCHCTL_JAVA_OPTS=$options "$1"
+}
+
 # Uses the lists up.
 write_class_archives() {
-  local program path list
+  local program list
   for program in matriarch matriarchctl; do
     list=$class_lists/$program
     compgen -G "$list-*.classes" >/dev/null || continue
-    [ $program = matriarch ] && path="$distribution/lib/*" || path=$(ls "$distribution"/lib/ha-cli-*.jar)
     sed '/ source: /d; s/ id: .*//' "$list"-*.classes | awk '!seen[$0]++' >"$list"
-    "$java" -Xshare:dump -XX:+UseSerialGC -XX:SharedClassListFile="$list" -cp "$path" \
-      -XX:SharedArchiveFile="$list.jsa" >>"$logs/classes.log" && mv -f "$list.jsa" "$distribution" || true
+    dump_archive "$distribution/bin/$program" "$list" "$list.jsa" >>"$logs/classes.log" 2>&1 && mv -f "$list.jsa" "$distribution" || true
   done
   rm -rf "$class_lists"
 }

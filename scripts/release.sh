@@ -97,11 +97,10 @@ add_bill_of_materials() {
   release_tool BillOfMaterials "$libraries" "$home"
 }
 
-# dump_archive PROGRAM JAR: from the lists of its runs, for the class path that its script gives.
-dump_archive() {
+# add_class_archive PROGRAM: from the lists of its runs.
+add_class_archive() {
   cat "$home/runtime/lib/classlist" "$work/$1"-*.classes | sed '/ source: /d; s/ id: .*//' | awk '!seen[$0]++' >"$work/classes"
-  "$home/runtime/bin/java" -Xshare:dump -Xmx256m -XX:+UseSerialGC -XX:SharedClassListFile="$work/classes" \
-    -XX:SharedArchiveFile="$home/libexec/$1.jsa" -cp "/proc/self/fd/7/$2" 7<"$home"
+  dump_archive "$home/bin/$1" "$work/classes" "$home/libexec/$1.jsa"
   chmod 644 "$home/libexec/$1.jsa"
 }
 
@@ -110,8 +109,8 @@ add_class_archives() {
   MATRIARCH_JAVA_OPTS=-XX:DumpLoadedClassList=$work/matriarch-version.classes "$home/bin/matriarch" --version
   MATRIARCHCTL_JAVA_OPTS=-XX:DumpLoadedClassList=$work/matriarchctl-help.classes "$home/bin/matriarchctl" --help
   [ $# -eq 0 ] || release_tool Training "$home/bin" "$work" "$@"
-  dump_archive matriarch libexec/matriarch.jar
-  dump_archive matriarchctl "lib/ha-cli-$version.jar"
+  add_class_archive matriarch
+  add_class_archive matriarchctl
   MATRIARCH_JAVA_OPTS=-Xshare:on "$home/bin/matriarch" --version
   MATRIARCHCTL_JAVA_OPTS=-Xshare:on "$home/bin/matriarchctl" version
 }

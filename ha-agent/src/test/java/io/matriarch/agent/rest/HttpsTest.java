@@ -161,12 +161,12 @@ class HttpsTest {
   void onlyChosenCiphersAreSpoken() throws Exception {
     serve(
         section(VerifyClient.NONE)
-            .with(s -> s.tls = Optional.of(tls(VerifyClient.NONE, "AES256-SHA"))));
+            .with(s -> s.tls = Optional.of(tls(VerifyClient.NONE, "ECDHE-RSA-AES256-SHA"))));
 
     HttpResponse<String> answer = Http.to(server, trusting(Optional.empty()), "TLSv1.2").get("/");
 
     assertThat(answer.sslSession().orElseThrow().getCipherSuite())
-        .isEqualTo("TLS_RSA_WITH_AES_256_CBC_SHA");
+        .isEqualTo("TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA");
   }
 
   @Test

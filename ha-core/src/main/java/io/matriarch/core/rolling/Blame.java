@@ -63,7 +63,7 @@ final class Blame {
         patch.put(key(config, name), earlier.get(0));
       }
     }
-    return patch;
+    return Collections.unmodifiableMap(patch);
   }
 
   /**

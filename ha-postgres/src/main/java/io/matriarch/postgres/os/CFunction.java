@@ -12,36 +12,25 @@ import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /**
- * A function of the C library that Java has no API for. It is linked at its first call, because
- * most nodes need none. Thread safe.
+ * A function of the C library that Java has no API for. It is linked when it is called, because
+ * most nodes need none, and the JDK caches the generated code. Thread safe.
+ *
+ * @param name the function's name in the C library
+ * @param signature its result and parameters
+ * @param variadic whether it takes its last parameter as a variadic one
  */
 @SuppressWarnings("restricted") // Native access is the purpose of this class.
-public final class CFunction {
-  private final Supplier<MethodHandle> linker;
-  private volatile MethodHandle linked;
-
-  private CFunction(String name, FunctionDescriptor signature, Linker.Option... options) {
-    Linker.Option[] all =
-        Stream.concat(Stream.of(options), Stream.of(Linker.Option.captureCallState("errno")))
-            .toArray(Linker.Option[]::new);
-    this.linker = () -> link(name, signature, all);
-  }
-
+public record CFunction(String name, FunctionDescriptor signature, boolean variadic) {
   /** The result must be an integer that is -1 on failure. */
   public static CFunction of(String name, MemoryLayout result, MemoryLayout... parameters) {
-    return new CFunction(name, FunctionDescriptor.of(result, parameters));
+    return new CFunction(name, FunctionDescriptor.of(result, parameters), false);
   }
 
   /** Like {@link #of}, for a function that takes its last parameter as a variadic one. */
   public static CFunction variadic(String name, MemoryLayout result, MemoryLayout... parameters) {
-    return new CFunction(
-        name,
-        FunctionDescriptor.of(result, parameters),
-        Linker.Option.firstVariadicArg(parameters.length - 1));
+    return new CFunction(name, FunctionDescriptor.of(result, parameters), true);
   }
 
   /**
@@ -56,10 +45,7 @@ public final class CFunction {
       MemorySegment captured = arena.allocate(state);
       List<Object> all = new ArrayList<>(List.of(arguments));
       all.addFirst(captured);
-      if (linked == null) {
-        linked = linker.get();
-      }
-      long result = ((Number) invoke(linked, all)).longValue();
+      long result = ((Number) invoke(handle(), all)).longValue();
       if (result == -1) {
         long errno = state.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
         throw new IOException(describe(captured.get(JAVA_INT, errno)));
@@ -69,6 +55,14 @@ public final class CFunction {
       throw new IOException(
           "no access to the C library: start Java with --enable-native-access", e);
     }
+  }
+
+  private MethodHandle handle() {
+    Linker.Option errno = Linker.Option.captureCallState("errno");
+    int last = signature.argumentLayouts().size() - 1;
+    return variadic
+        ? link(name, signature, errno, Linker.Option.firstVariadicArg(last))
+        : link(name, signature, errno);
   }
 
   private static String describe(int errno) {

@@ -278,6 +278,7 @@ class ElectionsTest {
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
+      quoteCharacter = '"',
       value = {
         "elections.report.tll=5s | matriarch.elections.report.tll: there is no such property",
         "datasource.pasword=hunter2 | matriarch.datasource.pasword: there is no such property",
