@@ -25,6 +25,12 @@
         <artifactId>micrometer-observation</artifactId>
         <version>${micrometer.version}</version>
       </dependency>
+      <!-- With slf4j-simple, as in the tests, Spring's own version drops errors that have an exception. -->
+      <dependency>
+        <groupId>commons-logging</groupId>
+        <artifactId>commons-logging</artifactId>
+        <version>1.4.0</version>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 
