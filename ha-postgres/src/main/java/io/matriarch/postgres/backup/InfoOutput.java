@@ -1,7 +1,7 @@
 package io.matriarch.postgres.backup;
 
-import io.matriarch.core.config.Json;
 import io.matriarch.core.settings.ValueText;
+import java.io.StringReader;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -21,12 +21,9 @@ public final class InfoOutput {
 
   private InfoOutput() {}
 
-  /**
-   * The stanzas; empty if the text is not JSON. With a wrong passphrase, pgBackRest quotes binary
-   * data in its message, and does not escape the control characters.
-   */
+  /** The stanzas; empty if the text is not JSON. */
   public static Optional<List<Object>> parse(String text) {
-    return Json.array(text.replaceAll("\\p{Cntrl}", " "));
+    return InfoReader.read(new StringReader(text));
   }
 
   /**
@@ -41,7 +38,8 @@ public final class InfoOutput {
       return Optional.empty();
     }
     // The second line may name the cause. Other lines may have the headers of a request.
-    List<String> lines = message.lines().limit(2).toList();
+    List<String> lines =
+        message.lines().limit(2).map(line -> line.replaceAll("\\p{Cntrl}", " ")).toList();
     String reason = lines.isEmpty() ? "status " + code : lines.get(0).replaceFirst(":$", "");
     if (lines.size() > 1 && lines.get(1).matches("(?s)\\w+Error: .*")) {
       reason = reason.replaceFirst(" or '[^']*\\.copy'$", "") + ": " + lines.get(1);

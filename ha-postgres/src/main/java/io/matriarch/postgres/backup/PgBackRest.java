@@ -22,6 +22,9 @@ import io.matriarch.postgres.wal.Segments;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.Writer;
+import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,6 +57,7 @@ record PgBackRest(Instance instance, String stanza, Duration patience) {
       Pattern.compile("(?:backup|restore) file .*, (\\d+)(?:\\.\\d+)?%\\)");
   private static final int NOT_FOUND = 127;
   private static final int MOST_WARNINGS = 5;
+  private static final int LONGEST_COMPLAINT = 8192;
 
   /**
    * The annotation by which the members know a repository again: the stanza and its first label.
@@ -118,9 +122,8 @@ record PgBackRest(Instance instance, String stanza, Duration patience) {
     return info(askInfo(List.of()), lastDrill);
   }
 
-  /** The same from the output of {@code info}. Does not block. */
-  List<Info> info(String output, Optional<DrillResult> lastDrill) throws ResourceException {
-    Map<String, Object> json = document(output);
+  /** The same from the stanza in the output of {@code info}. Does not block. */
+  List<Info> info(Map<String, Object> json, Optional<DrillResult> lastDrill) {
     List<Map<String, Object>> repositories = objects(json.get("repo")).toList();
     return (repositories.isEmpty() ? List.of(json) : repositories)
         .stream().map(repository -> info(json, repository, lastDrill)).toList();
@@ -245,7 +248,7 @@ record PgBackRest(Instance instance, String stanza, Duration patience) {
   List<String> tablespaces(String label)
       throws IOException, ResourceException, InterruptedException {
     Map<String, Object> backup =
-        objects(document(askInfo(List.of("--set=" + label))).get("backup"))
+        objects(askInfo(List.of("--set=" + label)).get("backup"))
             .filter(each -> label.equals(each.get("label")))
             .findFirst()
             .orElseThrow(
@@ -257,15 +260,12 @@ record PgBackRest(Instance instance, String stanza, Duration patience) {
     return objects(backup.get("tablespace")).map(each -> String.valueOf(each.get("oid"))).toList();
   }
 
-  private String askInfo(List<String> options)
+  private Map<String, Object> askInfo(List<String> options)
       throws IOException, ResourceException, InterruptedException {
-    return ask(
+    List<String> arguments =
         Stream.concat(Stream.of("info", "--output=json", InfoOutput.TIMEOUT), options.stream())
-            .toArray(String[]::new));
-  }
-
-  private static Map<String, Object> document(String text) throws ResourceException {
-    return objects(InfoOutput.parse(text).orElse(List.of()))
+            .toList();
+    return objects(ask(arguments, patience, InfoReader::read).orElse(List.of()))
         .findFirst()
         .orElseThrow(
             () ->
@@ -308,7 +308,13 @@ record PgBackRest(Instance instance, String stanza, Duration patience) {
     ask(
         List.of("repo-ls", info.option(), "--recurse", info.archive()),
         ASKING.multipliedBy(10),
-        line -> segment.matcher(line).results().forEach(found -> names.accept(found.group(1))));
+        output -> {
+          output
+              .lines()
+              .flatMap(line -> segment.matcher(line).results())
+              .forEach(found -> names.accept(found.group(1)));
+          return null;
+        });
   }
 
   /** When a segment or a history file was archived. */
@@ -471,45 +477,65 @@ record PgBackRest(Instance instance, String stanza, Duration patience) {
 
   private String ask(String... arguments)
       throws IOException, ResourceException, InterruptedException {
-    StringBuilder text = new StringBuilder();
-    ask(List.of(arguments), patience, line -> text.append(line).append('\n'));
-    return text.toString();
+    return ask(List.of(arguments), patience, BufferedReader::readAllAsString);
   }
 
+  /** Turns a command's output into a result while the command runs. */
+  private interface Reading<T> {
+    T from(BufferedReader output) throws IOException;
+  }
+
+  private record Answer<T>(T value, CommandResult result) {}
+
   /** Reads the whole output, of which {@code CommandRunner} would keep only the end. */
-  private void ask(List<String> arguments, Duration within, Consumer<String> lines)
+  private <T> T ask(List<String> arguments, Duration within, Reading<T> reading)
       throws IOException, ResourceException, InterruptedException {
     Process process =
         CommandRunner.start(
             instance.runner().builder(command(arguments, "off", "error"), Map.of(), Path.of("/")));
-    FutureTask<CommandResult> reading =
-        new FutureTask<>(
-            () -> {
-              try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8);
-                  InputStream errors = process.getErrorStream()) {
-                // Newer versions print a mistake in their configuration as ordinary output.
-                String first = Objects.toString(output.readLine(), "");
-                Stream.concat(Stream.of(first).filter(it -> !it.isEmpty()), output.lines())
-                    .forEach(lines);
-                String complaint = new String(errors.readAllBytes(), StandardCharsets.UTF_8);
-                return new CommandResult(
-                    process.waitFor(),
-                    complaint.isBlank() && first.contains("ERROR:") ? first : complaint);
-              }
-            });
+    FutureTask<Answer<T>> answering = new FutureTask<>(() -> answer(process, reading));
     try {
       process.getOutputStream().close();
-      Thread reader = new Thread(reading, "postgres-pgbackrest");
+      Thread reader = new Thread(answering, "postgres-pgbackrest");
       reader.setDaemon(true);
       reader.start();
-      require(arguments, reading.get(within.toMillis(), TimeUnit.MILLISECONDS));
-    } catch (TimeoutException | ExecutionException e) {
+      Answer<T> answer = answering.get(within.toMillis(), TimeUnit.MILLISECONDS);
+      require(arguments, answer.result());
+      return answer.value();
+    } catch (ExecutionException e) {
+      throw new ResourceException(
+          "cannot read the output of pgbackrest %s: %s".formatted(arguments.get(0), e.getCause()),
+          e);
+    } catch (TimeoutException e) {
       throw new ResourceException(
           "pgbackrest %s gave no answer within %s; check its repository"
               .formatted(arguments.get(0), ProgressMonitor.text(within)),
           e);
     } finally {
       CommandRunner.killTree(process.toHandle());
+    }
+  }
+
+  private static <T> Answer<T> answer(Process process, Reading<T> reading)
+      throws IOException, InterruptedException {
+    try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8);
+        InputStream errors = process.getErrorStream()) {
+      // Newer versions print a mistake in their configuration as ordinary output.
+      CharBuffer start = CharBuffer.allocate(LONGEST_COMPLAINT);
+      output.mark(LONGEST_COMPLAINT);
+      output.read(start);
+      output.reset();
+      String first = start.flip().toString().lines().findFirst().orElse("");
+
+      T value = reading.from(output);
+      output.transferTo(Writer.nullWriter());
+      String complaint = new String(errors.readNBytes(LONGEST_COMPLAINT), StandardCharsets.UTF_8);
+      errors.transferTo(OutputStream.nullOutputStream());
+      return new Answer<>(
+          value,
+          new CommandResult(
+              process.waitFor(),
+              complaint.isBlank() && first.contains("ERROR:") ? first : complaint));
     }
   }
 

@@ -3,6 +3,7 @@ package io.matriarch.postgres.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.matriarch.core.config.Json;
 import io.matriarch.core.resource.ResourceException;
 import java.util.Optional;
 import java.util.Set;
@@ -29,7 +30,8 @@ class StanzaTest {
     String output =
         "[{\"name\": \"demo\", \"backup\": [], \"db\": [%s], \"repo\": [%s]}]"
             .formatted(systems, repositories);
-    return Stanza.of(tool, tool.info(output, Optional.empty()));
+    Object first = InfoOutput.parse(output).orElseThrow().getFirst();
+    return Stanza.of(tool, tool.info(Json.asObject(first).orElseThrow(), Optional.empty()));
   }
 
   @ParameterizedTest

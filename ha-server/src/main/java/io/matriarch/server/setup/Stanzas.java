@@ -37,6 +37,8 @@ record Stanzas(Map<String, Integer> versions, Map<String, String> problems) {
             "pgbackrest",
             "info",
             "--output=json",
+            // The backups are not needed here, and a list of all can have many megabytes.
+            "--type=full",
             InfoOutput.TIMEOUT,
             "--log-level-console=off",
             "--log-level-stderr=error");
