@@ -1,5 +1,6 @@
 package io.matriarch.postgres;
 
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.Epochs;
 import io.matriarch.core.model.Lsn;
@@ -417,7 +418,7 @@ final class PostgresReporter {
     }
   }
 
-  private static Map<String, Object> attributes(ServerStatus status) {
+  private Map<String, Object> attributes(ServerStatus status) {
     Map<String, Object> attributes = new LinkedHashMap<>();
     attributes.put("server_version", status.version());
     attributes.put("postmaster_start_time", status.startedAt());
@@ -431,7 +432,10 @@ final class PostgresReporter {
         attributes.put("latest_end_lsn", status.latestEndLsn().bytes());
       }
     }
-    if (status.commitsBlocked()) {
+    // Outside strict mode, the leader drops a missing standby as soon as a commit waits for it.
+    SynchronousReplication wanted = instance.settings().synchronous();
+    boolean lasting = wanted.strict() || wanted.mode() == SynchronousReplication.Mode.OFF;
+    if (status.commitsBlocked() && (lasting || status.waiting())) {
       attributes.put("commits_blocked", true);
     }
     if (!status.logicalSlots().isEmpty()) {

@@ -31,6 +31,7 @@ final class WaitsInForce {
 
   private final Instance instance;
   private Optional<Setting> overdue = Optional.empty();
+  private Optional<ServerStatus> last = Optional.empty();
   private CompletableFuture<Void> nextLook = CompletableFuture.completedFuture(null);
 
   WaitsInForce(Instance instance) {
@@ -83,6 +84,8 @@ final class WaitsInForce {
     Optional<Setting> proven = commitWait.proven();
     ServerStatus status = instance.admin().call(deadline, StatusQuery::ask);
     commitWait.seen(status);
+    boolean needed = needsStandbys(status);
+    last = Optional.of(status);
     Optional<SyncStandbys> standbys;
     if (!isOrdered(status)) {
       standbys = Optional.empty();
@@ -97,7 +100,23 @@ final class WaitsInForce {
         status,
         Optional.of(
             new Confirmations(
-                standbys, status.confirmed(), status.reached(), status.confirmsPromptly())));
+                standbys,
+                status.confirmed(),
+                status.reached(),
+                status.confirmsPromptly(),
+                needed)));
+  }
+
+  /**
+   * A transaction with {@code synchronous_commit = local} ends without waiting. It counts too,
+   * because a standby that stayed listed could otherwise take over without days of such commits.
+   */
+  private boolean needsStandbys(ServerStatus status) {
+    return status.waiting()
+        || !status.commitsWait()
+        || last.filter(before -> before.confirmed().equals(status.confirmed()))
+            .filter(before -> !before.ended().equals(status.ended()))
+            .isPresent();
   }
 
   /** The names are not the operator's. Those that a Patroni has left are not marked yet. */

@@ -94,6 +94,29 @@ class SynchronousReplicationTest {
   }
 
   @Test
+  void aMissingStandbyIsNeededOnlyByACommit() throws Exception {
+    TestNode a = harness.node("a").primary();
+    a.sql("ALTER SYSTEM SET autovacuum = off");
+    a.sql("SELECT pg_reload_conf()");
+    a.sql("CREATE TABLE t (x int)");
+    waitFor(a, one("b"));
+    a.look();
+    try (Connection client = a.connect();
+        Statement statement = client.createStatement()) {
+      statement.execute("BEGIN; INSERT INTO t SELECT generate_series(1, 100000)");
+      assertThat(confirmations(a).needed()).as("an open transaction").isFalse();
+
+      statement.execute("SET LOCAL synchronous_commit = local; COMMIT");
+      assertThat(confirmations(a).needed()).as("a commit that has not waited").isTrue();
+      assertThat(confirmations(a).needed()).isFalse();
+    }
+
+    CompletableFuture<Void> write = inBackground(a, "INSERT INTO t VALUES (0)");
+    await().atMost(Duration.ofSeconds(30)).until(() -> confirmations(a).needed());
+    assertThat(write).isNotDone();
+  }
+
+  @Test
   void whoeverIsWaitedForIsMissedAtOnceAndSeenWhenItIsBack() throws Exception {
     TestNode a = harness.node("a").primary();
     TestNode b = harness.node("b").cloneFrom(a);

@@ -26,17 +26,37 @@ import java.util.TreeMap;
  * @param prompt whether a healthy replica confirms the report's position even if no further writes
  *     happen. If true, the node replaces a standby that stays behind. Pass false while replicas
  *     have no reason to send a confirmation
+ * @param needed whether a commit waits for the standbys now, or has just been acknowledged without
+ *     them. While this is false, the node keeps a standby that it cannot replace, so that the
+ *     standby can still take over. Pass true if the resource cannot tell
  */
 public record Confirmations(
     Optional<SyncStandbys> standbys,
     SortedMap<String, Long> confirmed,
     SortedMap<String, Long> reached,
-    boolean prompt) {
+    boolean prompt,
+    boolean needed) {
 
   /** Creates an instance with immutable copies of the maps, in which names are case-insensitive. */
   public Confirmations {
     confirmed = copy(confirmed);
     reached = copy(reached);
+  }
+
+  /**
+   * Creates an instance for a resource that cannot tell whether a commit is waiting.
+   *
+   * @param standbys the standbys that the node set with {@link SynchronousResource#waitFor}
+   * @param confirmed the offset that each streaming replica has confirmed
+   * @param reached an offset that each replica's own reported position has reached
+   * @param prompt whether a healthy replica confirms the report's position without further writes
+   */
+  public Confirmations(
+      Optional<SyncStandbys> standbys,
+      SortedMap<String, Long> confirmed,
+      SortedMap<String, Long> reached,
+      boolean prompt) {
+    this(standbys, confirmed, reached, prompt, true);
   }
 
   /**

@@ -43,6 +43,9 @@ import java.util.stream.Stream;
  * @param archiver how it archives
  * @param replayDelay {@code recovery_min_apply_delay}
  * @param commitsWait it is a primary whose {@code synchronous_commit} waits for the named standbys
+ * @param waiting a commit or a logical consumer waits for a standby now
+ * @param ended changes when a transaction that has written ends, unless a later one has ended
+ *     before
  */
 public record ServerStatus(
     boolean inRecovery,
@@ -70,7 +73,9 @@ public record ServerStatus(
     String standbyNamesOf,
     Archiver archiver,
     Duration replayDelay,
-    boolean commitsWait) {
+    boolean commitsWait,
+    boolean waiting,
+    String ended) {
 
   /**
    * The server's archiving.

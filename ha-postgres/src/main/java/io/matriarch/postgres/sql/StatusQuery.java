@@ -102,13 +102,19 @@ public final class StatusQuery {
                AS replay_delay_ms
            , CASE WHEN s.recovery OR current_setting('synchronous_standby_names') = '' THEN false
                ELSE (SELECT level NOT IN ('off', 'local') FROM commits) END AS commits_wait
+           , CASE WHEN s.recovery OR current_setting('synchronous_standby_names') = '' THEN false
+               ELSE EXISTS (SELECT FROM pg_stat_get_activity(NULL)
+                             WHERE wait_event IN %s OR wait_event = 'WaitForStandbyConfirmation')
+             END AS waiting
+           , pg_snapshot_xmax(pg_current_snapshot())::text AS ended
         FROM (SELECT pg_is_in_recovery() AS recovery OFFSET 0) s
         LEFT JOIN pg_stat_get_wal_receiver() w ON true
       """
           .formatted(
               SYNCHRONOUS_COMMIT,
               WaitEvent.sqlList(WaitEvent.SYNC_REP),
-              ConfigurationFiles.STANDBY_NAMES_OF);
+              ConfigurationFiles.STANDBY_NAMES_OF,
+              WaitEvent.sqlList(WaitEvent.SYNC_REP));
 
   private StatusQuery() {}
 
@@ -148,7 +154,9 @@ public final class StatusQuery {
               row.getBoolean("archiving_fails"),
               row.getLong("segment_bytes")),
           Duration.ofMillis(Math.round(row.getDouble("replay_delay_ms"))),
-          row.getBoolean("commits_wait"));
+          row.getBoolean("commits_wait"),
+          row.getBoolean("waiting"),
+          row.getString("ended"));
     }
   }
 

@@ -99,6 +99,8 @@ class ServerStatusTest {
         "",
         new ServerStatus.Archiver("off", false, 16 << 20),
         Duration.ZERO,
-        waits);
+        waits,
+        false,
+        "");
   }
 }

@@ -47,6 +47,7 @@ final class Commands {
           Map.entry(
               "remembers",
               (stage, words) -> stage.resource.epochs = EpochCommand.epochs(words).orElseThrow()),
+          Map.entry("commits", (stage, words) -> stage.resource.commits(words)),
           Map.entry("replicas", (stage, words) -> stage.resource.replicas(words)),
           Map.entry("awaits", (stage, words) -> stage.resource.awaits(words)),
           Map.entry("request", new RequestCommand()),

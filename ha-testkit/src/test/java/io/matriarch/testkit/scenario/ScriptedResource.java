@@ -27,12 +27,13 @@ final class ScriptedResource {
 
   Epochs epochs = Epochs.NONE;
   boolean silent;
+  private boolean commitsWait = true;
   Duration lookTakes = Stage.LATENCY;
   Optional<Divergence> comparison = Optional.of(Divergence.IN_LINE);
   Optional<TaskEffect.Start> task = Optional.empty();
 
   void waitFor(Optional<SyncStandbys> standbys) {
-    confirmations = confirmations.map(old -> new Confirmations(standbys, old.confirmed()));
+    confirmations = confirmations.map(old -> reported(standbys, old.confirmed()));
   }
 
   /** {@code awaits b}: whom an earlier process has told the server to wait for. */
@@ -48,6 +49,17 @@ final class ScriptedResource {
       confirmed.put(replica[0], Lsn.parse(replica[1]).bytes());
     }
     confirmations =
-        Optional.of(new Confirmations(confirmations.flatMap(Confirmations::standbys), confirmed));
+        Optional.of(reported(confirmations.flatMap(Confirmations::standbys), confirmed));
+  }
+
+  /** {@code commits none}: no commit waits; {@code commits wait}, the default: one does. */
+  void commits(Words words) {
+    commitsWait = words.get(1).equals("wait");
+    waitFor(confirmations.flatMap(Confirmations::standbys));
+  }
+
+  private Confirmations reported(
+      Optional<SyncStandbys> standbys, SortedMap<String, Long> confirmed) {
+    return new Confirmations(standbys, confirmed, confirmed, true, commitsWait);
   }
 }

@@ -200,12 +200,11 @@ public final class SyncMembers {
   }
 
   /**
-   * Whether the leader would keep this standby listed anyway. In strict mode, the leader unlists a
-   * standby only if another replica can replace it.
+   * Whether the leader would keep this standby listed anyway. The leader unlists a standby only if
+   * another replica can replace it or, outside strict mode, if a commit waits for it.
    */
   private static boolean staysListed(Situation s) {
     return s.epoch().isPresent()
-        && s.state().config().synchronous().strict()
         && s.view().orElseThrow().members().values().stream()
             .filter(member -> member.role() == Role.REPLICA && member.state() == RunState.RUNNING)
             .filter(

@@ -16,12 +16,16 @@ import java.util.TreeMap;
  *
  * @param streaming the replicas of the last look, by their names in lower case
  * @param suspectUntil until when a replica that was silent is chosen only after the others
+ * @param catchUp how fast each streaming replica works off its backlog
  */
 public record StandbyProgress(
-    SortedMap<String, Standby> streaming, SortedMap<String, MonoTime> suspectUntil) {
+    SortedMap<String, Standby> streaming,
+    SortedMap<String, MonoTime> suspectUntil,
+    SortedMap<String, CatchUp> catchUp) {
 
   public static final StandbyProgress NONE =
-      new StandbyProgress(Collections.emptySortedMap(), Collections.emptySortedMap());
+      new StandbyProgress(
+          Collections.emptySortedMap(), Collections.emptySortedMap(), Collections.emptySortedMap());
 
   /** TCP retransmits after 0.2, 0.6 and 1.4 s, so a loss of one second ends before this. */
   private static final Duration SILENT_AFTER = Duration.ofMillis(1600);
@@ -134,7 +138,31 @@ public record StandbyProgress(
           }
         });
     return new StandbyProgress(
-        Collections.unmodifiableSortedMap(next), Collections.unmodifiableSortedMap(suspects));
+        Collections.unmodifiableSortedMap(next),
+        Collections.unmodifiableSortedMap(suspects),
+        sampled(seen, primary.bytes(), now));
+  }
+
+  private SortedMap<String, CatchUp> sampled(Confirmations seen, long primary, MonoTime now) {
+    SortedMap<String, CatchUp> next = new TreeMap<>();
+    seen.confirmed()
+        .forEach(
+            (name, offset) -> {
+              CatchUp before = catchUp.get(key(name));
+              next.put(
+                  key(name),
+                  before == null
+                      ? CatchUp.first(offset, primary, now)
+                      : before.next(offset, primary, now));
+            });
+    return Collections.unmodifiableSortedMap(next);
+  }
+
+  /** How long commits would wait for this replica's backlog. */
+  public CatchUp.Verdict backlog(String name) {
+    return Optional.ofNullable(catchUp.get(key(name)))
+        .map(CatchUp::verdict)
+        .orElse(CatchUp.Verdict.UNKNOWN);
   }
 
   /**
@@ -148,7 +176,7 @@ public record StandbyProgress(
             standby.isLost()
                 ? standby
                 : standby.with(standby.behindSince(), standby.pace(), Duration.ZERO));
-    return new StandbyProgress(Collections.unmodifiableSortedMap(next), suspectUntil);
+    return new StandbyProgress(Collections.unmodifiableSortedMap(next), suspectUntil, catchUp);
   }
 
   /** Whether this replica has confirmed nothing for so long that commits need not wait for it. */

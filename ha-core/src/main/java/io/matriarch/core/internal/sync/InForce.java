@@ -28,12 +28,12 @@ public final class InForce {
     if (!s.state().capabilities().synchronous() || skipsStandbys(s)) {
       return Durability.ONE_DISK;
     }
-    return SyncPlanner.confirmations(s).map(InForce::durability).orElse(Durability.UNKNOWN);
+    return SyncPlanner.confirmations(s).map(seen -> durability(s, seen)).orElse(Durability.UNKNOWN);
   }
 
-  private static Durability durability(Confirmations seen) {
+  private static Durability durability(Situation s, Confirmations seen) {
     int awaited = SyncPlanner.awaited(seen).count();
-    if (awaited == 0) {
+    if (awaited == 0 || (streaming(seen) == 0 && LastStandby.isUnneeded(s, seen))) {
       return Durability.ONE_DISK;
     }
     return streaming(seen) < awaited ? Durability.BLOCKED : Durability.REPLICATED;

@@ -7,6 +7,7 @@ import io.matriarch.core.internal.election.FailoverRequests;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.election.UpgradeStanding;
 import io.matriarch.core.internal.election.Upstream;
+import io.matriarch.core.internal.state.CatchUp;
 import io.matriarch.core.internal.state.StandbyProgress;
 import io.matriarch.core.internal.state.SurveyState;
 import io.matriarch.core.model.ClusterView;
@@ -126,6 +127,10 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
       long first = first(candidates, s) - wanted.maximumLag();
       candidates.removeIf(candidate -> candidate.streams() && candidate.confirmed() < first);
     }
+    Predicate<Candidate> farBehind = c -> !opening && c.streams() && isFarBehind(s, c);
+    if (!wanted.strict() || candidates.stream().anyMatch(c -> !farBehind.test(c) && !c.silent())) {
+      candidates.removeIf(farBehind);
+    }
     if (!wanted.strict() && candidates.size() == 1 && isOfNoUse(s, candidates.get(0), awaited)) {
       candidates.clear();
     }
@@ -238,9 +243,23 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
    * example, commits should not wait until a remote replica has received the whole backlog.
    */
   private static boolean holdsUp(Situation s, Candidate replica) {
-    long near =
-        s.position().map(Position::offset).orElse(0L) - s.state().config().failover().maximumLag();
-    return replica.silent() || (replica.suspect() && replica.confirmed() < near);
+    boolean unproven =
+        replica.suspect()
+            && s.state().sync().progress().backlog(replica.name()) != CatchUp.Verdict.SHORT;
+    return replica.silent() || isFarBehind(s, replica) || (unproven && exceedsLag(s, replica));
+  }
+
+  /** Whether commits do not wait for this replica yet, and would then wait long for its backlog. */
+  private static boolean isFarBehind(Situation s, Candidate replica) {
+    return !replica.awaited()
+        && s.state().sync().progress().backlog(replica.name()) == CatchUp.Verdict.LONG
+        && exceedsLag(s, replica);
+  }
+
+  private static boolean exceedsLag(Situation s, Candidate replica) {
+    return replica.confirmed()
+        < s.position().map(Position::offset).orElse(0L)
+            - s.state().config().failover().maximumLag();
   }
 
   /**
@@ -337,7 +356,7 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
             >= seen.standbys().orElse(SyncStandbys.NONE).count();
   }
 
-  private static boolean mayConfirm(Situation s, MemberRecord member) {
+  static boolean mayConfirm(Situation s, MemberRecord member) {
     return !member.name().equals(s.self())
         && !member.tags().nosync()
         && !member.tags().nostream()

@@ -306,7 +306,7 @@ public final class SyncPlanner {
         ? MonoTime.MAX
         : streaming.stream()
             .map(name -> progress.lookDue(name, s.state().resource().endedAt()))
-            .reduce(MonoTime.MAX, MonoTime::earlier);
+            .reduce(LastStandby.lookDue(s, seen), MonoTime::earlier);
   }
 
   /** {@return why no commit is acknowledged, if strict mode is on and no standby streams} */
@@ -377,7 +377,7 @@ public final class SyncPlanner {
                 .map(member -> member.name().value())
                 .toList()),
         standbys.misplaced(),
-        config.strict(),
+        config.strict() || LastStandby.isKept(s, listed.standbys(), seen, standbys),
         // With too few standbys, a higher quorum would leave no member that could be elected after
         // a failed promotion.
         EpochPlanner.ranksAll(s, listed, standbys.active())
@@ -388,7 +388,7 @@ public final class SyncPlanner {
    * Whether the member is about to discard its data. A member without epochs only sets the tag
    * {@code nosync}, which does not distinguish a stop from a reinitialization.
    */
-  private static boolean leaves(MemberRecord member) {
+  static boolean leaves(MemberRecord member) {
     return member.state() == RunState.CREATING_REPLICA
         || (member.epochs().isPresent()
             ? member.signals().has(Signal.DISCARDING)

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * @param streaming streaming replicas that are suitable as standbys
  * @param leaving members that are about to discard their data
  * @param misplaced members whose site does not allow them to confirm a commit alone
- * @param strict commits must wait even if no standby could confirm them
+ * @param strict the setting and the listed standbys stay even if no standby could confirm a commit
  * @param ranked an election would order all listed and wanted members by the ranks of their
  *     timelines, not by timeline numbers
  */

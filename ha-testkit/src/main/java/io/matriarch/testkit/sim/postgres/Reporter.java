@@ -67,7 +67,13 @@ public final class Reporter {
       report.streaming(true).replicationState("streaming");
     }
     if (server.phase() == ServerPhase.RUNNING) {
-      report.confirmations(new Confirmations(server.standbys(), server.confirmed()));
+      report.confirmations(
+          new Confirmations(
+              server.standbys(),
+              server.confirmed(),
+              server.confirmed(),
+              true,
+              server.hasWaitingCommits()));
     }
     addAttributes(report, server);
     return report.build();

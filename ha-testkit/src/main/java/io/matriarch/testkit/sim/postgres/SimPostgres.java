@@ -442,6 +442,10 @@ public final class SimPostgres {
     return standbys;
   }
 
+  boolean hasWaitingCommits() {
+    return !waiting.isEmpty();
+  }
+
   /** Clients have waited for long, and for replicas alone. */
   public boolean stalls() {
     return waiting.stream()
