@@ -245,6 +245,7 @@ public final class PostgresResource
           new RestartTask(instance, stop, start)
               .run(
                   request,
+                  tornRecord.isNeeded(),
                   () -> {
                     slots.logical().installCopies();
                     tornRecord.repairWhileStopped();

@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The primary dies in a bulk load, and the replicas' WAL ends with a segment, inside a record. */
 class TornRecordTest {
@@ -21,8 +21,9 @@ class TornRecordTest {
   @RegisterExtension final PostgresHarness harness = new PostgresHarness();
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void theOtherReplicaFollowsTheNewPrimary(boolean wasStopped) throws Exception {
+  @CsvSource({"false, false", "true, false", "false, true"})
+  void theOtherReplicaFollowsTheNewPrimary(boolean wasStopped, boolean ignoresShutdown)
+      throws Exception {
     TestNode old = harness.node("old").primary();
     TestNode next = harness.node("next").cloneFrom(old);
     TestNode other = harness.node("other").cloneFrom(old);
@@ -58,6 +59,10 @@ class TornRecordTest {
     }
 
     await().atMost(PATIENCE).until(() -> other.look().restartNeeded());
+    if (ignoresShutdown) {
+      TestNode.signal(
+          "STOP", other.ask("SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'"));
+    }
     other.resource.restart(
         new StartRequest(Optional.empty(), Optional.of(next.asSource()), other.cluster),
         new TestTask());

@@ -107,6 +107,11 @@ public final class TornRecord {
     return Files.exists(repair.old()) && !Files.exists(repair.missing());
   }
 
+  /** Whether the last look has found something to repair. */
+  public boolean isNeeded() {
+    return needed.isPresent();
+  }
+
   /** Repairs what the last look has found. The server must be stopped. A failure is only logged. */
   public void repairWhileStopped() {
     Optional<Repair> repair = needed.filter(TornRecord::isDue);

@@ -25,11 +25,20 @@ public final class RestartTask {
     void run() throws TaskCancelled, InterruptedException;
   }
 
-  public void run(StartRequest request, Step whileStopped, TaskContext task)
+  /**
+   * Restarts the server, and blocks until it runs.
+   *
+   * @param repairs the server is a replica that cannot go on before {@code whileStopped} has run
+   */
+  public void run(StartRequest request, boolean repairs, Step whileStopped, TaskContext task)
       throws ResourceException, TaskCancelled, InterruptedException {
     // A fence during the stop ends the whole restart, not only the server that stops anyway.
     long fences = instance.postmaster().fences();
-    stop.stop(StopMode.GRACEFUL, task);
+    if (repairs) {
+      stop.stopForRepair(task);
+    } else {
+      stop.stop(StopMode.GRACEFUL, task);
+    }
     task.checkCancelled();
     whileStopped.run();
     instance.callbacks().restarted(start.start(request, fences, task));

@@ -20,6 +20,7 @@ import org.slf4j.LoggerFactory;
 public final class StopTask {
   private static final Logger LOG = LoggerFactory.getLogger(StopTask.class);
   private static final Duration AFTER_QUIT = Duration.ofSeconds(5);
+  private static final Duration BEFORE_REPAIR = Duration.ofSeconds(3);
   private static final Duration EARLY_READ = Duration.ofSeconds(1);
   private static final Duration CONSUMERS_FINISH = Duration.ofSeconds(8);
 
@@ -63,7 +64,16 @@ public final class StopTask {
     }
   }
 
-  /** The same, of which nobody is told. */
+  /**
+   * Stops a replica whose files need a repair. Its WAL receiver may ignore a fast shutdown in that
+   * state, so the stop soon becomes an immediate one. No callback is run.
+   */
+  void stopForRepair(TaskContext task)
+      throws ResourceException, TaskCancelled, InterruptedException {
+    stop(StopMode.FAST, true, instance.in(BEFORE_REPAIR), task);
+  }
+
+  /** Stops the server without running a callback. */
   public void stop(StopMode mode, TaskContext task)
       throws ResourceException, TaskCancelled, InterruptedException {
     stop(mode, true, MonoTime.MAX, task);
