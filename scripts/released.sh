@@ -6,6 +6,9 @@ released=(1b6affc 18f683e f63307b 3efb9341 a9497adf 33453669 017a2056)
 
 japicmp=0.27.0
 
+# Today's compiler and Maven object to more than those of a released version's time.
+lenient=(-Denforcer.skip -Dmaven.compiler.failOnWarning=false)
+
 released_folder() { say "$cache/released-$1"; }
 
 in_this_clone() { git cat-file -e "$1^{commit}" 2>/dev/null; }
@@ -19,8 +22,7 @@ build_released() {
   [ -d "$new/source/$server" ] || server=examples/launcher
   (
     cd "$new/source" || exit 1
-    # Today's compiler and Maven object to more than those of its time.
-    build=(mvn -B -Dmaven.test.skip=true -Dspotless.check.skip=true -Denforcer.skip -Dmaven.compiler.failOnWarning=false
+    build=(mvn -B -Dmaven.test.skip=true -Dspotless.check.skip=true "${lenient[@]}"
       -pl "$(published_modules | paste -s -d ,),$server" package)
     "${build[@]}" -o || "${build[@]}" || exit 1
     for module in $(published_libraries); do
@@ -52,7 +54,7 @@ ensure_released() {
 build_released_package() {
   local source=$2/source
   rm -rf "$source" && mkdir "$source" && git archive "$1" | tar -x -C "$source" || return 1
-  "$source/deploy/deb/build" && mv "$source"/target/matriarch_*.deb "$2/matriarch.deb" && rm -rf "$source"
+  MAVEN_ARGS="${MAVEN_ARGS:-} ${lenient[*]}" "$source/deploy/deb/build" && mv "$source"/target/matriarch_*.deb "$2/matriarch.deb" && rm -rf "$source"
 }
 
 # The program that compares jars, with its libraries.
