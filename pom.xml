@@ -490,7 +490,9 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.7.0</version>
           <configuration>
-            <argLine>${test.compiler} -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xshare:auto --enable-native-access=ALL-UNNAMED</argLine>
+            <!-- Tests block in the common pool, which would have one thread on a machine with two cores. -->
+            <argLine>${test.compiler} -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xshare:auto --enable-native-access=ALL-UNNAMED
+              -Djava.util.concurrent.ForkJoinPool.common.parallelism=32</argLine>
             <forkCount>1</forkCount>
             <reuseForks>true</reuseForks>
             <trimStackTrace>false</trimStackTrace>

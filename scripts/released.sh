@@ -4,7 +4,7 @@
 # Their commits.
 released=(1b6affc 18f683e f63307b 3efb9341 a9497adf 33453669 017a2056)
 
-japicmp=0.27.0
+japicmp=1.1.0
 
 # Today's compiler and Maven object to more than those of a released version's time.
 lenient=(-Denforcer.skip -Dmaven.compiler.failOnWarning=false)
