@@ -5,6 +5,7 @@
 strict_since=1b6affc
 # Not what goes against the habits of this code, or asks for Guava.
 unwanted="-Xep:FutureReturnValueIgnored:OFF -Xep:MissingSummary:OFF -Xep:OperatorPrecedence:OFF -Xep:StringSplitter:OFF"
+unwanted+=" -Xep:InlineFormatString:OFF -Xep:MixedMutabilityReturnType:OFF"
 
 class_path_of_all() {
   {

@@ -48,7 +48,7 @@ class NetworkThreadsTest {
       server.setSoTimeout(60_000);
       HttpClient http = HttpClient.newHttpClient();
       Client etcd = Client.builder().endpoints("http://127.0.0.1:" + server.getLocalPort()).build();
-      var unused = etcd.getClusterClient().listMember();
+      var _ = etcd.getClusterClient().listMember();
       try (Socket connected = server.accept()) {
         connected.setSoTimeout(60_000);
         for (Thread thread : NetworkThreads.end()) {

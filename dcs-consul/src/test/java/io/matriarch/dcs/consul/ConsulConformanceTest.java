@@ -89,7 +89,7 @@ class ConsulConformanceTest extends ConnectedStoreConformanceKit implements Peer
             "PUT", "/v1/session/destroy/" + Json.asObject(entry).orElseThrow().get("Session"), "");
       }
 
-      /** Looks less often than the kit would: each look is a request. */
+      // Looks less often than the kit would: each look is a request.
       @Override
       public void pass(Duration time) {
         super.pass(time.plusMillis(70));

@@ -67,7 +67,7 @@ final class ServerStates {
       Collection<? extends CompletableFuture<?>> answers, Duration promptly) {
     CompletableFuture<Boolean> tells = new CompletableFuture<>();
     for (CompletableFuture<?> answer : answers) {
-      var unused =
+      var _ =
           answer.whenComplete(
               (status, failure) -> {
                 if (failure == null || Failure.of(failure).is(Failure.Kind.REJECTED)) {

@@ -6,7 +6,9 @@ import io.matriarch.core.net.JdkThreads;
 import io.matriarch.dcs.support.SectionReader;
 import java.io.File;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -35,7 +37,7 @@ final class HttpClients {
   final Optional<String> namespace;
 
   private final Set<HttpClient> replaced = new HashSet<>();
-  private final Set<CompletableFuture<?>> watches = new HashSet<>();
+  private final List<CompletableFuture<?>> watches = new ArrayList<>();
   private SectionReader section;
   private Config config;
   private volatile HttpClient current;
@@ -73,7 +75,7 @@ final class HttpClients {
    */
   synchronized CompletableFuture<?> whenReplaced(HttpClient client) {
     CompletableFuture<Void> end = new CompletableFuture<>();
-    if (client == current) {
+    if (client.equals(current)) {
       watches.add(end);
     } else {
       end.complete(null);
@@ -88,7 +90,7 @@ final class HttpClients {
   }
 
   synchronized void answered(HttpClient client) {
-    if (client == current) {
+    if (client.equals(current)) {
       answers++;
     }
   }
@@ -98,7 +100,7 @@ final class HttpClients {
    * the same dead server, and each would cost a renewal.
    */
   synchronized void silent(HttpClient client, long answersBefore) {
-    if (client == current && answers > 0 && answers == answersBefore && !closed) {
+    if (client.equals(current) && answers > 0 && answers == answersBefore && !closed) {
       try {
         replace(client(section, config));
       } catch (IllegalArgumentException unreadable) {

@@ -127,7 +127,7 @@ record Losses(Observations seen, ClusterView view, List<PeerStatus> answers) {
             .filter(stays)
             .map(MemberFacts::storeServers)
             .filter(known -> !known.isEmpty())
-            .min(Comparator.comparing(known -> known.size() - count(known, inside)))
+            .min(Comparator.comparingLong(known -> known.size() - count(known, inside)))
             .orElse(List.of());
     StoreServers store = seen.store().orElse(StoreServers.UNTOLD);
     if (store.count() == 0

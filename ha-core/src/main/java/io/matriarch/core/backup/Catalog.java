@@ -230,7 +230,7 @@ public record Catalog(
             .filter(each -> spanOf(each) == span)
             .min(
                 Comparator.comparing(Backup::damaged)
-                    .thenComparing(Backup::repository)
+                    .thenComparingInt(Backup::repository)
                     .thenComparing(Backup::stop, Comparator.reverseOrder()))
             .orElseThrow();
     boolean last = span == spans.size() - 1 && !broken;

@@ -73,7 +73,7 @@ final class Candidates {
             Comparator.comparing(
                     (Server server) ->
                         leader.site().isPresent() && !server.site().equals(leader.site()))
-                .thenComparing(server -> -server.tags().priority())
+                .thenComparingLong(server -> -server.tags().priority())
                 .thenComparing(server -> leader.lsn().bytes() - server.lsn().bytes() > NEAR_BYTES)
                 .thenComparing(cluster::cascades)
                 .thenComparing(server -> !server.ours())

@@ -75,7 +75,7 @@ public record UpgradeRequest(
             .thenComparing(member -> sync.filter(it -> it.lists(member.name())).isEmpty())
 
             // A site keeps its only member.
-            .thenComparing(
+            .thenComparingLong(
                 member ->
                     view.members().values().stream()
                         .filter(other -> other.site().equals(member.site()))

@@ -33,7 +33,7 @@ public final class Vocabulary {
   private static final Pattern WORD =
       Pattern.compile(
           WORDS.keySet().stream()
-              .sorted(Comparator.comparing(String::length).reversed())
+              .sorted(Comparator.comparingInt(String::length).reversed())
               .collect(Collectors.joining("|", "(?<![^ ])(", ")(?=[,.:;?]?( |$))")));
 
   private static final Pattern OFFSET = Pattern.compile("(?<=\\d:)[0-9A-F]{1,7}/[0-9A-F]{1,8}\\b");

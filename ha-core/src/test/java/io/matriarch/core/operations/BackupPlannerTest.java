@@ -54,7 +54,7 @@ class BackupPlannerTest {
   private record Event(Instant at, long order, Runnable work) {}
 
   private final PriorityQueue<Event> events =
-      new PriorityQueue<>(Comparator.comparing(Event::at).thenComparing(Event::order));
+      new PriorityQueue<>(Comparator.comparing(Event::at).thenComparingLong(Event::order));
   private final List<Agent> agents = List.of(new Agent(), new Agent(), new Agent());
   private final List<Backup> backups = new ArrayList<>();
   private final List<Job> drills = new ArrayList<>();

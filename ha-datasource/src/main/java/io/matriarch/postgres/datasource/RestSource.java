@@ -106,7 +106,7 @@ final class RestSource implements LeaderSource {
   private ClusterSnapshot snapshot(List<ClusterAnswer> answers, Duration within)
       throws InterruptedException {
     lastListed = listNobody(answers) ? lastListed : answers;
-    ClusterAnswer newest = answers.stream().max(Comparator.comparing(ClusterAnswer::age)).get();
+    ClusterAnswer newest = answers.stream().max(Comparator.comparingLong(ClusterAnswer::age)).get();
     learn(answers);
     MonoTime sentAt = ticker.now();
     Optional<ClusterAnswer.Member> leader = newest.leader();
@@ -222,16 +222,16 @@ final class RestSource implements LeaderSource {
   }
 
   private static String reason(URI member, Throwable cause) {
-    if (cause instanceof SSLHandshakeException) {
-      return "the TLS handshake has failed: %s; set sslrootcert to the cluster's ca.crt, and use a host that the certificate names"
-          .formatted(cause.getMessage());
-    } else if (cause instanceof ConnectException || cause instanceof UnknownHostException) {
-      return "no connection";
-    } else if (cause instanceof HttpTimeoutException || cause instanceof InterruptedException) {
-      return SILENT;
-    }
-    return cause.getMessage()
-        + (member.getScheme().equals("http") ? "; write https:// if the API has TLS" : "");
+    return switch (cause) {
+      case SSLHandshakeException _ ->
+          "the TLS handshake has failed: %s; set sslrootcert to the cluster's ca.crt, and use a host that the certificate names"
+              .formatted(cause.getMessage());
+      case ConnectException _, UnknownHostException _ -> "no connection";
+      case HttpTimeoutException _, InterruptedException _ -> SILENT;
+      default ->
+          cause.getMessage()
+              + (member.getScheme().equals("http") ? "; write https:// if the API has TLS" : "");
+    };
   }
 
   /** What has come in time: all, or what the slow ones' grace leaves. */

@@ -63,7 +63,8 @@ final class InfoReader {
 
   private Map<String, Object> object() {
     Map<String, Object> members = new HashMap<>();
-    while (json.nextName() instanceof String name) {
+    while (json.nextToken() == JsonToken.PROPERTY_NAME) {
+      String name = json.currentName();
       json.nextToken();
       value().ifPresent(value -> members.put(name, value));
     }

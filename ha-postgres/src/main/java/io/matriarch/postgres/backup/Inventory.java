@@ -282,7 +282,7 @@ final class Inventory {
             .map(Entry::backup)
             .filter(backup -> backup.type().equals("full"))
             .min(
-                Comparator.comparing(Catalog.Backup::repository)
+                Comparator.comparingInt(Catalog.Backup::repository)
                     .thenComparing(Catalog.Backup::start, Comparator.reverseOrder()))
             .map(Catalog.Backup::start),
         spans,

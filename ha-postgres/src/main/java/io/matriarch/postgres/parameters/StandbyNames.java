@@ -78,7 +78,7 @@ public final class StandbyNames {
   private static List<String> names(String list) {
     List<String> names = new ArrayList<>();
     Matcher name = NAME.matcher(list);
-    while (!name.hitEnd() && name.lookingAt()) {
+    while (name.lookingAt()) {
       String quoted = name.group("quoted");
       names.add(member(quoted == null ? name.group("plain") : quoted.replace("\"\"", "\"")));
       boolean more = list.charAt(name.end() - 1) == ',';

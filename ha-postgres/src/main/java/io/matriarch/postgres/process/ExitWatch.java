@@ -71,7 +71,10 @@ public final class ExitWatch implements AutoCloseable {
     boolean connected = false;
     try (Connection connection = connections.local("matriarch sentinel", CONNECT)) {
       connected = keep(connection);
-      while (connected) {
+      if (!connected) {
+        return;
+      }
+      while (true) {
         // Nobody notifies this connection; the call returns only by failing.
         connection.unwrap(PGConnection.class).getNotifications(0);
       }

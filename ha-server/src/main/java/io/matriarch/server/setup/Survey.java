@@ -81,8 +81,8 @@ public record Survey(StoreStatus view, Links links, Optional<String> shutOut) {
         links.answers().values().stream()
             .max(
                 Comparator.comparing(StoreStatus::serves)
-                    .thenComparing(StoreStatus::version)
-                    .thenComparing(status -> status.membership().next()))
+                    .thenComparingLong(StoreStatus::version)
+                    .thenComparingLong(status -> status.membership().next()))
             .orElse(first);
     return new Survey(
         view,

@@ -165,7 +165,7 @@ public final class AdminPort {
 
   private static SSLSocket connect(Socket plain, HostPort server, SSLContext tls, Duration within)
       throws IOException {
-    CompletableFuture<Void> unused = closeAfter(plain, within);
+    CompletableFuture<Void> _ = closeAfter(plain, within);
     plain.setTcpNoDelay(true);
     plain.connect(new InetSocketAddress(server.host(), server.port()), (int) TO_ASK.toMillis());
     SSLSocket socket =

@@ -534,6 +534,7 @@ final class FencedConnection {
     return null;
   }
 
+  @SuppressWarnings("ReferenceEquality") // This is the proxy's own equals.
   private static Object wrap(Object wrapped, Handler handler) {
     ClassLoader loader = ClassUtils.getDefaultClassLoader();
     return Proxy.newProxyInstance(

@@ -253,7 +253,7 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
     FirstResult result = first.orElse(null);
     try {
       if (result != null && result.known.getCount() > 0) {
-        boolean unused =
+        boolean _ =
             result.known.await(result.deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
       }
     } catch (InterruptedException e) {

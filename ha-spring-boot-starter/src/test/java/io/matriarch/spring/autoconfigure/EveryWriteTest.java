@@ -197,7 +197,7 @@ class EveryWriteTest extends OnOneServer {
   @Test
   void aResultSetIsCompleteAndDoesNotLeadAroundTheFence() {
     Work late =
-        (connection, unused) -> {
+        (connection, _) -> {
           Statement statement =
               connection.createStatement(ResultSet.TYPE_FORWARD_ONLY, ResultSet.CONCUR_UPDATABLE);
           assertThatThrownBy(() -> statement.execute("SELECT 1 / 0")).hasMessageContaining("zero");

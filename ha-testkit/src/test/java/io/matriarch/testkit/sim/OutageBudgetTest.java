@@ -48,7 +48,7 @@ class OutageBudgetTest {
   private static final int NEXT = PlannedFault.afterLeader(1);
   private static final int LAST = PlannedFault.afterLeader(2);
 
-  private record Trouble(Fault fault, int node, double lasts) {
+  record Trouble(Fault fault, int node, double lasts) {
     @Override
     public String toString() {
       String whom = node == LEADER ? "the leader" : "replica " + (LEADER - node);
@@ -59,7 +59,7 @@ class OutageBudgetTest {
   /**
    * The fault comes {@code gap} seconds after the disturbance has ended and writes have resumed.
    */
-  private record Trial(int nodes, int ttl, Trouble disturbance, double gap, Trouble fault) {
+  record Trial(int nodes, int ttl, Trouble disturbance, double gap, Trouble fault) {
     SimCase withSeed(long seed) {
       PlannedFault first = Calm.of(disturbance.node(), disturbance.fault(), 0, disturbance.lasts());
       double ended = disturbance.lasts();
@@ -97,7 +97,7 @@ class OutageBudgetTest {
   }
 
   /** A former wait, as the edit that puts it back, and trials of which one cost a whole ttl. */
-  private record OldWait(String title, Edit edit, List<Trial> trials) {
+  record OldWait(String title, Edit edit, List<Trial> trials) {
     OldWait(String title, Edit edit, Trial trial) {
       this(title, edit, List.of(trial));
     }

@@ -41,7 +41,7 @@ class PeerLeaseMutationTest {
   private static final int SEEDS = 100;
   private static Mutant mutant;
 
-  private record Mutation(
+  record Mutation(
       String title, int firstSeed, Swarm swarm, List<Edit> edits, Set<String> invariants) {
     @Override
     public String toString() {

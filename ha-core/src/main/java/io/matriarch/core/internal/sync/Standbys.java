@@ -86,10 +86,10 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
     return Comparator.comparing((Candidate c) -> !c.streams())
         .thenComparing(c -> !c.mayLead())
         .thenComparing(Candidate::suspect)
-        .thenComparing(c -> -c.member().tags().syncPriority())
+        .thenComparingLong(c -> -c.member().tags().syncPriority())
         .thenComparing(c -> !c.awaited())
         .thenComparing(c -> !c.listed())
-        .thenComparing(c -> -c.confirmed())
+        .thenComparingLong(c -> -c.confirmed())
         .thenComparing(c -> c.member().name());
   }
 
@@ -224,7 +224,7 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
             .sorted(
                 Comparator.comparing(Candidate::silent)
                     .thenComparing(holdsUp::test)
-                    .thenComparing(c -> rule(s) == CrossSite.BALANCED ? turn(c, sound) : 0)
+                    .thenComparingLong(c -> rule(s) == CrossSite.BALANCED ? turn(c, sound) : 0)
                     .thenComparing(c -> !isPreferred(s, c.member()))
                     .thenComparing(
                         c -> !c.awaited() && inSiteOf(c, bestFirst).anyMatch(Candidate::silent)))

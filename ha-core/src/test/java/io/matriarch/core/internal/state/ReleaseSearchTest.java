@@ -31,7 +31,7 @@ class ReleaseSearchTest {
   private static final int LAST_TICK = 3;
   private static final int LAST_TERM = 3;
 
-  private enum Bug {
+  enum Bug {
     NONE,
     LEADER_KEEPS_ITS_RIGHT,
     EARLY_READS_COUNT,

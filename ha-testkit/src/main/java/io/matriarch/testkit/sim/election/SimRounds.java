@@ -106,17 +106,14 @@ final class SimRounds {
   }
 
   private static long idOf(Event event) {
-    if (event instanceof LeaseEvent.Answered answered) {
-      return answered.id();
-    } else if (event instanceof LeaseEvent.Failed failed) {
-      return failed.id();
-    } else if (event instanceof StoreEvent.Read read) {
-      return read.id();
-    } else if (event instanceof StoreEvent.ReadFailed failed) {
-      return failed.id();
-    } else if (event instanceof StoreEvent.Written written) {
-      return written.id();
-    }
-    return event instanceof StoreEvent.WriteFailed failed ? failed.id() : 0;
+    return switch (event) {
+      case LeaseEvent.Answered answered -> answered.id();
+      case LeaseEvent.Failed failed -> failed.id();
+      case StoreEvent.Read read -> read.id();
+      case StoreEvent.ReadFailed failed -> failed.id();
+      case StoreEvent.Written written -> written.id();
+      case StoreEvent.WriteFailed failed -> failed.id();
+      default -> 0;
+    };
   }
 }
