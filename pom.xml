@@ -580,7 +580,8 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
-        <version>1.10.2</version>
+        <!-- Release 1.10 ignores the POM that shading has reduced, so users would inherit fabric8. -->
+        <version>1.7.3</version>
         <executions>
           <execution>
             <!-- After "package", where shading replaces a POM. -->

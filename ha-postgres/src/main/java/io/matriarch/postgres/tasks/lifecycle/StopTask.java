@@ -115,7 +115,7 @@ public final class StopTask {
         instance.postmaster().beginFastShutdown();
         ShutdownWatch watch = new ShutdownWatch(instance, task, senders, restarting);
         try {
-          awaitShutdown(watch, quitAt, task);
+          awaitShutdown(watch, restarting, quitAt, task);
         } catch (TaskCancelled | InterruptedException cancelled) {
           if (task.successors().isEmpty() || !endsWithoutSuccessor(watch, senders)) {
             throw cancelled;
@@ -150,7 +150,8 @@ public final class StopTask {
   }
 
   /** A suspended server goes on with its shutdown when it is resumed, or else it is fenced. */
-  private void awaitShutdown(ShutdownWatch watch, MonoTime quitAt, TaskContext task)
+  private void awaitShutdown(
+      ShutdownWatch watch, boolean restarting, MonoTime quitAt, TaskContext task)
       throws ResourceException, TaskCancelled, InterruptedException {
     Poll.until(
         () -> {
@@ -171,6 +172,10 @@ public final class StopTask {
     if (watch.isFinal()) {
       // Everything is saved; only archiving hangs. The rest is archived after the start.
       task.stage(TaskStage.progress("archiving hangs; ending the server without it"));
+    } else if (restarting && instance.ticker().now().hasReached(quitAt)) {
+      // A process that also ignored SIGQUIT would be fenced, and a fence cancels the restart.
+      stopAtOnce("a process ignores the shutdown", watch);
+      return;
     } else if (instance.ticker().now().hasReached(quitAt)) {
       LOG.warn("stopping takes too long: stopping at once");
     } else {
