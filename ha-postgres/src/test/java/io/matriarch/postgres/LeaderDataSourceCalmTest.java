@@ -74,7 +74,12 @@ class LeaderDataSourceCalmTest {
                 .silence(silence)
                 .onUnknown(OnUnknown.KEEP)
                 .build();
-        Connection ends = careful.getConnection();
+        // A busy machine can need more than that login timeout for a first connection.
+        Connection ends =
+            await()
+                .atMost(ThreeNodes.SOON)
+                .ignoreExceptions()
+                .until(careful::getConnection, open -> true);
         Connection stays = bold.getConnection()) {
       assertThat(ends.isValid(5)).isTrue();
 

@@ -59,6 +59,15 @@ class PostmasterTest {
   void aLaunchWaitsForTheFence() throws Exception {
     postmaster.launch(STUBBORN, 0);
     long first = postmaster.pid().orElseThrow();
+    // The shell ignores the fence's first signal only once it has reached its sleep.
+    ProcessHandle shell = ProcessHandle.of(first).orElseThrow();
+    await()
+        .atMost(SOON)
+        .until(
+            () ->
+                shell
+                    .descendants()
+                    .anyMatch(child -> child.info().command().orElse("").endsWith("/sleep")));
 
     CompletableFuture<Void> fence = CompletableFuture.runAsync(postmaster::fence);
     await().atMost(SOON).until(() -> postmaster.fences() == 1);
