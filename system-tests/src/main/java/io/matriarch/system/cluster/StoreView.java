@@ -2,6 +2,7 @@ package io.matriarch.system.cluster;
 
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterId;
+import io.matriarch.core.model.LeaderBeacon;
 import io.matriarch.core.wire.KeyLayout;
 import java.util.Optional;
 
@@ -21,6 +22,13 @@ public abstract class StoreView implements AutoCloseable {
   /** The document that the cluster's creation leaves. */
   public final Optional<String> initialize() throws InterruptedException {
     return text(keys.initialize());
+  }
+
+  /** Whether the status still warns of a primary that a pause has left without its leash. */
+  public final boolean notesPausedPrimary() throws InterruptedException {
+    return text(keys.status())
+        .filter(status -> status.contains(LeaderBeacon.UNGUARDED))
+        .isPresent();
   }
 
   /** The leader's position in the last status that it published. */

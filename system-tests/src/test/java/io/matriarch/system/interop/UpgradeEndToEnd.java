@@ -11,6 +11,7 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.system.cluster.AgentProgram;
 import io.matriarch.system.cluster.DemoNode;
 import io.matriarch.system.cluster.StoreKind;
+import io.matriarch.system.cluster.StoreView;
 import io.matriarch.system.cluster.Timing;
 import io.matriarch.system.cluster.Wait;
 import java.nio.file.Path;
@@ -223,6 +224,12 @@ class UpgradeEndToEnd {
       startTodays(node);
     }
     mixed.pause(nodes.get(0), false);
+    // A leader that dies before this point counts as lost during the pause, and is not replaced.
+    StoreView store = mixed.cluster().store();
+    Wait.until(
+        "the leader's end of the pause",
+        SOON,
+        () -> store.leader().isPresent() && !store.notesPausedPrimary());
   }
 
   private static void startTodays(DemoNode node) throws Exception {
