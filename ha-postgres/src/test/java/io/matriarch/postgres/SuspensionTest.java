@@ -19,6 +19,7 @@ import io.matriarch.core.resource.ResourceReport.RunPhase;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.Suspender;
 import io.matriarch.core.resource.Suspender.Probe;
+import io.matriarch.core.resource.SuspenderLateException;
 import io.matriarch.core.resource.Watchdog;
 import io.matriarch.postgres.leash.Leash;
 import io.matriarch.postgres.leash.LeashProgram;
@@ -235,8 +236,7 @@ class SuspensionTest {
       }
 
       assertThatThrownBy(() -> leash.suspendAt(clock.now().plus(LONG), within))
-          .hasMessageContaining("late");
-      leash.suspendAt(MonoTime.MAX, within);
+          .isInstanceOf(SuspenderLateException.class);
     }
     leash.suspendAt(clock.now().plus(LONG), within);
   }

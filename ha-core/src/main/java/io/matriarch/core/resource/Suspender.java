@@ -41,7 +41,8 @@ public interface Suspender {
    * @param instant an instant on the node's clock, or {@link MonoTime#MAX} to never suspend
    * @param within how long to wait for confirmation that the new instant is active
    * @throws ResourceException if it is unknown whether the new or the previous instant is active,
-   *     or if the resource cannot be suspended. The message is shown to operators
+   *     or if the resource cannot be suspended. The message is shown to operators. A {@link
+   *     SuspenderLateException} reports that the implementation has recently been late
    */
   void suspendAt(MonoTime instant, Duration within) throws ResourceException;
 

@@ -3,6 +3,7 @@ package io.matriarch.postgres.leash;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.SuspenderLateException;
 import io.matriarch.postgres.control.PostmasterFile;
 import io.matriarch.postgres.os.ProcessFiles;
 import java.nio.file.Files;
@@ -40,7 +41,7 @@ final class SuspensionCheck {
   /** When the leash showed a late wake-up that no order has reported yet. */
   private MonoTime lateAt = MonoTime.MIN;
 
-  /** An order of the present peer lease has reported a late wake-up. */
+  /** The previous order has reported a late wake-up. */
   private boolean lateTold;
 
   SuspensionCheck(Path dataDir, Ticker ticker, DoubleSupplier quota) {
@@ -95,12 +96,12 @@ final class SuspensionCheck {
     MonoTime now = ticker.now();
     confirmedAt = instant.equals(last) ? confirmedAt : now;
     last = instant;
-    lateTold &= !instant.equals(MonoTime.MAX);
     if (shown.filter(told -> told.late().compareTo(margin.dividedBy(2)) > 0).isPresent()) {
       lateAt = now;
     }
     boolean late = !lateTold && now.isBefore(lateAt.plus(REMEMBERED));
-    // Only once, like a late leash below.
+    lateTold = false;
+    // Only once, because repeated failures would have a suspended primary fenced.
     if (!quotaTold && instant.isFinite() && now.isBefore(instant)) {
       requireQuota(margin);
     }
@@ -121,11 +122,11 @@ final class SuspensionCheck {
         && LeashProcess.runs(before.get())) {
       throw new ResourceException("the leash has not suspended PostgreSQL");
     }
-    // Only once: repeated failures would have a suspended primary fenced.
+    // Never twice in a row: that would have a suspended primary fenced.
     if (late && now.isBefore(instant)) {
       lateAt = MonoTime.MIN;
       lateTold = true;
-      throw new ResourceException(LATE);
+      throw new SuspenderLateException(LATE);
     }
   }
 }

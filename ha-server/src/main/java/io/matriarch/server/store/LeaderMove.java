@@ -15,17 +15,27 @@ import java.util.function.UnaryOperator;
  * @param calm rounds in a row in which a move was wanted and harmless
  * @param apart rounds in a row in which this machine did not have both
  * @param patience the calm rounds that the next attempt waits for
+ * @param slow the rounds for which the store still counts as slow
  */
-record LeaderMove(long calm, long apart, long patience) {
-  static final LeaderMove FIRST = new LeaderMove(0, 0, 5);
+record LeaderMove(long calm, long apart, long patience, long slow) {
+  static final LeaderMove FIRST = new LeaderMove(0, 0, 5, 0);
   private static final int MOST_PATIENCE = 600;
   private static final int ROUNDS_OF_SUCCESS = 60;
+  private static final int ROUNDS_AFTER_A_STALL = 30;
 
   LeaderMove next(boolean together, boolean harmless) {
+    long stillSlow = Math.max(0, slow - 1);
     if (together) {
-      return new LeaderMove(harmless ? calm + 1 : 0, 0, patience);
+      return new LeaderMove(harmless && slow == 0 ? calm + 1 : 0, 0, patience, stillSlow);
     }
-    return apart < ROUNDS_OF_SUCCESS ? new LeaderMove(0, apart + 1, patience) : FIRST;
+    return apart < ROUNDS_OF_SUCCESS
+        ? new LeaderMove(0, apart + 1, patience, stillSlow)
+        : new LeaderMove(0, 0, FIRST.patience, stillSlow);
+  }
+
+  /** An election on slow disks can outlast the lease that the stall has already shortened. */
+  LeaderMove slowed() {
+    return new LeaderMove(0, apart, patience, ROUNDS_AFTER_A_STALL);
   }
 
   boolean isDue() {
@@ -34,7 +44,7 @@ record LeaderMove(long calm, long apart, long patience) {
 
   /** A lead that stays or comes back is left alone for longer each time. */
   LeaderMove attempted() {
-    return new LeaderMove(0, 0, Math.min(MOST_PATIENCE, 3 * patience));
+    return new LeaderMove(0, 0, Math.min(MOST_PATIENCE, 3 * patience), slow);
   }
 
   /**

@@ -35,9 +35,11 @@ import org.apache.zookeeper.server.ZKDatabase;
 import org.apache.zookeeper.server.ZooKeeperServer;
 import org.apache.zookeeper.server.admin.AdminServer;
 import org.apache.zookeeper.server.auth.ProviderRegistry;
+import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
 import org.apache.zookeeper.server.quorum.Election;
 import org.apache.zookeeper.server.quorum.Follower;
 import org.apache.zookeeper.server.quorum.Leader;
+import org.apache.zookeeper.server.quorum.LeaderZooKeeperServer;
 import org.apache.zookeeper.server.quorum.LearnerHandler;
 import org.apache.zookeeper.server.quorum.QuorumCnxManager;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
@@ -57,6 +59,13 @@ final class Peer extends QuorumPeerMain {
    * The other voters agree within 0.3 s. If one of them fails just then, the store waits this long.
    */
   private static final Duration ABSTENTION = Duration.ofMillis(1500);
+
+  /**
+   * How long the leader waits for a follower's disk. ZooKeeper would use {@code syncLimit}, which
+   * must stay short because it also decides how soon a dead server is noticed. A follower whose
+   * disk stalls still answers pings, so the two cases can be told apart.
+   */
+  private static final Duration LONGEST_WRITE = Duration.ofSeconds(20);
 
   /** The time after giving way in which commands wait for a whole store. */
   static final Duration MOVE = Duration.ofSeconds(10);
@@ -122,6 +131,16 @@ final class Peer extends QuorumPeerMain {
           protected synchronized void setFollower(Follower next) {
             follows(next != null);
             super.setFollower(next);
+          }
+
+          @Override
+          protected Leader makeLeader(FileTxnSnapLog log) throws IOException {
+            return new Leader(this, new LeaderZooKeeperServer(log, this, getZkDb())) {
+              @Override
+              public int syncTimeout() {
+                return (int) LONGEST_WRITE.toMillis();
+              }
+            };
           }
 
           @Override
@@ -321,6 +340,17 @@ final class Peer extends QuorumPeerMain {
         .map(node -> node.getData())
         .map(data -> new String(data, UTF_8))
         .orElse("");
+  }
+
+  /** The ID of the last write that this server has proposed as the leader; otherwise 0. */
+  long lastProposed() {
+    Leader leader = started.join().leader;
+    return leader == null ? 0 : leader.getLastProposed();
+  }
+
+  /** Whether the write with this ID is committed in this server's copy. */
+  boolean hasApplied(long write) {
+    return tree().lastProcessedZxid >= write;
   }
 
   private DataTree tree() {

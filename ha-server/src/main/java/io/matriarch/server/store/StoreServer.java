@@ -132,6 +132,7 @@ public final class StoreServer {
   private void watch(Peer peer) throws IOException, GeneralSecurityException, InterruptedException {
     long published = 0;
     long roundsWithoutMajority = 0;
+    long proposed = 0;
     for (long round = 0; peer.isAlive(); round++) {
       StoreStatus status = peer.status(keys);
       tell(status);
@@ -165,6 +166,9 @@ public final class StoreServer {
       if (status.leads()) {
         chooseVoters(peer, status, round - primarySince < ROUNDS_OF_A_NEW_PRIMARY ? "" : primary);
       }
+      // A write that was proposed a round ago is still waiting for the disks.
+      move = peer.hasApplied(proposed) ? move : move.slowed();
+      proposed = peer.lastProposed();
       move = move.next(status.besidePrimary(), mayMove(peer, status));
       if (move.isDue()) {
         move = move.attempted();

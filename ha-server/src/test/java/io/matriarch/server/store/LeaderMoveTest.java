@@ -42,6 +42,16 @@ class LeaderMoveTest {
         .containsExactly(5, 75);
   }
 
+  @Test
+  void aStoreThatWasSlowIsLeftAloneForHalfAMinute() {
+    LeaderMove move = LeaderMove.FIRST.slowed();
+    int rounds = 0;
+    for (; !move.isDue(); rounds++) {
+      move = move.next(true, true);
+    }
+    assertThat(rounds).isEqualTo(36);
+  }
+
   private static List<Integer> attempts(int rounds, IntPredicate together, IntPredicate harmless) {
     List<Integer> attempts = new ArrayList<>();
     LeaderMove move = LeaderMove.FIRST;

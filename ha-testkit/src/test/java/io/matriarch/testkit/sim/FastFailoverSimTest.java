@@ -245,7 +245,7 @@ class FastFailoverSimTest {
   }
 
   @Test
-  void aLateLeashEndsThePeerLeaseAndNotThePrimary() {
+  void aLateLeashDoesNotStopThePrimary() {
     RunResult run =
         run(
             1,

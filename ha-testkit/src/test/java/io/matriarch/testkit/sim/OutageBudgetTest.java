@@ -191,6 +191,22 @@ class OutageBudgetTest {
     }
   }
 
+  static Stream<Arguments> shortStalls() {
+    return Stream.of(
+        arguments(3, new Trouble(Fault.LATE_LEASH, LEADER, 0.4)),
+        arguments(3, new Trouble(Fault.AGENT_PAUSE, LEADER, 3)),
+        arguments(2, new Trouble(Fault.AGENT_PAUSE, NEXT, 3)),
+        arguments(2, new Trouble(Fault.MACHINE_PAUSE, NEXT, 3)));
+  }
+
+  @ParameterizedTest(name = "{0} databases, {1}")
+  @MethodSource("shortStalls")
+  void fastFailoverIsBackHalfASecondAfterAStall(int nodes, Trouble stall) {
+    Trial trial = new Trial(nodes, TTL_OF_INIT, stall, 0.5, fault(Fault.NODE_CRASH, LEADER));
+
+    assertThat(median(seed -> outage(trial, seed))).isLessThanOrEqualTo(4.5);
+  }
+
   /** In these runs the leader is back in the store before its replicas, whose records expired. */
   @ParameterizedTest
   @CsvSource({"2, 4", "2, 5", "3, 4"})
@@ -210,9 +226,12 @@ class OutageBudgetTest {
     Edit waitsForStandby = new Edit("Standbys", "candidates.size() == 1", "!BUG && @");
     return Stream.of(
         new OldWait(
-            "two minutes after one late wake-up of the leash",
-            new Edit("SuspenderTrust", "times.length()", "BUG ? LONGEST_WAIT : @"),
-            new Trial(3, LONG_TTL, new Trouble(Fault.LATE_LEASH, LEADER, 0.4), 3, primaryDies)),
+            "a ttl after one late wake-up of the leash",
+            new Edit(
+                "SuspenderTrust",
+                "if (now.isBefore(stretchedUntil))",
+                "if (BUG || now.isBefore(stretchedUntil))"),
+            new Trial(3, LONG_TTL, new Trouble(Fault.LATE_LEASH, LEADER, 0.4), 0.5, primaryDies)),
         new OldWait(
             "a ttl while the standby is no voter",
             new Edit("TakeOverAttempt", "otherStandbys(s).findAny().isPresent()", "!BUG && @"),

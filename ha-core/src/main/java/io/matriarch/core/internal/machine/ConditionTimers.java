@@ -213,7 +213,8 @@ final class ConditionTimers {
         before,
         s.view().filter(view -> s.leader().isEmpty()),
         s.self(),
-        s.report().filter(report -> report.role() == Role.PRIMARY).isPresent(),
+        s.report().filter(report -> report.role() == Role.PRIMARY).isPresent()
+            || s.running(Role.REPLICA),
         s.now());
   }
 

@@ -235,9 +235,9 @@ public class LeaseManager {
       ended(draft, held, lost);
     } else if (!(draft.lease instanceof LeaseState.Held)
         && event.result() instanceof LeaseResult.Lost) {
-      // Time had ended the lease before, and the others had agreed. Now it is known that somebody
-      // may have led meanwhile, and let others lead who have not been asked.
-      draft.failsafe = FailsafeState.NONE;
+      // Time had ended the lease before, so its loss is no news. The members' agreement stays
+      // valid, as it would if this answer had never come. A read shows whether another member
+      // leads.
       draft.storeDirty();
     }
   }

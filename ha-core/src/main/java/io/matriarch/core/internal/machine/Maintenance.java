@@ -39,10 +39,11 @@ import java.util.function.Function;
 
 /** Turns what the planners want into effects, one store write at a time, in order of weight. */
 final class Maintenance {
+  private static final WritePlanner INITIALIZE = new InitializeWriter();
   private static final List<WritePlanner> PLANNERS =
       List.of(
           new UpgradeWriter(),
-          new InitializeWriter(),
+          INITIALIZE,
           new ConfigPublisher(),
           new MemberAnnouncer(),
           new FailoverKeyCleaner(),
@@ -66,7 +67,9 @@ final class Maintenance {
         && store.writing().isEmpty()
         && (current || SyncPlanner.isWinning(draft.situation()))) {
       boolean documents = store.showsOwnWrites() && draft.reached(store.noDocumentBefore());
-      (documents ? synchronize(draft, synchronizing) : Optional.<Write>empty())
+      // Without the system identifier in the store, no replica could succeed the first leader.
+      boolean first = current && !later && INITIALIZE.plan(draft.situation()).isPresent();
+      (documents && !first ? synchronize(draft, synchronizing) : Optional.<Write>empty())
           .or(() -> later || !current ? Optional.empty() : firstWrite(draft.situation(), documents))
           .ifPresent(write -> emit(draft, write));
     }

@@ -200,7 +200,10 @@ final class Surveyor {
             .handingOverSince()
             .filter(since -> draft.survey.doneAt().isAfter(since.plus(SOON)))
             .isPresent();
-    return draft.survey.doneAt().plus(writable || late ? LONG_GAP : GAP);
+    boolean unanswered =
+        draft.situation().lease().isPresent()
+            && draft.survey.answers().values().stream().noneMatch(PeerStatus::reachable);
+    return draft.survey.doneAt().plus(writable || late || unanswered ? LONG_GAP : GAP);
   }
 
   private static boolean handingOver(Draft draft) {

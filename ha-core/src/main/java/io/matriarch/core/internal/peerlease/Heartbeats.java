@@ -1,11 +1,13 @@
 package io.matriarch.core.internal.peerlease;
 
+import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.election.Situation;
 import io.matriarch.core.internal.peerlease.PeerMessage.Kind;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.wire.PeerLeaseCodec.PeerLease;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -32,6 +34,10 @@ final class Heartbeats {
 
   private String lastLeader = "";
   private MonoTime ledSince = MonoTime.MIN;
+
+  private boolean synchronous;
+  private MonoTime lapsedAt = MonoTime.MIN;
+  private MonoTime unsteadyUntil = MonoTime.MIN;
 
   private static final class Peer {
     MemberRecord member;
@@ -113,6 +119,23 @@ final class Heartbeats {
     return now.isBefore(ledSince.plus(times.probation()));
   }
 
+  /** Notes that the voters have not answered in time. */
+  void lapsed(MonoTime now, PeerLeaseTimes times) {
+    if (now.isBefore(lapsedAt.plus(times.series()))) {
+      unsteadyUntil = now.plus(times.series());
+    }
+    lapsedAt = now;
+  }
+
+  /**
+   * In a synchronous mode, members vote as soon as they answer, so that a short stall is not
+   * followed by seconds without fast failover. After two lapses the probation applies again,
+   * because a flapping link or a starved agent would otherwise keep suspending the primary.
+   */
+  private boolean skipsProbation(MonoTime now) {
+    return synchronous && now.hasReached(unsteadyUntil);
+  }
+
   /** Makes the next heartbeat due at once. */
   void hurry() {
     sendAt = MonoTime.MIN;
@@ -121,11 +144,14 @@ final class Heartbeats {
   /**
    * Sends a round of messages if one is due. Voters get a message even if their records have left
    * the store.
+   *
+   * @param length how long a grant is to last
    */
-  void send(Situation s, Kind kind, List<NodeName> voters, PeerLeaseTimes times) {
+  void send(Situation s, Kind kind, List<NodeName> voters, PeerLeaseTimes times, Duration length) {
     if (!s.reached(sendAt)) {
       return;
     }
+    synchronous = s.state().config().synchronous().mode() != Mode.OFF;
     sendAt = s.now().plus(times.heartbeat());
     s.reached(sendAt);
     s.view()
@@ -148,7 +174,7 @@ final class Heartbeats {
             peer.askedAt = s.now();
             effects.add(
                 new PeerLeaseEffect.Send(
-                    peer.member, question(s, peer, kind, times), s.now(), times.length()));
+                    peer.member, question(s, peer, kind, times, length), s.now(), length));
           }
         });
   }
@@ -158,12 +184,13 @@ final class Heartbeats {
    * has answered recently. A leader that can send but not receive would otherwise keep the voters
    * from taking over while its own server is suspended.
    */
-  private PeerMessage question(Situation s, Peer peer, Kind wanted, PeerLeaseTimes times) {
+  private PeerMessage question(
+      Situation s, Peer peer, Kind wanted, PeerLeaseTimes times, Duration length) {
     boolean heard = s.now().isBefore(peer.answeredAt.plus(times.grant()));
     boolean justHeard = s.now().isBefore(peer.answeredAt.plus(times.probe()));
     Kind kind = peer.session == 0 ? Kind.HELLO : justHeard ? wanted : Kind.HEARTBEAT;
     return PeerMessage.question(
-        s.state(), peer.member.name(), kind, id(), heard ? peer.session : 0, times.length());
+        s.state(), peer.member.name(), kind, id(), heard ? peer.session : 0, length);
   }
 
   void answered(PeerLeaseEffect.Send send, String text, MonoTime now) {
@@ -206,7 +233,12 @@ final class Heartbeats {
     if (question.kind() == Kind.HELLO) {
       // Keep the first session. A later session belongs to a voter that has forgotten the promises
       // of the first one.
-      peer.session = peer.session == 0 ? answer.get().session() : peer.session;
+      if (peer.session == 0 && answer.get().session() != 0) {
+        peer.session = answer.get().session();
+        if (skipsProbation(now)) {
+          hurry();
+        }
+      }
     } else if (question.session() == 0) {
       return;
     } else if (answer.get().kind() == Kind.YES) {
@@ -244,7 +276,8 @@ final class Heartbeats {
     List<NodeName> steady = new ArrayList<>();
     for (Map.Entry<NodeName, Peer> entry : peers.entrySet()) {
       Peer peer = entry.getValue();
-      if (peer.answeredAt.hasReached(peer.steadySince.plus(times.probation()))
+      if ((skipsProbation(now)
+              || peer.answeredAt.hasReached(peer.steadySince.plus(times.probation())))
           && now.isBefore(peer.answeredAt.plus(times.margin()))
           && peer.unfit.isEmpty()) {
         steady.add(entry.getKey());
@@ -269,13 +302,14 @@ final class Heartbeats {
     if (!proven.isEmpty() && now.isBefore(ledSince.plus(times.probe()))) {
       return true;
     }
-    return peers.values().stream()
-        .anyMatch(
-            peer ->
-                now.isBefore(peer.answeredAt.plus(times.margin()))
-                    && peer.answeredAt.isBefore(peer.steadySince.plus(times.probation()))
-                    && peer.answeredAt.hasReached(
-                        peer.steadySince.plus(times.probation()).minus(times.margin())));
+    return !skipsProbation(now)
+        && peers.values().stream()
+            .anyMatch(
+                peer ->
+                    now.isBefore(peer.answeredAt.plus(times.margin()))
+                        && peer.answeredAt.isBefore(peer.steadySince.plus(times.probation()))
+                        && peer.answeredAt.hasReached(
+                            peer.steadySince.plus(times.probation()).minus(times.margin())));
   }
 
   /**

@@ -52,6 +52,7 @@ final class PeerLeaseLeader {
   private static final int FAILED_ORDERS = 2;
 
   private static final String ANEW = "the peer lease is being re-established";
+  private static final String UNANSWERED = "the voters did not answer in time";
 
   private final List<PeerLeaseEffect> effects;
   private final Heartbeats heartbeats;
@@ -201,7 +202,8 @@ final class PeerLeaseLeader {
     }
     if (phase != Phase.FREE && phase != Phase.FORFEITED && !voters.isEmpty()) {
       boolean waive = phase == Phase.GIVING_UP && s.reached(waiveAt);
-      heartbeats.send(s, waive ? Kind.WAIVER : Kind.HEARTBEAT, voters, times);
+      heartbeats.send(
+          s, waive ? Kind.WAIVER : Kind.HEARTBEAT, voters, times, trust.length(s.now(), times));
     }
     order(s);
     write(s);
@@ -274,7 +276,7 @@ final class PeerLeaseLeader {
       reason = suspenderProblem.orElse("writes were suspended twice in a short time");
       return;
     }
-    heartbeats.send(s, Kind.HEARTBEAT, List.of(), times);
+    heartbeats.send(s, Kind.HEARTBEAT, List.of(), times, trust.length(s.now(), times));
     List<NodeName> steady = choose(s);
     Optional<String> objection = heartbeats.objection().or(() -> heartbeats.noTakeOver(s, steady));
     reason =
@@ -413,7 +415,7 @@ final class PeerLeaseLeader {
     if (failedOrders > 0) {
       return Optional.of(reason);
     } else if (s.reached(suspendAt().minus(times.margin()))) {
-      return Optional.of("the voters did not answer in time");
+      return Optional.of(UNANSWERED);
     }
     boolean changed =
         !hasSameTerm()
@@ -440,6 +442,9 @@ final class PeerLeaseLeader {
       effects.add(new PeerLeaseEffect.Note("fast failover: releasing the peer lease: " + why));
       phase = Phase.GIVING_UP;
       writeAt = MonoTime.MIN;
+      if (why.equals(UNANSWERED)) {
+        heartbeats.lapsed(now, times);
+      }
       // A waiver disables fast failover while the document still announces it. Changing the voters
       // is not urgent, so in that case the write gets a head start over the waivers.
       waiveAt = why.equals(ANEW) && !voters.equals(choose(s)) ? now.plus(times.heartbeat()) : now;
@@ -480,8 +485,24 @@ final class PeerLeaseLeader {
       ordered = instant;
       orderedAt = s.now();
       effects.add(
-          new PeerLeaseEffect.SuspendAt(instant, new Call(s.now().plus(times.length()), s.ttl())));
+          new PeerLeaseEffect.SuspendAt(
+              instant, new Call(s.now().plus(trust.length(s.now(), times)), s.ttl())));
     }
+  }
+
+  /** Takes in an order that has failed only because the suspender has woken late. */
+  void wokeLate(MonoTime instant, String problem, MonoTime now) {
+    if (phase != Phase.BOUND || failedOrders > 0 || !trust.forgives(now)) {
+      ordered(instant, Optional.of(problem), now);
+      return;
+    }
+    // The order does not count as confirmed, so the next step repeats it.
+    ordering = false;
+    ordered = confirmed;
+    heartbeats.hurry();
+    effects.add(
+        new PeerLeaseEffect.Note(
+            "fast failover: doubling its timeouts for two minutes: " + problem));
   }
 
   void ordered(MonoTime instant, Optional<String> problem, MonoTime now) {

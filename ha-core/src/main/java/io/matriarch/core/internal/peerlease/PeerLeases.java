@@ -181,6 +181,11 @@ public final class PeerLeases {
     leader.ordered(order.instant(), problem, now);
   }
 
+  /** Processes an order that has failed only because the suspender has woken late. */
+  public void wokeLate(PeerLeaseEffect.SuspendAt order, String problem, MonoTime now) {
+    leader.wokeLate(order.instant(), problem, now);
+  }
+
   public void probed(PeerLeaseEffect.Probe probe, Suspender.Probe found, MonoTime now) {
     leader.probed(probe, found);
     attempt.ifPresent(it -> it.probed(probe, found, now));

@@ -13,6 +13,7 @@ import io.matriarch.core.model.Ticker;
 import io.matriarch.core.peer.PeerLeaseGateway;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.Suspender;
+import io.matriarch.core.resource.SuspenderLateException;
 import io.matriarch.core.store.PeerLeaseStore;
 import io.matriarch.core.store.WriteResult;
 import java.time.Duration;
@@ -264,7 +265,7 @@ final class PeerLeaseRunner implements AutoCloseable {
       ordered = true;
       suspenderLane.submit(
           order.call(),
-          () -> confirmation(order, give(order), round),
+          () -> give(order, round),
           failure ->
               confirmation(
                   order, Optional.of("the order to suspend was not confirmed in time"), round));
@@ -303,12 +304,15 @@ final class PeerLeaseRunner implements AutoCloseable {
     return problem.isEmpty() && round.mayWait(ticker.now()) ? (Unhurried) result::run : result;
   }
 
-  private Optional<String> give(PeerLeaseEffect.SuspendAt order) {
+  /** Gives the order, and returns what the loop is to do with its result. */
+  private Runnable give(PeerLeaseEffect.SuspendAt order, Round round) {
     try {
       suspender().suspendAt(order.instant(), order.call().remaining(ticker.now()));
-      return Optional.empty();
+      return confirmation(order, Optional.empty(), round);
+    } catch (SuspenderLateException e) {
+      return () -> leases.wokeLate(order, e.getMessage(), ticker.now());
     } catch (ResourceException e) {
-      return Optional.of(e.getMessage());
+      return confirmation(order, Optional.of(e.getMessage()), round);
     }
   }
 

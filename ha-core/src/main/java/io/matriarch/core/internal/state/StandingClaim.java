@@ -38,20 +38,20 @@ public record StandingClaim(String version, MonoTime since) {
    *
    * @param before what stood before
    * @param leaderless the view, if it names no leader
-   * @param primaryHere this node has the data of a primary
+   * @param dataHere this node has the data of a primary, or runs as a replica
    */
   public static Optional<StandingClaim> next(
       Optional<StandingClaim> before,
       Optional<ClusterView> leaderless,
       NodeName self,
-      boolean primaryHere,
+      boolean dataHere,
       MonoTime now) {
     return leaderless
         .filter(
             view ->
                 view.members().values().stream()
                     .filter(member -> !member.name().equals(self))
-                    .noneMatch(member -> atWork(member, primaryHere)))
+                    .noneMatch(member -> atWork(member, dataHere)))
         .flatMap(ClusterView::initialize)
         .filter(claim -> claim.value().isEmpty())
         .map(
@@ -64,14 +64,14 @@ public record StandingClaim(String version, MonoTime since) {
   /**
    * Whoever lives and is neither idle nor ended badly may be creating the cluster, in ways that we
    * do not know, too: Patroni's recovery after a custom bootstrap is a server that starts, for
-   * hours. But a replica that is done starting waits for whoever has the primary's data: where
-   * these are here, the two must not wait for each other.
+   * hours. But a replica that is done starting creates nothing, so two members with data must not
+   * wait for each other.
    *
-   * @param primaryHere this node has the data of a primary
+   * @param dataHere this node has the data of a primary, or runs as a replica
    */
-  public static boolean atWork(MemberRecord member, boolean primaryHere) {
+  public static boolean atWork(MemberRecord member, boolean dataHere) {
     boolean idle = IDLE.contains(member.state());
-    boolean waitsForUs = primaryHere && (idle || member.state() == RunState.RUNNING);
+    boolean waitsForUs = dataHere && (idle || member.state() == RunState.RUNNING);
     return switch (member.role()) {
       case UNINITIALIZED -> !idle;
       case REPLICA -> !waitsForUs;

@@ -34,6 +34,7 @@ public final class PermitChecker implements Checker {
   private final boolean guarded;
   private final Map<Integer, Right> rights = new TreeMap<>();
   private final Map<Integer, AgreementWatch> agreements = new TreeMap<>();
+  private final Map<Integer, MonoTime> leaseEnds = new TreeMap<>();
   private final Map<Integer, MonoTime> writableSince = new TreeMap<>();
 
   /** By node, the server whose agent ended in pause, until another agent holds a lease for it. */
@@ -108,7 +109,7 @@ public final class PermitChecker implements Checker {
     }
     Right old = right(node);
     Right now = limited(old, node, event, step);
-    if (event instanceof LeaseEvent.Answered answered) {
+    if (event instanceof LeaseEvent.Answered answered && isNews(node, answered)) {
       now = now.lease(granted(now.lease(), answered, step, node.clock().now()));
     }
     MonoTime agreed =
@@ -157,6 +158,16 @@ public final class PermitChecker implements Checker {
             && read.view().initialize().filter(claim -> claim.value().isEmpty()).isPresent()
         ? MonoTime.later(before, read.view().sentAt().plus(CREATION))
         : before;
+  }
+
+  /** Every answer is news but the loss of a lease whose time has run out anyway. */
+  private boolean isNews(SimNode node, LeaseEvent.Answered answer) {
+    if (answer.result() instanceof LeaseResult.Held held) {
+      MonoTime from = MonoTime.earlier(held.countedFrom(), answer.sentAt());
+      leaseEnds.put(node.index(), ClusterFacts.permitEnd(from, held.guarantee()));
+    }
+    return !(answer.result() instanceof LeaseResult.Lost)
+        || node.clock().now().isBefore(leaseEnds.getOrDefault(node.index(), MonoTime.MAX));
   }
 
   private static MonoTime granted(

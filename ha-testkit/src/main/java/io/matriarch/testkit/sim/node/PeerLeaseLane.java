@@ -213,10 +213,16 @@ final class PeerLeaseLane {
           if (!deaf && suspender.takes(order.instant())) {
             suspender.suspendAt(order.instant());
           }
-          leases.ordered(
-              order,
-              deaf ? Optional.of("the leash is deaf") : suspender.complaint(order.instant()),
-              node.clock().now());
+          MonoTime now = node.clock().now();
+          if (deaf) {
+            leases.ordered(order, Optional.of("the leash is deaf"), now);
+          } else {
+            suspender
+                .complaint(order.instant())
+                .ifPresentOrElse(
+                    late -> leases.wokeLate(order, late, now),
+                    () -> leases.ordered(order, Optional.empty(), now));
+          }
           step();
         });
   }
