@@ -68,7 +68,11 @@ final class Maintenance {
         && (current || SyncPlanner.isWinning(draft.situation()))) {
       boolean documents = store.showsOwnWrites() && draft.reached(store.noDocumentBefore());
       // Without the system identifier in the store, no replica could succeed the first leader.
-      boolean first = current && !later && INITIALIZE.plan(draft.situation()).isPresent();
+      boolean first =
+          current
+              && !later
+              && store.view().flatMap(ClusterView::initialize).isPresent()
+              && INITIALIZE.plan(draft.situation()).isPresent();
       (documents && !first ? synchronize(draft, synchronizing) : Optional.<Write>empty())
           .or(() -> later || !current ? Optional.empty() : firstWrite(draft.situation(), documents))
           .ifPresent(write -> emit(draft, write));

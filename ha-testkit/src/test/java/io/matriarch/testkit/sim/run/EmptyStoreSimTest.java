@@ -57,11 +57,16 @@ class EmptyStoreSimTest {
     begin(seed);
     Optional<Sync> sync = primary.agent().orElseThrow().state().store().documents().sync();
     emptyStore(
-        () ->
-            replicas.stream()
-                .filter(node -> sync.filter(it -> it.provesComplete(node.name())).isEmpty())
-                .findFirst()
-                .ifPresent(SimNode::crash));
+        () -> {
+          replicas.stream()
+              .filter(node -> sync.filter(it -> it.provesComplete(node.name())).isEmpty())
+              .findFirst()
+              .ifPresent(SimNode::crash);
+          // A lagging read of the old keys would make the other replica vote, and then the dead
+          // one may have led. So the keys have been gone for longer than any read lags.
+          removeKeys();
+          world.runUntil(world.now().plusSeconds(5));
+        });
     await("a primary", this::hasPrimary);
     assertThat(lost()).isZero();
   }
@@ -151,6 +156,11 @@ class EmptyStoreSimTest {
     world.runUntil(world.now().plus(swarm.longestTtl()));
     await("the step down", () -> cluster.nodes().stream().allMatch(it -> it.server().standby()));
     meanwhile.run();
+    removeKeys();
+    cluster.store().endOutage();
+  }
+
+  private void removeKeys() {
     cluster
         .store()
         .operate(
@@ -158,7 +168,6 @@ class EmptyStoreSimTest {
               keys.removeCluster();
               return true;
             });
-    cluster.store().endOutage();
   }
 
   private boolean hasPrimary() {
