@@ -1,6 +1,7 @@
 package io.matriarch.core.internal.runtime;
 
 import io.matriarch.core.config.ConfigProblem;
+import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.effect.Effect;
 import io.matriarch.core.internal.effect.ResourceEffect;
 import io.matriarch.core.internal.effect.StoreEffect;
@@ -17,6 +18,7 @@ import io.matriarch.core.internal.plan.Intent;
 import io.matriarch.core.internal.state.LeaseState;
 import io.matriarch.core.internal.state.LeaseTimes;
 import io.matriarch.core.internal.state.NodeState;
+import io.matriarch.core.internal.sync.InForce;
 import io.matriarch.core.internal.sync.SyncPlanner;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MonoTime;
@@ -42,6 +44,7 @@ final class DecisionLog implements StepLog {
 
   private final Logger log = LoggerFactory.getLogger("io.matriarch.node");
   private final DutyLog duties = new DutyLog(log::warn);
+  private final DurabilityLog durability = new DurabilityLog(log::warn, log::info);
   private Duration keptTtl = Duration.ZERO;
   private String last = "";
   private final Map<String, String> failing = new HashMap<>();
@@ -64,7 +67,7 @@ final class DecisionLog implements StepLog {
     ttl(after);
     tags(after.settings().tags());
     refusal(before, after);
-    strictMode(after);
+    commits(after);
     duties.stepped(before, event, after);
     for (Effect effect : step.effects()) {
       if (effect instanceof TaskEffect.Start start) {
@@ -104,8 +107,12 @@ final class DecisionLog implements StepLog {
     }
   }
 
-  private void strictMode(NodeState after) {
-    Optional<String> now = SyncPlanner.blocked(new Situation(after, after.now()));
+  private void commits(NodeState after) {
+    Situation s = new Situation(after, after.now());
+    durability.stepped(
+        s.lease().isPresent() && after.config().synchronous().mode() != Mode.OFF,
+        InForce.durability(s));
+    Optional<String> now = SyncPlanner.blocked(s);
     now.filter(any -> !commitsBlocked).ifPresent(log::warn);
     commitsBlocked = now.isPresent();
   }

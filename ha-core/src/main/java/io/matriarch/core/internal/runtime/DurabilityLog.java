@@ -1,0 +1,42 @@
+package io.matriarch.core.internal.runtime;
+
+import io.matriarch.core.api.Durability;
+import java.util.function.Consumer;
+
+/** Logs when a primary's commits lose the protection of a standby, and when they regain it. */
+final class DurabilityLog {
+  private final Consumer<String> warn;
+  private final Consumer<String> info;
+
+  /** Unknown until commits are protected: a new primary is expected to begin without a standby. */
+  private Durability told = Durability.UNKNOWN;
+
+  DurabilityLog(Consumer<String> warn, Consumer<String> info) {
+    this.warn = warn;
+    this.info = info;
+  }
+
+  /**
+   * Takes in the state after a step.
+   *
+   * @param expected whether this node leads in a synchronous mode
+   */
+  void stepped(boolean expected, Durability now) {
+    if (!expected) {
+      told = Durability.UNKNOWN;
+    } else if (told == Durability.UNKNOWN) {
+      told = now == Durability.REPLICATED ? now : told;
+    } else if (now != told && now != Durability.UNKNOWN) {
+      told = now;
+      switch (now) {
+        case ONE_DISK ->
+            warn.accept(
+                "commits are unprotected: no standby confirms them, so they are on this node's disk"
+                    + " only; run matriarchctl why to see what the replicas are waiting for");
+        case BLOCKED ->
+            warn.accept("commits are blocked: they wait for a standby that does not stream");
+        default -> info.accept("commits are protected by a standby again");
+      }
+    }
+  }
+}
