@@ -239,7 +239,7 @@ class OutageBudgetTest {
                 .map(
                     node ->
                         new Trial(
-                            3, LONG_TTL, new Trouble(Fault.AGENT_PAUSE, node, 2), 1, primaryDies))
+                            3, LONG_TTL, new Trouble(Fault.AGENT_PAUSE, node, 2), 0, primaryDies))
                 .toList()),
         new OldWait(
             "a ttl for an only standby that has died",
