@@ -26,13 +26,16 @@
  * and LEASH_SUSPEND=INSTANT. With LEASH_UNTIL, it takes the sockets from a leash that still runs.
  *
  * These are two processes. Both watch, and the younger one listens, too; if either dies the other
- * makes another, which knows what was said. */
+ * makes another, which knows what was said.
+ *
+ * The elder process also keeps busy queries from starving the agent: see make_room. */
 #define _GNU_SOURCE
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -53,6 +56,7 @@
 
 enum { AGAIN_MS = 100, ALONE_MS = 10000, SUSPENDED_MS = 80, STOPPING_MS = 10, PIDS = 1 << 22 };
 enum { MEASURE_MS = 100, MINUTE_MS = 60000, SLICE_NS = 100000, UPTIME_STEP_MS = 10 };
+enum { CROWD = 8, CALM_MS = 250, CROWDED_MS = 100, ROOM_MS = 30, ROOM_STEP_MS = 5, FORMER_MS = 2000 };
 static char data[PATH_MAX], program[32] = "postgres\n";
 static int younger, partner = -1, timer = -1, changes = -1;
 static int suspend_server = -1, suspend_agent = -1;
@@ -63,6 +67,9 @@ static volatile struct {
   int ends, adopts;
   intmax_t suspend_at;         /* 0: never */
   intmax_t late[2], measure_until; /* by minute; it goes on measuring for a while without an order */
+  pid_t agent_pid;             /* 0: no agent is connected */
+  intmax_t room_until;         /* nothing is resumed before this instant */
+  intmax_t former_gone_at;     /* when to resume what a killed leash may have left stopped; 0: never */
   unsigned stops, resumed;     /* they differ while there may be something to resume */
   uint32_t stopped[PIDS / 32]; /* a bit for each process that this leash has stopped */
 } *shared;
@@ -141,11 +148,15 @@ static void set_clock(void) {
   }
 }
 
+static char state_in(int directory, const char *stat_file) {
+  const char *name_end = strrchr(head_of(directory, stat_file), ')');
+  return name_end != NULL ? name_end[2] : 0;
+}
+
 static char state_of(pid_t pid) {
   char path[32];
   snprintf(path, sizeof path, "/proc/%d/stat", pid);
-  const char *name_end = strrchr(head_of(AT_FDCWD, path), ')');
-  return name_end != NULL ? name_end[2] : 0;
+  return state_in(AT_FDCWD, path);
 }
 
 static int is_stopped(pid_t pid) { return state_of(pid) == 'T'; }
@@ -256,13 +267,14 @@ static int adopt(pid_t pid) {
 }
 
 /* The first mark outlasts the death of this process, the second a partner that resumes now. */
-static int stop_now(pid_t pid) {
-  if (!has_come(shared->suspend_at)) return 1;
+static int halt(pid_t pid) {
   mark(pid);
   int found = kill(pid, SIGSTOP) == 0;
   mark(pid);
   return found;
 }
+
+static int stop_now(pid_t pid) { return !has_come(shared->suspend_at) || halt(pid); }
 
 /* A process that somebody else has stopped gets no mark, so it is not resumed. */
 static int stop(pid_t pid) { return is_stopped(pid) || stop_now(pid); }
@@ -385,6 +397,72 @@ static void resume(void) {
   if (!postmaster_pid || go_on(postmaster_pid)) shared->resumed = stops;
 }
 
+/* Whether far more threads want to run than this process has processors. */
+static int is_crowded(void) {
+  cpu_set_t processors;
+  int runnable = 0;
+  sscanf(head_of(AT_FDCWD, "/proc/loadavg"), "%*s %*s %*s %d", &runnable);
+  return sched_getaffinity(0, sizeof processors, &processors) == 0 &&
+         runnable >= CROWD * CPU_COUNT(&processors);
+}
+
+static int agent_wants_to_run(void) {
+  char path[NAME_MAX + 8];
+  snprintf(path, sizeof path, "/proc/%d/task", shared->agent_pid);
+  DIR *threads = opendir(path);
+  int wants = 0;
+  for (struct dirent *e; !wants && threads != NULL && (e = readdir(threads)) != NULL;) {
+    snprintf(path, sizeof path, "%s/stat", e->d_name);
+    wants = e->d_name[0] != '.' && state_in(dirfd(threads), path) == 'R';
+  }
+  if (threads != NULL) closedir(threads);
+  return wants;
+}
+
+/* Whether the agent has had less than a tenth of a processor since the previous call. */
+static int agent_got_little(void) {
+  static intmax_t used_before, asked_at;
+  clockid_t clock;
+  struct timespec t;
+  if (clock_getcpuclockid(shared->agent_pid, &clock) != 0 || clock_gettime(clock, &t) != 0) return 0;
+  intmax_t used = (intmax_t)t.tv_sec * 1000 + t.tv_nsec / 1000000, now = now_ms();
+  int little = (used - used_before) * 10 < now - asked_at;
+  used_before = used, asked_at = now;
+  return little;
+}
+
+static int halted;
+static int halt_busy(pid_t pid) { return state_of(pid) == 'R' && halt(pid) && ++halted; }
+
+/* Linux can give each session of PostgreSQL as much processor time as all of the agent's threads
+ * together. Many busy sessions would then keep the agent from renewing its lease, and only a
+ * privileged process could raise its priority. So while the agent waits for a processor, this stops
+ * the server's runnable processes until the agent is idle, for ROOM_MS at most.
+ * Returns the milliseconds until the next call. */
+static int make_room(void) {
+  if (!shared->agent_pid || !may_run() || !is_crowded()) return CALM_MS;
+  if (!agent_got_little() || !agent_wants_to_run()) return CROWDED_MS;
+  find_postmaster();
+  /* An order whose instant passes would keep a replica's processes from being resumed. */
+  if (!postmaster_pid || (has_standby_signal() && (shared->suspend_at || shared->fence_at))) return CALM_MS;
+  halted = 0;
+  shared->room_until = now_ms() + CALM_MS;
+  for_children(halt_busy);
+  int helps = halted >= CROWD / 2; /* otherwise, other programs keep the machine busy */
+  shared->room_until = now_ms() + ROOM_MS;
+  while (helps && !has_come(shared->room_until) && usleep(ROOM_STEP_MS * 1000) == 0 && agent_wants_to_run()) {}
+  shared->room_until = 0;
+  agent_got_little();
+  return helps ? CROWDED_MS : 4 * CALM_MS;
+}
+
+/* A former leash may have been killed in make_room. A stopped postmaster means a suspension instead. */
+static void adopt_halted(void) {
+  shared->former_gone_at = 0;
+  find_postmaster();
+  if (postmaster_pid && !is_stopped(postmaster_pid)) for_children(adopt);
+}
+
 /* The postmaster takes its children down. Killed first it would leave those that are busy.
  * A stopped server would have to run to obey SIGQUIT, so it is killed at once. */
 static void fence(intmax_t now) {
@@ -485,6 +563,12 @@ static void watch_data(void) {
   inotify_add_watch(changes, data, IN_CREATE | IN_CLOSE_WRITE | IN_DELETE | IN_MOVE);
 }
 
+static pid_t peer_of(int connection) {
+  struct ucred peer;
+  socklen_t size = sizeof peer;
+  return getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 ? peer.pid : 0;
+}
+
 static intmax_t sooner(intmax_t a, intmax_t b) { return a < b ? a : b; }
 
 int main(int argc, char **argv) {
@@ -492,6 +576,7 @@ int main(int argc, char **argv) {
   shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   if (argc == 3 && shared != MAP_FAILED && realpath(argv[1], data) != NULL) {
     if (argv[1][0] == '/') snprintf(data, sizeof data, "%s", argv[1]); /* a link may be changed */
+    shared->former_gone_at = access(argv[2], F_OK) == 0; /* a leash that ends removes its socket */
     server = serve(argv[2], getenv("LEASH_UNTIL") != NULL);
   }
   if (server < 0) {
@@ -502,10 +587,16 @@ int main(int argc, char **argv) {
   snprintf(suspend_path, sizeof suspend_path, "%s-s", argv[2]);
   suspend_server = serve(suspend_path, 1);
   set_clock();
+  if (shared->former_gone_at) shared->former_gone_at = now_ms() + FORMER_MS;
   take_first_orders();
   detach();
-  for (intmax_t alone_until = 0, again;; ) {
+  for (intmax_t alone_until = 0, room_at = 0, again;; ) {
     if (shared->adopts) adopt_server();
+    if (has_come(shared->former_gone_at)) adopt_halted();
+    if (!younger && partner >= 0 && now_ms() >= room_at) {
+      int wait = make_room();
+      room_at = now_ms() + wait;
+    }
     intmax_t now = now_ms(), suspend_at = shared->suspend_at, look = INTMAX_MAX;
     int suspends = suspend_at != 0 || shared->stops != shared->resumed;
     if (suspends || shared->fence_at != 0) find_postmaster();
@@ -524,9 +615,15 @@ int main(int argc, char **argv) {
       watch_data();
       look = now + suspend();
     } else {
-      if (shared->stops != shared->resumed && may_run()) resume();
-      if (suspend_at != 0) look = suspend_at;
+      intmax_t room_until = shared->room_until;
+      if (now < room_until) {
+        look = room_until;
+      } else if (shared->stops != shared->resumed && may_run()) {
+        resume();
+      }
+      if (suspend_at != 0) look = sooner(look, suspend_at);
     }
+    if (!younger) look = sooner(look, room_at);
     if ((again = shared->fence_at) == 0) {
       again = alone_until; /* not needed where nobody is there */
       shared->ends |= younger && now >= alone_until;
@@ -557,6 +654,7 @@ int main(int argc, char **argv) {
     if (fds[4].revents && !answer(agent)) agent = close(agent) - 1;
     int next = younger ? accept4(server, NULL, NULL, SOCK_CLOEXEC) : -1;
     if (next >= 0) close(agent), agent = next;
+    if (younger && (next >= 0 || agent < 0)) shared->agent_pid = peer_of(agent);
   }
   if (younger) unlink(argv[2]), unlink(suspend_path);
   return 0;
