@@ -37,6 +37,7 @@ public enum Invariant {
   L6("without a leader"),
   L7,
   L8("after the loss of a site"),
+  L9,
   F1,
   E1,
   E2,

@@ -379,6 +379,11 @@ public enum Fault {
               "synchronous_cross_site",
               Optional.of("\"" + CrossSite.values()[1 + node.index()].text() + "\"")),
       (field, node) -> field.configure("synchronous_cross_site", Optional.empty())),
+  /** The node's agent gets a processor only for short turns, up to two seconds apart. */
+  SLOW_AGENT(5, 40, (field, node) -> node.slowAgent(true), (field, node) -> node.slowAgent(false)),
+  /** The disks of all servers and of the store answer no write. */
+  SLOW_DISKS(
+      1, 9, (field, node) -> field.stallDisks(true), (field, node) -> field.stallDisks(false)),
   /**
    * An operator begins a restore in place. This and the following are repeated until they are
    * taken.
@@ -453,7 +458,10 @@ public enum Fault {
         || (compareTo(DEAF) >= 0 && !ofOperations());
   }
 
-  /** Whether only {@link OperationsPlanner} or {@link RestorePlanner} deals it. */
+  /**
+   * Whether only {@link OperationsPlanner}, {@link SlownessPlanner} or {@link RestorePlanner} deals
+   * it.
+   */
   boolean ofOperations() {
     return compareTo(ROLLING_RESTART) >= 0;
   }

@@ -94,6 +94,12 @@ public interface FaultTargets {
     store().linksChanged();
   }
 
+  /** Stalls the disks of all servers and of the store, or ends that stall. */
+  default void stallDisks(boolean begin) {
+    nodes().forEach(node -> node.server().stallDisk(begin));
+    store().stallDisks(begin);
+  }
+
   /** The nodes of this node's site; itself alone if it has none. */
   default List<SimNode> siteOf(SimNode node) {
     return node.site().isEmpty()

@@ -59,6 +59,9 @@ public record Swarm(
   /** The seeds from this one on draw restores in place. No search begins that high by itself. */
   public static final long RESTORES = 1_000_000_000_000L;
 
+  /** The seeds from this one on draw slow agents and stalling disks instead. */
+  public static final long SLOWNESS = 2 * RESTORES;
+
   private static final double USUAL_DRIFT = 0.0002;
   private static final double WORST_DRIFT = 0.019;
 
@@ -118,6 +121,9 @@ public record Swarm(
   }
 
   public static Swarm of(long seed) {
+    if (seed >= SLOWNESS) {
+      return SlownessPlanner.deal(seed);
+    }
     if (seed >= RESTORES) {
       // Heartbeats take most of a seed's time.
       return RestorePlanner.deal(seed, of(seed, WITH_FAST_FAILOVER / 2));

@@ -60,6 +60,7 @@ public final class SimNode {
   private boolean followsOtherClusters;
   private Tags tags = Tags.NONE;
   private double lostAnswers;
+  private long slowPeriods;
 
   /** What all nodes of a world share. */
   public record Surroundings(
@@ -418,6 +419,30 @@ public final class SimNode {
               living.process().resume();
               around.observer().awake(this);
             });
+  }
+
+  /**
+   * Lets the agent run only in short turns, or freely again. Almost every hand-over between its
+   * threads, and every answer from outside, then waits for the next turn.
+   */
+  public void slowAgent(boolean begin) {
+    long period = ++slowPeriods;
+    if (begin) {
+      Duration gap = dice.spread(Duration.ofMillis(100), Duration.ofSeconds(2));
+      around.world().note(index, "SLOW", 0, () -> "up to " + gap.toMillis() + " ms between turns");
+      takeTurns(period, gap);
+    } else {
+      resumeAgent();
+    }
+  }
+
+  private void takeTurns(long period, Duration longestGap) {
+    if (period == slowPeriods) {
+      pauseAgent();
+      Duration gap = dice.between(longestGap.dividedBy(2), longestGap);
+      around.world().after(gap, this::resumeAgent);
+      around.world().after(gap.plusMillis(3), () -> takeTurns(period, longestGap));
+    }
   }
 
   /** The host fails with all that runs on it. */

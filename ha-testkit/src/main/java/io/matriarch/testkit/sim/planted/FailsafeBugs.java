@@ -5,6 +5,7 @@ import io.matriarch.core.internal.event.PeerEvent;
 import io.matriarch.core.internal.machine.HaMachine;
 import io.matriarch.core.internal.machine.LeaseManager;
 import io.matriarch.core.internal.machine.Step;
+import io.matriarch.core.internal.plan.Fact;
 import io.matriarch.core.internal.plan.FactSet;
 import io.matriarch.core.internal.policy.FailsafeFacts;
 import io.matriarch.core.internal.policy.rules.HaPolicy;
@@ -27,7 +28,13 @@ final class FailsafeBugs {
         PlantedBug.inCluster(
             "a member races in spite of its promise",
             () -> PlantedBug.finding(FailsafeFacts.class, s -> FactSet.EMPTY),
-            "S10"));
+            "S10"),
+        PlantedBug.inSlowness(
+            "a leader with a slow store does not ask the members",
+            () ->
+                PlantedBug.finding(
+                    honest -> s -> honest.find(s).with(Fact.FAILSAFE_CHECK_DUE, false)),
+            "L9"));
   }
 
   /** Changes a round of questions on its way into the state. */

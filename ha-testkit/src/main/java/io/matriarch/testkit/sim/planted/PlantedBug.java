@@ -32,6 +32,8 @@ public record PlantedBug(
     TWINS,
     /** Restores in place. */
     RESTORES,
+    /** Slow agents and stalling disks. */
+    SLOWNESS,
     /** Elections without data. */
     ELECTION
   }
@@ -64,6 +66,10 @@ public record PlantedBug(
 
   static PlantedBug inRestores(String title, Supplier<HaMachine> machine, String... invariants) {
     return new PlantedBug(title, Arena.RESTORES, Set.of(invariants), machine);
+  }
+
+  static PlantedBug inSlowness(String title, Supplier<HaMachine> machine, String... invariants) {
+    return new PlantedBug(title, Arena.SLOWNESS, Set.of(invariants), machine);
   }
 
   static PlantedBug inElection(String title, Supplier<HaMachine> machine, String... invariants) {

@@ -69,6 +69,7 @@ public final class PlantedHunt {
                   case OPERATIONS -> Swarm.ofOperations(plan);
                   case SITES -> Swarm.ofSites(plan);
                   case RESTORES -> Swarm.of(Swarm.RESTORES + plan);
+                  case SLOWNESS -> Swarm.of(Swarm.SLOWNESS + plan);
                   case TWINS -> Swarm.ofTwins();
                   default -> Swarm.withoutFastFailover(plan);
                 },

@@ -19,9 +19,9 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
- * Runs seeds, a cluster and an election without data of each and a restore of every fourth, in
- * their order, several worlds at a time, until enough of them failed, the seeds end or the time is
- * over. Worlds share nothing.
+ * Runs seeds, a cluster and an election without data of each, and a restore and a run with slowness
+ * of every fourth, in their order, several worlds at a time, until enough of them failed, the seeds
+ * end or the time is over. Worlds share nothing.
  */
 public final class Campaign {
   private static final Duration PROGRESS = Duration.ofMinutes(5);
@@ -80,23 +80,20 @@ public final class Campaign {
                   .filter(any -> (seed - firstSeed) % seedsPerElection == 0)
                   .map(any -> ElectionRun.quietly(any, machine.get()));
           long after = ownProcessorTime();
-          Optional<RunResult> restore =
-              Optional.of(seed)
-                  .filter(any -> seed < Swarm.RESTORES && seed % SEEDS_PER_RESTORE == 0)
-                  .map(any -> SeedRun.quietly(Swarm.RESTORES + seed, machine.get()));
+          Optional<RunResult> extra =
+              extraSeed(seed).map(other -> SeedRun.quietly(other, machine.get()));
           long last = ownProcessorTime();
-          failures.addAndGet(restore.flatMap(RunResult::violation).isPresent() ? 1 : 0);
+          failures.addAndGet(extra.flatMap(RunResult::violation).isPresent() ? 1 : 0);
           failures.addAndGet(result.violation().isPresent() ? 1 : 0);
           failures.addAndGet(election.flatMap(ElectionRun.Result::violation).isPresent() ? 1 : 0);
           synchronized (clusters) {
             clusters.add(result, Duration.ofNanos(between - before));
             election.ifPresent(e -> held.add(e, Duration.ofNanos(after - between)));
             result.violation().ifPresent(found -> progress.accept("seed " + seed + ": " + found));
-            restore.ifPresent(run -> clusters.addBeside(run, Duration.ofNanos(last - after)));
-            restore
+            extra.ifPresent(run -> clusters.addBeside(run, Duration.ofNanos(last - after)));
+            extra
                 .flatMap(RunResult::violation)
-                .ifPresent(
-                    found -> progress.accept("seed " + (Swarm.RESTORES + seed) + ": " + found));
+                .ifPresent(found -> progress.accept("seed " + extra.get().seed() + ": " + found));
             for (Exemption exemption : Exemption.values()) {
               long runs =
                   result.counts().runsWith(exemption)
@@ -140,6 +137,13 @@ public final class Campaign {
       throw broken.get();
     }
     return new Report(clusters, held, Duration.ofNanos(System.nanoTime() - begun), threads);
+  }
+
+  /** The seed of the restore, or of the run with slowness, that goes with this seed. */
+  private static Optional<Long> extraSeed(long seed) {
+    long place = seed % SEEDS_PER_RESTORE;
+    return Optional.of(seed + (place == 0 ? Swarm.RESTORES : Swarm.SLOWNESS))
+        .filter(any -> seed < Swarm.RESTORES && place % 2 == 0);
   }
 
   /** Others may want the processors, too. */

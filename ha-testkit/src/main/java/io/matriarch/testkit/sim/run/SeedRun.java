@@ -9,6 +9,7 @@ import io.matriarch.testkit.sim.check.CommandChecker;
 import io.matriarch.testkit.sim.check.ElectionChecker;
 import io.matriarch.testkit.sim.check.Exemption;
 import io.matriarch.testkit.sim.check.FactChecker;
+import io.matriarch.testkit.sim.check.FalseAlarmChecker;
 import io.matriarch.testkit.sim.check.Findings;
 import io.matriarch.testkit.sim.check.Forecaster;
 import io.matriarch.testkit.sim.check.InForceChecker;
@@ -125,6 +126,7 @@ public final class SeedRun {
             new RollingChecker(findings, facts, unrest),
             new PlannedStopChecker(findings, facts, claims, commits),
             new StallChecker(findings, facts, unrest),
+            new FalseAlarmChecker(findings, unrest),
             new LivenessChecker(findings, facts, commits, unrest),
             new AgreementChecker(findings, cluster.nodes()),
             new SwitchoverChecker(findings, unrest),

@@ -4,6 +4,7 @@ import io.matriarch.core.api.Command;
 import io.matriarch.core.model.Tags;
 import io.matriarch.testkit.sim.check.RecentFaults;
 import io.matriarch.testkit.sim.fault.Fault;
+import io.matriarch.testkit.sim.fault.Swarm;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.RemoteSite;
 import io.matriarch.testkit.sim.world.Dice;
@@ -149,6 +150,9 @@ public enum StartupScenario {
 
   /** Drawn from the seed. */
   public static StartupScenario of(long seed) {
+    if (seed >= Swarm.SLOWNESS) {
+      return SMOOTH;
+    }
     // A stream of its own: most seeds keep the beginning that they have always had.
     Dice creation = Dice.of(seed, "cluster", "creation");
     if (creation.chance(UNFINISHED)) {

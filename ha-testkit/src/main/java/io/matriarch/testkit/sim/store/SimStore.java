@@ -45,6 +45,8 @@ public final class SimStore {
   private StoreImage snapshot;
   private Optional<Term> released = Optional.empty();
   private int outages;
+  private boolean stalled;
+  private final List<Runnable> heldUp = new ArrayList<>();
   private int full;
   private long expiryChecks;
 
@@ -253,6 +255,22 @@ public final class SimStore {
           all.writeStatus(snapshot.status());
           return true;
         });
+  }
+
+  /** While the store's disks stall, it receives requests but carries none out. */
+  public void stallDisks(boolean begin) {
+    stalled = begin;
+    while (!stalled && !heldUp.isEmpty()) {
+      heldUp.removeFirst().run();
+    }
+  }
+
+  void afterAnyStall(Runnable request) {
+    if (stalled) {
+      heldUp.add(request);
+    } else {
+      request.run();
+    }
   }
 
   public void beginOutage() {

@@ -120,8 +120,7 @@ public final class StoreClient {
         latency,
         () -> {
           if (store.hears(host)) {
-            T result = operation.get();
-            answer(result, back);
+            store.afterAnyStall(() -> answer(operation.get(), back));
           }
         });
   }

@@ -21,7 +21,10 @@ class SwarmTest {
   void theFirstSeedsKnowEveryKindOfFaultAndStore() {
     Set<Fault> faults =
         LongStream.concat(
-                LongStream.range(1, 400), LongStream.range(Swarm.RESTORES, Swarm.RESTORES + 20))
+                LongStream.range(1, 400),
+                LongStream.concat(
+                    LongStream.range(Swarm.RESTORES, Swarm.RESTORES + 20),
+                    LongStream.range(Swarm.SLOWNESS, Swarm.SLOWNESS + 5)))
             .mapToObj(Swarm::of)
             .flatMap(swarm -> swarm.faults().stream())
             .map(PlannedFault::fault)

@@ -1,0 +1,56 @@
+package io.matriarch.testkit.sim.check;
+
+import io.matriarch.testkit.sim.fault.Fault;
+import io.matriarch.testkit.sim.node.SimNode;
+import java.math.BigInteger;
+import java.util.Set;
+
+/**
+ * L9: slowness alone stops no primary. Patroni's defaults would survive each of these faults: a
+ * slow agent gets many turns within a lease of 30 s, and no stall lasts for a retry_timeout of 10
+ * s.
+ */
+public final class FalseAlarmChecker implements Checker {
+  private static final Set<Fault> SLOWNESS = Set.of(Fault.SLOW_AGENT, Fault.SLOW_DISKS);
+
+  private final Findings findings;
+  private final RecentFaults unrest;
+  private boolean begun;
+  private boolean onlySlow = true;
+
+  public FalseAlarmChecker(Findings findings, RecentFaults unrest) {
+    this.findings = findings;
+    this.unrest = unrest;
+  }
+
+  @Override
+  public void secondPassed() {
+    judges();
+  }
+
+  /** A suspension does not count, because the server can continue. */
+  @Override
+  public void readOnly(SimNode node) {
+    if (!node.server().suspended()) {
+      primaryEnded();
+    }
+  }
+
+  /** Reveals a primary that was killed while it was suspended. */
+  @Override
+  public void becomingPrimary(SimNode node) {
+    primaryEnded();
+  }
+
+  private void primaryEnded() {
+    if (judges()) {
+      findings.violated(Invariant.L9, "the primary was stopped, although nothing had failed");
+    }
+  }
+
+  private boolean judges() {
+    begun |= !unrest.bits().equals(BigInteger.ZERO);
+    onlySlow &= unrest.onlyOf(SLOWNESS);
+    return begun && onlySlow;
+  }
+}
