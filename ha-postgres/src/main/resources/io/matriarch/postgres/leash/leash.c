@@ -431,13 +431,33 @@ static int agent_got_little(void) {
   return little;
 }
 
+/* Commits wait for these processes, and the agent reports one that is stopped as frozen. */
+static int replicates(int process) {
+  const char *title = head_of(process, "cmdline");
+  return strstr(title, ": walsender") || strstr(title, ": walreceiver") || strstr(title, ": startup");
+}
+
+/* PostgreSQL blocks signals while it allocates shared memory, which a stop would make it begin again. */
+static int may_be_halted(int process) {
+  enum { FIELDS_BEFORE_BLOCKED = 29 };
+  const char *field = strrchr(head_of(process, "stat"), ')');
+  if (field == NULL || field[2] != 'R') return 0;
+  for (int i = 0; field != NULL && i <= FIELDS_BEFORE_BLOCKED; i++) field = strchr(field + 1, ' ');
+  return field != NULL && !(strtoul(field, NULL, 10) >> (SIGTERM - 1) & 1) && !replicates(process);
+}
+
 static int halted;
-static int halt_busy(pid_t pid) { return state_of(pid) == 'R' && halt(pid) && ++halted; }
+
+static int halt_busy(pid_t pid) {
+  int process = open_process(pid), may = may_be_halted(process);
+  close(process);
+  return may && halt(pid) && ++halted;
+}
 
 /* Linux can give each session of PostgreSQL as much processor time as all of the agent's threads
  * together. Many busy sessions would then keep the agent from renewing its lease, and only a
  * privileged process could raise its priority. So while the agent waits for a processor, this stops
- * the server's runnable processes until the agent is idle, for ROOM_MS at most.
+ * the server's busy processes until the agent is idle, for ROOM_MS at most.
  * Returns the milliseconds until the next call. */
 static int make_room(void) {
   if (!shared->agent_pid || !may_run() || !is_crowded()) return CALM_MS;
@@ -590,7 +610,7 @@ int main(int argc, char **argv) {
   if (shared->former_gone_at) shared->former_gone_at = now_ms() + FORMER_MS;
   take_first_orders();
   detach();
-  for (intmax_t alone_until = 0, room_at = 0, again;; ) {
+  for (intmax_t alone_until = 0, room_at = now_ms(), again;; ) {
     if (shared->adopts) adopt_server();
     if (has_come(shared->former_gone_at)) adopt_halted();
     if (!younger && partner >= 0 && now_ms() >= room_at) {
