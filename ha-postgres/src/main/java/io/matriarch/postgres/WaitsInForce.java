@@ -12,9 +12,11 @@ import io.matriarch.postgres.sql.ServerStatus;
 import io.matriarch.postgres.sql.StatusQuery;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,10 +30,14 @@ final class WaitsInForce {
   private static final Duration FIRST_PATIENCE = Duration.ofSeconds(1);
   private static final Duration LATER_PATIENCE = Duration.ofMillis(30);
   private static final long LOOK_AGAIN_MILLIS = 500;
+  private static final long MOST_UNCONFIRMED_BYTES = 1 << 20;
 
   private final Instance instance;
   private Optional<Setting> overdue = Optional.empty();
-  private Optional<ServerStatus> last = Optional.empty();
+
+  /** The first status that showed the named standbys where they are now. */
+  private Optional<ServerStatus> lastConfirmation = Optional.empty();
+
   private CompletableFuture<Void> nextLook = CompletableFuture.completedFuture(null);
 
   WaitsInForce(Instance instance) {
@@ -85,7 +91,6 @@ final class WaitsInForce {
     ServerStatus status = instance.admin().call(deadline, StatusQuery::ask);
     commitWait.seen(status);
     boolean needed = needsStandbys(status);
-    last = Optional.of(status);
     Optional<SyncStandbys> standbys;
     if (!isOrdered(status)) {
       standbys = Optional.empty();
@@ -108,15 +113,25 @@ final class WaitsInForce {
   }
 
   /**
-   * A transaction with {@code synchronous_commit = local} ends without waiting. It counts too,
-   * because a standby that stayed listed could otherwise take over without days of such commits.
+   * A transaction with {@code synchronous_commit = local} ends without waiting. Many of them count
+   * too, because a standby that stayed listed could otherwise take over without days of such
+   * commits. A few do not, because autovacuum commits in the same way.
    */
   private boolean needsStandbys(ServerStatus status) {
+    ServerStatus since =
+        lastConfirmation.filter(before -> awaited(before).equals(awaited(status))).orElse(status);
+    lastConfirmation = Optional.of(since);
     return status.waiting()
         || !status.commitsWait()
-        || last.filter(before -> before.confirmed().equals(status.confirmed()))
-            .filter(before -> !before.ended().equals(status.ended()))
-            .isPresent();
+        || (!since.ended().equals(status.ended())
+            && status.flushLsn().bytes() - since.flushLsn().bytes() > MOST_UNCONFIRMED_BYTES);
+  }
+
+  /** What each named standby has confirmed; -1 if it does not stream. */
+  private static Map<String, Long> awaited(ServerStatus status) {
+    Map<String, Long> confirmed = status.confirmed();
+    return StandbyNames.parse(status.standbyNames()).orElse(SyncStandbys.NONE).names().stream()
+        .collect(Collectors.toMap(name -> name, name -> confirmed.getOrDefault(name, -1L)));
   }
 
   /** The names are not the operator's. Those that a Patroni has left are not marked yet. */

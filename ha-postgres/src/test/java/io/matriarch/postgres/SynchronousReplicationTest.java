@@ -101,19 +101,35 @@ class SynchronousReplicationTest {
     a.sql("CREATE TABLE t (x int)");
     waitFor(a, one("b"));
     a.look();
+    a.sql("SET synchronous_commit = local; INSERT INTO t VALUES (1); ANALYZE t");
+    assertThat(confirmations(a).needed()).as("a small commit, such as autovacuum's").isFalse();
+
+    CompletableFuture<Void> write = inBackground(a, "INSERT INTO t VALUES (0)");
+    await().atMost(Duration.ofSeconds(30)).until(() -> confirmations(a).needed());
+    assertThat(write).isNotDone();
+  }
+
+  @Test
+  void aMissingStandbyIsNeededByManyUnconfirmedCommitsThoughAnotherReplicaStreams()
+      throws Exception {
+    TestNode a = harness.node("a").primary();
+    a.sql("ALTER SYSTEM SET autovacuum = off");
+    a.sql("SELECT pg_reload_conf()");
+    a.sql("CREATE TABLE t (x int)");
+    TestNode c = harness.node("c").cloneFrom(a);
+    waitFor(a, one("b"));
+    a.look();
     try (Connection client = a.connect();
         Statement statement = client.createStatement()) {
       statement.execute("BEGIN; INSERT INTO t SELECT generate_series(1, 100000)");
       assertThat(confirmations(a).needed()).as("an open transaction").isFalse();
 
       statement.execute("SET LOCAL synchronous_commit = local; COMMIT");
-      assertThat(confirmations(a).needed()).as("a commit that has not waited").isTrue();
-      assertThat(confirmations(a).needed()).isFalse();
     }
+    c.awaitWalOf(a);
 
-    CompletableFuture<Void> write = inBackground(a, "INSERT INTO t VALUES (0)");
-    await().atMost(Duration.ofSeconds(30)).until(() -> confirmations(a).needed());
-    assertThat(write).isNotDone();
+    assertThat(confirmations(a).needed()).isTrue();
+    assertThat(confirmations(a).needed()).as("at the next look").isTrue();
   }
 
   @Test

@@ -26,7 +26,7 @@ import java.util.TreeMap;
  * @param prompt whether a healthy replica confirms the report's position even if no further writes
  *     happen. If true, the node replaces a standby that stays behind. Pass false while replicas
  *     have no reason to send a confirmation
- * @param needed whether a commit waits for the standbys now, or has just been acknowledged without
+ * @param needed whether a commit waits for the standbys now, or much has been committed without
  *     them. While this is false, the node keeps a standby that it cannot replace, so that the
  *     standby can still take over. Pass true if the resource cannot tell
  */

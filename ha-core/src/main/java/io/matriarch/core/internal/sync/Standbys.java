@@ -127,11 +127,14 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
       long first = first(candidates, s) - wanted.maximumLag();
       candidates.removeIf(candidate -> candidate.streams() && candidate.confirmed() < first);
     }
+    boolean several = candidates.size() > 1;
     Predicate<Candidate> farBehind = c -> !opening && c.streams() && isFarBehind(s, c);
     if (!wanted.strict() || candidates.stream().anyMatch(c -> !farBehind.test(c) && !c.silent())) {
       candidates.removeIf(farBehind);
     }
-    if (!wanted.strict() && candidates.size() == 1 && isOfNoUse(s, candidates.get(0), awaited)) {
+    if (!wanted.strict()
+        && candidates.size() == 1
+        && isOfNoUse(s, candidates.get(0), awaited, several)) {
       candidates.clear();
     }
     candidates.sort(bestFirst());
@@ -191,9 +194,12 @@ record Standbys(SortedSet<String> active, SortedSet<String> chosen, SortedSet<St
    * Whether the primary should stop waiting for its only replica. The primary waits for that
    * replica again only when the replica has nearly caught up. If several replicas stall together,
    * the primary keeps waiting, because the cause is then more likely on the primary.
+   *
+   * @param several there are other replicas, but they are far behind
    */
-  private static boolean isOfNoUse(Situation s, Candidate replica, SortedSet<String> awaited) {
-    return s.state().sync().progress().isLost(replica.name())
+  private static boolean isOfNoUse(
+      Situation s, Candidate replica, SortedSet<String> awaited, boolean several) {
+    return (s.state().sync().progress().isLost(replica.name()) && (!several || replica.silent()))
         || (awaited.isEmpty() && replica.streams() && holdsUp(s, replica));
   }
 
