@@ -1,12 +1,14 @@
 # The timings of docs/measurements.md, from one run. To be sourced after lib.sh.
 
+. scripts/alarms.sh
+
 figures_folder=target/verify/figures
 figure_seconds=900
 # A copy of the newest released version, with class archives.
 compared=$PWD/target/compared
 
 # figures [PATTERN [OPTION...]]: writes target/verify/figures.md; with a pattern, only from the parts whose names match it.
-# The options are for the three parts under load, or for the two parts named outage.
+# The options are for the three parts under load, for the two parts named outage, or for the two named alarms.
 # It needs a built tree, etcd, Patroni, PgBouncer, HAProxy, pgBackRest, the fault tools, and two versions of PostgreSQL.
 figures() {
   local wanted=${1:-.} started=$SECONDS load
@@ -33,6 +35,8 @@ short_figures() {
   figure_seconds=1800 figure matriarch-load under_load "$figures_folder/matriarch-load" "$@"
   figure_seconds=1800 figure released-load released_load "$figures_folder/released-load" "$@"
   figure_seconds=2400 figure patroni-load under_load "$figures_folder/patroni-load" --patroni "$@"
+  figure matriarch-alarms matriarch_alarms "$figures_folder/matriarch-alarms" "$@"
+  figure patroni-alarms alarms_on patroni "$figures_folder/patroni-alarms" "$@"
   figure matriarch-clients clients "$figures_folder/clients.md"
   for pages in 25 250; do
     figure "matriarch-upgrade-$pages" bench_program UpgradeMain \
@@ -139,13 +143,21 @@ share() {
 logged() { cat "$figures_folder"/*.log | { grep -o "$1" || say unknown; } | sed -n 1p; }
 
 figures_page() {
-  local old="\`${released[-1]}\`" seconds='MEDIAN s (WORST s)'
-  touch "$figures_folder/clients.md"
   cat <<TEXT
 \`./verify --figures\` measured these tables on $(date -u +%F) at commit $(git describe --always --dirty --exclude '*' 2>/dev/null || say unknown), in $(minutes_seconds $((SECONDS - started))) minutes.
 The machine has $(logged '^[0-9]* cores, .*PostgreSQL [0-9.]*'). Its load average was $load at the start.${MATRIARCH_JAVA_OPTS:+ The agents ran with the additional JVM options \`$MATRIARCH_JAVA_OPTS\`.}
 If a cell is based on several trials, it gives their median, and the worst trial in parentheses.
 
+TEXT
+  [[ $wanted == *alarms ]] || figures_tables
+  alarms_section
+  [ ! -s "$figures_folder/failed" ] || printf '\n## Failures\n\n%s\n' "$(cat "$figures_folder/failed")"
+}
+
+figures_tables() {
+  local old="\`${released[-1]}\`" seconds='MEDIAN s (WORST s)'
+  touch "$figures_folder/clients.md"
+  cat <<TEXT
 ## A disturbance and then a fault
 
 The two clusters of this table ran at the same time.
@@ -234,6 +246,6 @@ The tables in the second row are ten times as large as in the first. Each size w
 | PostgreSQL | Data | Time without writes | Whole command | Commits lost |
 | --- | --- | --- | --- | --- |
 $(grep -h '^| ' "$figures_folder"/matriarch-upgrade-{25,250}.log || say '| not measured | | | | |')
+
 TEXT
-  [ ! -s "$figures_folder/failed" ] || printf '\n## Incomplete parts\n\n%s\n' "$(cat "$figures_folder/failed")"
 }

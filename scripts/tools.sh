@@ -157,7 +157,7 @@ only_figures() {
   [[ ${1:-} != -* ]] || bad_option "--figures takes a pattern before '$1', such as load"
   if [[ ${1:-} == outage* ]]; then
     ready_for_clusters --dcs etcd # The class archives are trained on etcd too.
-  elif [[ ${1:-} == *load ]]; then
+  elif [[ ${1:-} == *load || ${1:-} == *alarms ]]; then
     ready_for_clusters
     need patroni-4.1 etcd-3.5
     ready_for_load
@@ -166,6 +166,7 @@ only_figures() {
     ready_for_load
     need etcdctl postgresql-newest postgresql-upgraded
   fi
+  [[ ! matriarch-alarms =~ ${1:-} && ! patroni-alarms =~ ${1:-} ]] || ensure_alarm_tools
   work_in_memory
   if [[ released-load =~ ${1:-} ]]; then ready_for_released_load; else train_class_archives; fi
   [[ ! matriarch-clients =~ ${1:-} || -n $(why_no_machines) ]] || ready_for_applications

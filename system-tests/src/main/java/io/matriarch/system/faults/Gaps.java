@@ -22,4 +22,9 @@ record Gaps(double longest, double further) {
     int last = gaps.length - 1;
     return new Gaps(gaps[last], Arrays.stream(gaps, 0, last).filter(gap -> gap > NOTICED).sum());
   }
+
+  /** The sum of all gaps that last over a quarter of a second. */
+  double sum() {
+    return longest > NOTICED ? longest + further : 0;
+  }
 }

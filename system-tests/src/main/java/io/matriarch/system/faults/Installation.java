@@ -129,6 +129,12 @@ final class Installation {
       test -f rows
       """;
 
+  /** The serial collector with a small young generation collects a full heap again and again. */
+  private static final String EMBEDDED =
+      "env SUPERUSER_PASSWORD=$PGPASSWORD REPLICATION_PASSWORD=$PGPASSWORD '%s/bin/java'"
+          + " -Xms640m -Xmx640m -Xmn64m -XX:+UseSerialGC -Xlog:gc:$NODE-gc.log -cp '%s/*' '%s'"
+          + " $NODE $ADDRESS %s $PWD/$NODE";
+
   private final Path work;
   private final ServerPrograms programs;
   private final boolean ours;
@@ -143,6 +149,9 @@ final class Installation {
   private final List<Process> started = new ArrayList<>();
   private final Place clients = new Place("clients", "", Optional.empty());
   private Passwords passwords = Passwords.random();
+  private final Map<Place, ServiceUnit> units = new HashMap<>();
+  private Optional<DiskStalls> stalls = Optional.empty();
+  private boolean embedded;
   private boolean hurried;
   private long lastWakeUp = System.nanoTime();
 
@@ -238,6 +247,19 @@ final class Installation {
     awaitReady();
   }
 
+  /** Sets up applications that embed a member, in an installation that was made for etcd. */
+  void installEmbedded() throws IOException, InterruptedException, SQLException {
+    embedded = true;
+    for (NodeSpec node : nodes) {
+      rests.put(node, new NodeRest(node.rest()));
+      startStore(node);
+    }
+    for (NodeSpec node : nodes) {
+      start(node);
+    }
+    sql(awaitReady(), Writer.CREATE);
+  }
+
   private void setUp(NodeSpec node, String command) throws IOException, InterruptedException {
     run(
         places.get(node),
@@ -289,11 +311,20 @@ final class Installation {
       startStore(node);
     }
     String command = "matriarch $PWD/$NODE/matriarch.yml";
-    if (!ours) {
+    if (embedded) {
+      command =
+          EMBEDDED.formatted(
+              System.getProperty("java.home"),
+              launcher.getParent().resolveSibling("lib"),
+              Launcher.project().resolve("system-tests/alarms/FullHeap.java"),
+              addresses(":2379"));
+    } else if (!ours) {
       List<String> patroni = PatroniProgram.require().agent().command();
       command = patroni.get(patroni.size() - 1) + " $PWD/$NODE/patroni.yml";
     }
-    agents.put(node, spawn(places.get(node), 0, "agent", "exec " + command));
+    Place place = places.get(node);
+    int niceness = units.containsKey(place) ? units.get(place).niceness() : 0;
+    agents.put(node, spawn(place, niceness, "agent", "exec " + command));
   }
 
   /** No other machine hears from it again, not even that its connections have ended. */
@@ -339,6 +370,31 @@ final class Installation {
     }
   }
 
+  /** Must come before the set-up if {@link #stallDisks} is to work. Needs a C compiler. */
+  void prepareDiskStalls() throws IOException, InterruptedException {
+    stalls = Optional.of(new DiskStalls(work.resolve("stalls")));
+  }
+
+  /**
+   * No sync returns on these machines for this long. etcd does not call the C library, so its
+   * servers there are frozen instead.
+   */
+  void stallDisks(List<NodeSpec> some, Duration time) throws InterruptedException {
+    DiskStalls disks = stalls.orElseThrow();
+    try {
+      some.forEach(node -> disks.stall(places.get(node)));
+      freeze(
+          () -> ours ? List.of() : some.stream().map(n -> stores.get(n).toHandle()).toList(), time);
+    } finally {
+      disks.end();
+    }
+  }
+
+  /** This machine's link loses packets for this long, including those of clients. */
+  void losePackets(NodeSpec node, int percent, Duration time) throws InterruptedException {
+    network.lose(places.get(node), percent, time);
+  }
+
   /** No packet passes between this machine and the others for this long. Clients still reach it. */
   void isolate(NodeSpec node, Duration time) throws InterruptedException {
     network.blip(places.get(node), time);
@@ -354,6 +410,18 @@ final class Installation {
   void restartAgent(NodeSpec node) throws IOException, InterruptedException {
     end(agents.get(node), "the agent of " + node.name());
     start(node);
+  }
+
+  /**
+   * Restarts the machine, whose agent and server are then scheduled as under {@code
+   * matriarch.service}. A restart of the agent alone would keep the leash with its former rights.
+   */
+  void rebootAsUnit(NodeSpec node) throws IOException, InterruptedException {
+    Path unit = launcher.getParent().resolveSibling("etc/matriarch.service");
+    units.put(places.get(node), ServiceUnit.read(unit, node.home()));
+    end(agents.get(node), "the agent of " + node.name());
+    powerOff(node);
+    powerOn();
   }
 
   /** Restarts a server of the store, and blocks until it has its vote again. */
@@ -535,6 +603,15 @@ final class Installation {
     return found.get(0);
   }
 
+  /** Blocks until the store's leader is on another machine. Matriarch moves its own by itself. */
+  void separateStoreLeader(NodeSpec primary) throws IOException, InterruptedException {
+    if (!ours && storeLeader().equals(primary)) {
+      moveEtcdLeader(awaitReplica("/replica"));
+    }
+    Wait.until(
+        "a store leader apart from the primary", LONGEST, () -> !storeLeader().equals(primary));
+  }
+
   /** Blocks until etcd's leader is on this machine. */
   void moveEtcdLeader(NodeSpec to) throws InterruptedException {
     Wait.until(
@@ -600,6 +677,11 @@ final class Installation {
     return nodes;
   }
 
+  /** Everything that runs on this machine. */
+  List<ProcessHandle> processes(NodeSpec node) {
+    return places.get(node).processes();
+  }
+
   long agentPid(NodeSpec node) {
     return agents.get(node).pid();
   }
@@ -627,11 +709,16 @@ final class Installation {
   }
 
   void endClients() {
-    for (Process client : started) {
-      List<ProcessHandle> children = client.descendants().toList();
-      client.destroyForcibly();
-      children.forEach(ProcessHandle::destroyForcibly);
+    while (!started.isEmpty()) {
+      endLastClient();
     }
+  }
+
+  void endLastClient() {
+    Process client = started.removeLast();
+    List<ProcessHandle> children = client.descendants().toList();
+    client.destroyForcibly();
+    children.forEach(ProcessHandle::destroyForcibly);
   }
 
   private void run(Place place, String script) throws IOException, InterruptedException {
@@ -646,8 +733,10 @@ final class Installation {
   /** Starts a script as the owner of the data, in the work directory. */
   private Process spawn(Place place, int niceness, String log, String script) throws IOException {
     List<String> words = new ArrayList<>(List.of("nice", "-n", Integer.toString(niceness)));
-    words.addAll(DataOwner.ofThisProcess().prefix());
-    words.addAll(List.of("sh", "-ec", script));
+    boolean inUnit = log.equals("agent") && units.containsKey(place);
+    words.addAll(inUnit ? units.get(place).prefix() : DataOwner.ofThisProcess().prefix());
+    List<String> shell = List.of("sh", "-ec", script);
+    words.addAll(stalls.map(disks -> disks.under(place, shell)).orElse(shell));
     ProcessBuilder builder = new ProcessBuilder(place.here(words)).directory(work.toFile());
     String path =
         "%s/bin:%s:%s:%s"
@@ -659,7 +748,7 @@ final class Installation {
       environment.put("PGHOST", addresses(""));
       environment.put("PGTARGETSESSIONATTRS", "read-write");
     }
-    if (place.equals(clients) || (!ours && log.equals("commands"))) {
+    if (place.equals(clients) || embedded || (!ours && log.equals("commands"))) {
       environment.put("PGPASSWORD", passwords.superuser());
     }
     Path file = work.resolve(place.name() + "-" + log + ".log");

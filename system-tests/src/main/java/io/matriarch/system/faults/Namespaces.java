@@ -25,6 +25,10 @@ final class Namespaces implements ClusterNetwork {
   private static final int FIRST_NETWORK = 213;
   private static final String DISK = "size=640m,mode=0700";
 
+  private static final String LOSS =
+      "add table ip loss; add chain ip loss arriving { type filter hook prerouting priority 0; };"
+          + " add rule ip loss arriving iifname \"%s\" numgen random mod 100 < %d drop";
+
   private static final int FIRST_PORT = 5000;
 
   private final List<Process> keepers = new ArrayList<>();
@@ -108,6 +112,18 @@ final class Namespaces implements ClusterNetwork {
     change("add", around);
     Wait.pause(Duration.ofNanos(end - System.nanoTime()));
     change("del", around);
+  }
+
+  /**
+   * Drops this share of the packets on the place's cable at random, in each direction, and blocks
+   * for this long. The receiving end drops them, because a sender would be told of the loss.
+   */
+  void lose(Place place, int percent, Duration time) throws InterruptedException {
+    Command.run("nft", LOSS.formatted(cable(place), percent));
+    in(place, "nft", LOSS.formatted("eth0", percent));
+    Wait.pause(time);
+    Command.run("nft", "delete table ip loss");
+    in(place, "nft", "delete table ip loss");
   }
 
   @Override

@@ -85,11 +85,11 @@ record OutageOptions(
     return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
-  private static <E extends Enum<E>> List<E> some(String option, String names, E[] all) {
+  static <E extends Enum<E>> List<E> some(String option, String names, E[] all) {
     return Arrays.stream(names.split(",", -1)).map(name -> one(option, name, all)).toList();
   }
 
-  private static <E extends Enum<E>> E one(String option, String name, E[] all) {
+  static <E extends Enum<E>> E one(String option, String name, E[] all) {
     List<String> known = Arrays.stream(all).map(OutageOptions::word).toList();
     if (!known.contains(name)) {
       throw new TrialException(
