@@ -8,6 +8,8 @@ import java.util.Map;
  * While the file {@code HOME/fill} exists, it keeps its heap nearly full and produces garbage, so
  * that one full collection follows another. It creates {@code HOME/full} when the heap is full.
  */
+// Java launches this file as source, and its fields exist only to keep objects on the heap.
+@SuppressWarnings({"DefaultPackage", "UnusedVariable"})
 public final class FullHeap {
   /** Less than the young generation, but enough that the member never runs out of memory. */
   private static final long FREE_BYTES = 32 << 20;
