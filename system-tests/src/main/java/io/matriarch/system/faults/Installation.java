@@ -132,7 +132,7 @@ final class Installation {
   /** The serial collector with a small young generation collects a full heap again and again. */
   private static final String EMBEDDED =
       "env SUPERUSER_PASSWORD=$PGPASSWORD REPLICATION_PASSWORD=$PGPASSWORD '%s/bin/java'"
-          + " -Xms640m -Xmx640m -Xmn64m -XX:+UseSerialGC -Xlog:gc:$NODE-gc.log -cp '%s/*' '%s'"
+          + " -Xms1280m -Xmx1280m -Xmn64m -XX:+UseSerialGC -Xlog:gc:$NODE-gc.log -cp '%s/*' '%s'"
           + " $NODE $ADDRESS %s $PWD/$NODE";
 
   private final Path work;
