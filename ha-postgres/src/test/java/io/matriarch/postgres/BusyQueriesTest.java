@@ -81,6 +81,7 @@ class BusyQueriesTest {
     String core =
         Files.readString(Path.of("/proc/self/status"))
             .replaceAll("(?s).*Cpus_allowed_list:\\s*(\\d+).*", "$1");
+    await().until(() -> leashProcesses().size() == 3);
     for (ProcessHandle process : leashProcesses()) {
       run("taskset", "-cp", core, process.pid());
     }
@@ -167,7 +168,8 @@ class BusyQueriesTest {
     return ProcessHandle.allProcesses()
         .filter(
             process ->
-                process.info().arguments().map(List::of).orElse(List.of()).contains("" + socket))
+                process.info().arguments().map(List::of).orElse(List.of()).contains("" + a.dataDir))
+        .filter(process -> process.info().command().equals(Optional.of("" + program)))
         .toList();
   }
 

@@ -28,7 +28,7 @@
  * These are two processes. Both watch, and the younger one listens, too; if either dies the other
  * makes another, which knows what was said.
  *
- * The elder process also keeps busy queries from starving the agent: see make_room. */
+ * A child of the elder one keeps busy queries from starving the agent: see keep_agent_running. */
 #define _GNU_SOURCE
 #include <dirent.h>
 #include <errno.h>
@@ -44,6 +44,7 @@
 #include <sys/fsuid.h>
 #include <sys/inotify.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -56,7 +57,8 @@
 
 enum { AGAIN_MS = 100, ALONE_MS = 10000, SUSPENDED_MS = 80, STOPPING_MS = 10, PIDS = 1 << 22 };
 enum { MEASURE_MS = 100, MINUTE_MS = 60000, SLICE_NS = 100000, UPTIME_STEP_MS = 10 };
-enum { CROWD = 8, CALM_MS = 250, CROWDED_MS = 100, ROOM_MS = 30, ROOM_STEP_MS = 5, FORMER_MS = 2000 };
+enum { CROWD = 8, CALM_MS = 250, CROWDED_MS = 100, ROOM_STEP_MS = 5, TURN_MS = 3 };
+enum { LONGEST_ROOM_MS = 600, GIVEN_UP_MS = 5000, FORMER_MS = 2000 };
 static char data[PATH_MAX], program[32] = "postgres\n";
 static int younger, partner = -1, timer = -1, changes = -1;
 static int suspend_server = -1, suspend_agent = -1;
@@ -68,7 +70,7 @@ static volatile struct {
   intmax_t suspend_at;         /* 0: never */
   intmax_t late[2], measure_until; /* by minute; it goes on measuring for a while without an order */
   pid_t agent_pid;             /* 0: no agent is connected */
-  intmax_t room_until;         /* nothing is resumed before this instant */
+  intmax_t room_until;         /* until then, resuming is left to make_room */
   intmax_t former_gone_at;     /* when to resume what a killed leash may have left stopped; 0: never */
   unsigned stops, resumed;     /* they differ while there may be something to resume */
   uint32_t stopped[PIDS / 32]; /* a bit for each process that this leash has stopped */
@@ -81,6 +83,8 @@ static intmax_t now_ms(void) {
   clock_gettime(CLOCK_BOOTTIME, &t);
   return (intmax_t)t.tv_sec * 1000 + t.tv_nsec / 1000000 - clock_offset;
 }
+
+static intmax_t sooner(intmax_t a, intmax_t b) { return a < b ? a : b; }
 
 static int has_come(intmax_t instant) { return instant != 0 && now_ms() >= instant; }
 
@@ -431,49 +435,81 @@ static int agent_got_little(void) {
   return little;
 }
 
-/* Commits wait for these processes, and the agent reports one that is stopped as frozen. */
-static int replicates(int process) {
-  const char *title = head_of(process, "cmdline");
-  return strstr(title, ": walsender") || strstr(title, ": walreceiver") || strstr(title, ": startup");
-}
-
-/* PostgreSQL blocks signals while it allocates shared memory, which a stop would make it begin again. */
-static int may_be_halted(int process) {
+/* Whether the process wants to run and may be stopped. PostgreSQL blocks signals while it allocates
+ * shared memory, which a stop would make it begin again. */
+static int is_busy(int process) {
   enum { FIELDS_BEFORE_BLOCKED = 29 };
   const char *field = strrchr(head_of(process, "stat"), ')');
   if (field == NULL || field[2] != 'R') return 0;
   for (int i = 0; field != NULL && i <= FIELDS_BEFORE_BLOCKED; i++) field = strchr(field + 1, ' ');
-  return field != NULL && !(strtoul(field, NULL, 10) >> (SIGTERM - 1) & 1) && !replicates(process);
+  return field != NULL && !(strtoul(field, NULL, 10) >> (SIGTERM - 1) & 1);
 }
 
-static int halted;
+static int halted, spared, spares;
 
+/* Replication is never stopped: commits wait for it, and the agent would report it as frozen.
+ * A session that has only just woken may be spared, because a stop would cost it its turn. */
 static int halt_busy(pid_t pid) {
-  int process = open_process(pid), may = may_be_halted(process);
+  int process = open_process(pid), busy = is_busy(process);
+  const char *title = busy ? head_of(process, "cmdline") : "";
   close(process);
-  return may && halt(pid) && ++halted;
+  if (!busy || strstr(title, ": walsender") || strstr(title, ": walreceiver") || strstr(title, ": startup")) return 0;
+  if ((strstr(title, " idle") || strstr(title, " waiting")) && ++spared <= CROWD / 2 && spares) return 0;
+  return halt(pid) && ++halted;
+}
+
+/* Stops the server's busy processes until the agent is idle, but at most for a third of the time
+ * since the last stop, and for about as long as they wait for each other anyway.
+ * False if too few of them are busy for that to help. */
+static int make_room(void) {
+  static intmax_t ended_at;
+  find_postmaster();
+  /* An order whose instant passes would keep a replica's processes from being resumed. */
+  if (!postmaster_pid || (has_standby_signal() && (shared->suspend_at || shared->fence_at))) return 0;
+  spares = spared <= CROWD / 2; /* otherwise, short queries were the load at the last time */
+  halted = spared = 0;
+  shared->room_until = now_ms() + GIVEN_UP_MS;
+  for_children(halt_busy);
+  int helps = halted >= CROWD / 2;
+  intmax_t end = now_ms() + sooner((now_ms() - ended_at) / 3, sooner(halted * TURN_MS, LONGEST_ROOM_MS));
+  for (int idle = 0; helps && idle < 2 && now_ms() < end;) {
+    usleep(ROOM_STEP_MS * 1000);
+    idle = agent_wants_to_run() ? 0 : idle + 1; /* an answer to the agent may be on its way */
+  }
+  ended_at = now_ms();
+  resume();
+  shared->room_until = 0;
+  return helps;
 }
 
 /* Linux can give each session of PostgreSQL as much processor time as all of the agent's threads
  * together. Many busy sessions would then keep the agent from renewing its lease, and only a
- * privileged process could raise its priority. So while the agent waits for a processor, this stops
- * the server's busy processes until the agent is idle, for ROOM_MS at most.
- * Returns the milliseconds until the next call. */
-static int make_room(void) {
-  if (!shared->agent_pid || !may_run() || !is_crowded()) return CALM_MS;
-  if (!agent_got_little() || !agent_wants_to_run()) return CROWDED_MS;
-  find_postmaster();
-  /* An order whose instant passes would keep a replica's processes from being resumed. */
-  if (!postmaster_pid || (has_standby_signal() && (shared->suspend_at || shared->fence_at))) return CALM_MS;
-  halted = 0;
-  shared->room_until = now_ms() + CALM_MS;
-  for_children(halt_busy);
-  int helps = halted >= CROWD / 2; /* otherwise, other programs keep the machine busy */
-  shared->room_until = now_ms() + ROOM_MS;
-  while (helps && !has_come(shared->room_until) && usleep(ROOM_STEP_MS * 1000) == 0 && agent_wants_to_run()) {}
-  shared->room_until = 0;
-  agent_got_little();
-  return helps ? CROWDED_MS : 4 * CALM_MS;
+ * privileged process could raise its priority. So the server has to wait for the agent instead,
+ * for a quarter of the time at most. */
+static _Noreturn void keep_agent_running(void) {
+  for (int wait = CALM_MS;;) {
+    usleep(wait * 1000);
+    wait = shared->agent_pid && may_run() && is_crowded() ? CROWDED_MS : CALM_MS;
+    if (wait == CROWDED_MS && agent_got_little() && agent_wants_to_run()) {
+      if (!make_room()) wait = 4 * CALM_MS;
+      agent_got_little(); /* what it has used meanwhile does not count */
+    }
+  }
+}
+
+/* Starts the third process, which ends with this one. It has its own session, so that its work is
+ * not charged to the processes that must be on time. Its command line does not name the socket, so
+ * that the agent does not take it for a second leash. */
+static pid_t start_room_maker(char *socket_argument) {
+  pid_t parent = getpid(), child = fork();
+  if (child != 0) return child;
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (getppid() != parent) _exit(0);
+  memset(socket_argument, 0, strlen(socket_argument));
+  setsid();
+  for (int fd = 3; fd < 256; fd++) close(fd);
+  postmaster = -1;
+  keep_agent_running();
 }
 
 /* A former leash may have been killed in make_room. A stopped postmaster means a suspension instead. */
@@ -589,10 +625,9 @@ static pid_t peer_of(int connection) {
   return getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 ? peer.pid : 0;
 }
 
-static intmax_t sooner(intmax_t a, intmax_t b) { return a < b ? a : b; }
-
 int main(int argc, char **argv) {
   int server = -1, agent = -1;
+  pid_t room_maker = 0;
   shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   if (argc == 3 && shared != MAP_FAILED && realpath(argv[1], data) != NULL) {
     if (argv[1][0] == '/') snprintf(data, sizeof data, "%s", argv[1]); /* a link may be changed */
@@ -610,13 +645,9 @@ int main(int argc, char **argv) {
   if (shared->former_gone_at) shared->former_gone_at = now_ms() + FORMER_MS;
   take_first_orders();
   detach();
-  for (intmax_t alone_until = 0, room_at = now_ms(), again;; ) {
+  for (intmax_t alone_until = 0, again;; ) {
     if (shared->adopts) adopt_server();
     if (has_come(shared->former_gone_at)) adopt_halted();
-    if (!younger && partner >= 0 && now_ms() >= room_at) {
-      int wait = make_room();
-      room_at = now_ms() + wait;
-    }
     intmax_t now = now_ms(), suspend_at = shared->suspend_at, look = INTMAX_MAX;
     int suspends = suspend_at != 0 || shared->stops != shared->resumed;
     if (suspends || shared->fence_at != 0) find_postmaster();
@@ -625,6 +656,8 @@ int main(int argc, char **argv) {
       alone_until = now + ALONE_MS;
     }
     if (partner < 0 && !shared->ends) pair_up();
+    if (younger) room_maker = 0;
+    if (!younger && (room_maker <= 0 || kill(room_maker, 0) != 0)) room_maker = start_room_maker(argv[2]);
     if (timer < 0) {
       timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
       changes = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
@@ -643,7 +676,6 @@ int main(int argc, char **argv) {
       }
       if (suspend_at != 0) look = sooner(look, suspend_at);
     }
-    if (!younger) look = sooner(look, room_at);
     if ((again = shared->fence_at) == 0) {
       again = alone_until; /* not needed where nobody is there */
       shared->ends |= younger && now >= alone_until;
@@ -656,6 +688,7 @@ int main(int argc, char **argv) {
       if (now < shared->kill_at && shared->kill_at < again) again = shared->kill_at;
     }
     if (shared->ends) break;
+    if (shared->former_gone_at) look = sooner(look, shared->former_gone_at);
     again = shared->suspend_at == suspend_at ? sooner(again, look) : now; /* heard during a scan */
     if (younger && now < shared->measure_until) again = sooner(again, now + MEASURE_MS);
     intmax_t asleep_at = now_ms(), wake_at = again + clock_offset;

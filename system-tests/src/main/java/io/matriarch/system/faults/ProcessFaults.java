@@ -254,7 +254,9 @@ final class ProcessFaults {
   /** The processes that guard the primary's data; there are two if the nodes were told so. */
   private static List<ProcessHandle> leash(FaultContext context) {
     List<ProcessHandle> leash =
-        context.primary().processes().stream().filter(ProcessFaults::isLeash).toList();
+        context.primary().processes().stream()
+            .filter(process -> isLeash(process) && namesSocket(process))
+            .toList();
     if (leash.size() != 2) {
       throw new TrialException("the primary's leash is not two processes, but " + leash);
     }
@@ -270,6 +272,13 @@ final class ProcessFaults {
     Stream<String> script = process.info().arguments().stream().flatMap(Arrays::stream).limit(1);
     return Stream.concat(process.info().command().stream(), script)
         .anyMatch(path -> path.substring(path.lastIndexOf('/') + 1).contains("leash"));
+  }
+
+  /** The leash's third process, which only keeps the agent running, does not. */
+  private static boolean namesSocket(ProcessHandle process) {
+    return process.info().arguments().stream()
+        .flatMap(Arrays::stream)
+        .anyMatch(word -> word.endsWith(".leash"));
   }
 
   private static void kill(List<ProcessHandle> victims, FaultContext context)
