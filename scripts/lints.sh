@@ -33,10 +33,22 @@ error_prone() {
     -processorpath "$(cat "$logs/error-prone")" -Xplugin:"ErrorProne $flags" -cp "$(class_path_of_all)" @"$files"
 }
 
-# new_files [PATTERN]: by default, the Java files.
-# A file that was only moved is not new. Without -l0, git stops looking for moves when there are many.
+# Prints today's names of the files that existed at $strict_since. It follows the moves commit by commit, because a
+# file may have changed too much since then for git to recognize it. Without -l0, git overlooks moves when there are many.
+old_files() {
+  local moves=(-M -l0 --diff-filter=R --name-status)
+  {
+    git ls-tree -r --name-only "$strict_since" &&
+      git log --reverse --topo-order --format= "${moves[@]}" "$strict_since..HEAD" && git diff "${moves[@]}" HEAD
+  } | awk -F '\t' 'NF == 1 { old[$1] } NF == 3 && $2 in old { delete old[$2]; old[$3] } END { for (file in old) print file }'
+}
+
+# new_files [PATTERN]: by default, the Java files. A file that was moved is not new.
 new_files() {
-  git diff -M -l0 --diff-filter=A --name-only "$strict_since" -- "${1:-*.java}" && git ls-files -o --exclude-standard -- "${1:-*.java}"
+  local added
+  added=$(git diff -M -l0 --diff-filter=A --name-only "$strict_since" -- "${1:-*.java}") || return 1
+  grep -vxFf <(old_files) <<<"$added" || true
+  git ls-files -o --exclude-standard -- "${1:-*.java}"
 }
 
 all_sources() { find $chosen -path '*/src/*.java' ! -name package-info.java; }
