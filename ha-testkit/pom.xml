@@ -15,7 +15,7 @@
 
   <properties>
     <module.name>io.matriarch.testkit</module.name>
-    <internal.packages>io.matriarch.testkit.server:io.matriarch.testkit.sim:io.matriarch.testkit.sim.*</internal.packages>
+    <internal.packages>io.matriarch.testkit.internal:io.matriarch.testkit.server:io.matriarch.testkit.sim:io.matriarch.testkit.sim.*</internal.packages>
   </properties>
 
   <dependencies>

@@ -1,12 +1,12 @@
 package io.matriarch.testkit.sim;
 
 import io.matriarch.core.internal.machine.HaMachine;
+import io.matriarch.core.internal.recording.Replay;
 import io.matriarch.testkit.sim.check.RowCoverage;
 import io.matriarch.testkit.sim.election.ElectionRun;
 import io.matriarch.testkit.sim.fault.FaultInjector;
 import io.matriarch.testkit.sim.fault.Moment;
 import io.matriarch.testkit.sim.planted.StrengthReport;
-import io.matriarch.testkit.sim.replay.Replay;
 import io.matriarch.testkit.sim.run.Campaign;
 import io.matriarch.testkit.sim.run.Report;
 import io.matriarch.testkit.sim.run.RunResult;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.matriarch.core.internal.machine.HaMachine;
+import io.matriarch.core.internal.recording.Replay;
 import io.matriarch.core.model.NodeName;
-import io.matriarch.testkit.sim.replay.Replay;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,6 +4,7 @@ import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.store.ClusterStore;
 import io.matriarch.core.wire.KeyLayout;
+import io.matriarch.testkit.internal.RawKeys;
 import io.matriarch.testkit.tck.Capability;
 import io.matriarch.testkit.tck.DisturbedStore;
 import io.matriarch.testkit.tck.ManualTicker;

@@ -8,6 +8,7 @@ import io.matriarch.core.internal.machine.LeaseManager;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.policy.rules.HaPolicy;
 import io.matriarch.core.internal.recording.FlightRecorder;
+import io.matriarch.core.internal.recording.Replay;
 import io.matriarch.core.internal.state.NodeState;
 import io.matriarch.testkit.sim.election.ElectionRun;
 import io.matriarch.testkit.sim.run.SeedRun;

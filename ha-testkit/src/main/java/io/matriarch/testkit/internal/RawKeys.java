@@ -1,10 +1,12 @@
-package io.matriarch.testkit.store;
+package io.matriarch.testkit.internal;
 
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.store.LeaseClaim;
 import io.matriarch.core.wire.MemberCodec;
 import io.matriarch.core.wire.StatusCodec;
+import io.matriarch.testkit.store.StoreImage;
+import io.matriarch.testkit.store.StoreKeys;
 import java.time.Duration;
 import java.util.Optional;
 

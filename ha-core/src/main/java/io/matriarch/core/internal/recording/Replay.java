@@ -1,11 +1,8 @@
-package io.matriarch.testkit.sim.replay;
+package io.matriarch.core.internal.recording;
 
 import io.matriarch.core.internal.event.Occurrence;
 import io.matriarch.core.internal.machine.HaMachine;
 import io.matriarch.core.internal.machine.Step;
-import io.matriarch.core.internal.recording.FlightRecorder;
-import io.matriarch.core.internal.recording.Line;
-import io.matriarch.core.internal.recording.RecordingFormat;
 import io.matriarch.core.internal.state.NodeState;
 import java.util.List;
 import java.util.Optional;
