@@ -43,6 +43,7 @@
     <module>ha-junit</module>
     <module>ha-cli</module>
     <module>ha-server</module>
+    <module>ha-simulator</module>
     <module>system-tests</module>
     <module>examples/embedded-election</module>
     <module>examples/launcher</module>

@@ -11,11 +11,11 @@
 
   <artifactId>ha-testkit</artifactId>
   <name>Matriarch :: test kit</name>
-  <description>Conformance kits for stores and managed resources, and the cluster simulator.</description>
+  <description>Conformance kits for stores and managed resources, and an in-memory store.</description>
 
   <properties>
     <module.name>io.matriarch.testkit</module.name>
-    <internal.packages>io.matriarch.testkit.internal:io.matriarch.testkit.server:io.matriarch.testkit.sim:io.matriarch.testkit.sim.*</internal.packages>
+    <internal.packages>io.matriarch.testkit.internal:io.matriarch.testkit.server</internal.packages>
   </properties>
 
   <dependencies>
@@ -37,11 +37,6 @@
       <!-- Runs the conformance kit inside a test, to see it fail. -->
       <groupId>org.junit.platform</groupId>
       <artifactId>junit-platform-launcher</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit-junit6</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -66,8 +66,8 @@ quick_tests() {
     note about "no seeds: the simulator does not use $named"
   fi
   quick_lane core "$(grep -E '^ha-(core|postgres)/' <<<"$classes")" &
-  quick_lane testkit "$(grep '^ha-testkit/' <<<"$classes" | grep -Ev "$of_simulator")" &
-  quick_lane others "$(grep -Ev '^ha-(core|postgres|testkit)/' <<<"$classes")"
+  quick_lane testkit "$(grep -E '^ha-(testkit|simulator)/' <<<"$classes" | grep -Ev "$of_simulator")" &
+  quick_lane others "$(grep -Ev '^ha-(core|postgres|testkit|simulator)/' <<<"$classes")"
   wait
   note_test_results
 }

@@ -3,7 +3,7 @@
 
 # The part of the long tests that is running, if any.
 long=
-of_simulator='^ha-testkit/.*/sim/'
+of_simulator='^ha-simulator/.*/sim/'
 
 modules() { sed -n 's|.*<module>\(.*\)</module>.*|\1|p' pom.xml | grep -v '^ha-bom'; }
 
@@ -144,7 +144,7 @@ simulator_tests() {
 }
 
 # Only what this kind of machine cannot offer may be skipped where everything must run, and rules of a kit
-# that do not apply: the newer ones to the model stores of ha-testkit, and the synchronous ones to Valkey.
+# that do not apply: the newer ones to the model stores of ha-testkit and ha-simulator, and the synchronous ones to Valkey.
 skipped_test() {
   case $1 in
     *": not on this kind of machine"* | *": not in this clone"*) note skipped "$1" ;;

@@ -12,12 +12,12 @@ in_seconds() {
 }
 
 simulator() {
-  "$java" -XX:+UseParallelGC -cp "$(class_path ha-testkit)" io.matriarch.testkit.sim.SimMain "$@"
+  "$java" -XX:+UseParallelGC -cp "ha-simulator/target/classes:$(class_path ha-testkit)" io.matriarch.testkit.sim.SimMain "$@"
 }
 
 # simulate OPTION ARGUMENT...
 simulate() {
-  local option=$1 seconds cases=${3:-ha-testkit/src/test/resources/corpus} status=0
+  local option=$1 seconds cases=${3:-ha-simulator/src/test/resources/corpus} status=0
   case $option in
     --seed) [[ $# -eq 2 && $2 =~ ^[0-9]{1,18}$ ]] || bad_option "--seed needs one number of up to 18 digits, not '${*:2}'" ;;
     --seeds)
@@ -44,8 +44,8 @@ simulate() {
     2) exit 2 ;; # The simulator has refused its input, and said why.
     *) fail "the simulator: $*" ;;
   esac
-  [[ $1 != --case || ! $(dirname "$2") -ef ha-testkit/src/test/resources/open ]] ||
-    say "This case is a known finding that is not mended yet: see ha-testkit/spec/searches.md"
+  [[ $1 != --case || ! $(dirname "$2") -ef ha-simulator/src/test/resources/open ]] ||
+    say "This case is a known finding that is not mended yet: see ha-simulator/spec/searches.md"
 }
 
 # ready_for_clusters OPTION...: with the stores that these name.

@@ -44,7 +44,7 @@ class PagesTest {
     assertThat(missing).isNotEmpty();
 
     for (Path file : files(ROOT, ".java")) {
-      if (file.toString().contains("/src/main/") && !file.startsWith(ROOT.resolve("ha-testkit"))) {
+      if (file.toString().contains("/src/main/") && !isOfTests(file.toString())) {
         String literalsJoined = Files.readString(file).replaceAll("\"\\s*\\+\\s*\"", "");
         missing.removeIf(literalsJoined::contains);
       }
@@ -72,7 +72,7 @@ class PagesTest {
         assertThat(matches(LINK, page))
             .as("%s", page)
             .filteredOn(to -> !to.equals("../ha-testkit/spec/patroni.md"))
-            .noneMatch(to -> to.contains("ha-testkit"));
+            .noneMatch(PagesTest::isOfTests);
       }
     }
   }
@@ -90,6 +90,10 @@ class PagesTest {
         .contains("no-leader", "cannot-follow")
         .filteredOn(id -> !page.contains("`" + id + "`"))
         .isEmpty();
+  }
+
+  private static boolean isOfTests(String path) {
+    return path.contains("ha-testkit") || path.contains("ha-simulator");
   }
 
   private static boolean exists(Path page, String link) throws IOException {

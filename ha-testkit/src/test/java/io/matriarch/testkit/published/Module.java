@@ -40,6 +40,7 @@ record Module(Path folder, Pom pom) {
   boolean isUnpublished() {
     return folder.getParent().endsWith("examples")
         || folder.endsWith("ha-server")
+        || folder.endsWith("ha-simulator")
         || folder.endsWith("system-tests");
   }
 

@@ -22,7 +22,7 @@ class CiScriptsTest {
   @ParameterizedTest
   @CsvSource({
     "ha-postgres/src/main/java/io/matriarch/postgres/wal/Lineage.java, modules",
-    "ha-testkit/src/test/resources/corpus/new.case, faults",
+    "ha-simulator/src/test/resources/corpus/new.case, faults",
     "system-tests/src/test/java/io/matriarch/system/interop/BackupsEndToEnd.java, agents",
     "deploy/helm/matriarch/values.yaml, chart",
     "docs/install.md, own-store"

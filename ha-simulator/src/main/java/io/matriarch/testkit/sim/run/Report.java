@@ -160,7 +160,7 @@ public record Report(ClusterTotals clusters, ElectionTotals elections, Duration 
         + overlap
         + (used.isEmpty()
             ? ""
-            : "; exemptions used: " + used + " (see ha-testkit/spec/simulator.md)");
+            : "; exemptions used: " + used + " (see ha-simulator/spec/simulator.md)");
   }
 
   /** The last lines of a run's trace, after the faults and milestones that came before them. */
