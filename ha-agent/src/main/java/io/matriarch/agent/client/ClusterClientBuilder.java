@@ -1,7 +1,7 @@
 package io.matriarch.agent.client;
 
-import io.matriarch.agent.config.BasicCredentials;
 import io.matriarch.agent.peers.Caller;
+import io.matriarch.agent.signing.Login;
 import io.matriarch.agent.signing.Signer;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.Endpoint;
@@ -33,7 +33,7 @@ public final class ClusterClientBuilder {
   private Optional<Function<RestCalls, Source>> source = Optional.empty();
   private String namespace = "service";
   private Optional<String> scope = Optional.empty();
-  private Optional<BasicCredentials> credentials = Optional.empty();
+  private Optional<Login> credentials = Optional.empty();
   private Optional<String> replicationPassword = Optional.empty();
   private Optional<PemFile> authorities = Optional.empty();
   private Optional<PemFile> certificate = Optional.empty();
@@ -132,7 +132,7 @@ public final class ClusterClientBuilder {
     if (password == null) {
       throw new IllegalArgumentException("credentials: the password is null; pass a value");
     }
-    credentials = Optional.of(new BasicCredentials(username, password));
+    credentials = Optional.of(new Login(username, password));
     return this;
   }
 

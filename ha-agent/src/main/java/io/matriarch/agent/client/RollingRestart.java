@@ -1,7 +1,6 @@
 package io.matriarch.agent.client;
 
 import io.matriarch.core.model.NodeName;
-import io.matriarch.core.rolling.Run;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -65,7 +64,11 @@ public record RollingRestart(String id, State state, List<String> steps, String 
      * @throws IllegalArgumentException if the timeout is out of range
      */
     public Request {
-      members = new Run.Request(members, onlyPending, timeout).members();
+      members = Set.copyOf(members);
+      if (timeout.toSeconds() < 1 || timeout.compareTo(Duration.ofDays(1)) > 0) {
+        throw new IllegalArgumentException(
+            "timeout: %d s is out of range; give 1 to 86400".formatted(timeout.toSeconds()));
+      }
     }
   }
 }

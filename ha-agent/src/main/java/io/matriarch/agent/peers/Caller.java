@@ -1,6 +1,6 @@
 package io.matriarch.agent.peers;
 
-import io.matriarch.agent.config.BasicCredentials;
+import io.matriarch.agent.signing.Login;
 import java.util.Optional;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
@@ -10,4 +10,4 @@ import javax.net.ssl.SSLContext;
  *
  * @param tls asked before the first HTTPS request; empty for Java's defaults
  */
-public record Caller(Optional<Supplier<SSLContext>> tls, Optional<BasicCredentials> credentials) {}
+public record Caller(Optional<Supplier<SSLContext>> tls, Optional<Login> credentials) {}

@@ -66,7 +66,7 @@ final class ExchangeHandler implements HttpHandler {
   }
 
   void reconfigure(RestSection section) {
-    router.verifier().require(section.authentication());
+    router.verifier().require(section.authentication().map(PeerAccess::login));
     rules =
         new Rules(
             new AccessControl(section, router::lastView, router.verifier()), headers(section));

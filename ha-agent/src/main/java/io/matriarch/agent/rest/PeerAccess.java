@@ -4,6 +4,7 @@ import io.matriarch.agent.config.BasicCredentials;
 import io.matriarch.agent.config.CtlSection;
 import io.matriarch.agent.config.RestSection;
 import io.matriarch.agent.peers.Caller;
+import io.matriarch.agent.signing.Login;
 import io.matriarch.agent.tls.TlsFileException;
 import io.matriarch.core.tls.Identity;
 import io.matriarch.core.tls.PemException;
@@ -18,7 +19,11 @@ public final class PeerAccess {
   private final Caller caller;
 
   private PeerAccess(SSLContext tls, Optional<BasicCredentials> credentials) {
-    this.caller = new Caller(Optional.of(() -> tls), credentials);
+    this.caller = new Caller(Optional.of(() -> tls), credentials.map(PeerAccess::login));
+  }
+
+  static Login login(BasicCredentials credentials) {
+    return new Login(credentials.username(), credentials.password());
   }
 
   /**

@@ -2,7 +2,6 @@ package io.matriarch.agent.signing;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.matriarch.agent.config.BasicCredentials;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.tls.ClusterKey;
 import java.util.Base64;
@@ -38,13 +37,13 @@ public final class Signer {
   private final RecentKeys replicationKeys = new RecentKeys(System::nanoTime);
   private final String random = Verifier.randomHex();
   private final AtomicLong count = new AtomicLong();
-  private volatile Optional<BasicCredentials> api = Optional.empty();
+  private volatile Optional<Login> api = Optional.empty();
   private volatile Optional<Function<ClusterId, Optional<ClusterKey>>> replication =
       Optional.empty();
   private volatile Optional<ClusterId> own = Optional.empty();
 
   /** Signs with the API's credentials from now on. */
-  public void use(Optional<BasicCredentials> credentials) {
+  public void use(Optional<Login> credentials) {
     api = credentials.filter(login -> !login.password().isEmpty());
   }
 

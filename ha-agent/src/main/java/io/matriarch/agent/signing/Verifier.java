@@ -2,7 +2,6 @@ package io.matriarch.agent.signing;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.matriarch.agent.config.BasicCredentials;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.tls.ClusterKey;
 import java.security.MessageDigest;
@@ -48,7 +47,7 @@ public final class Verifier {
   private final LongSupplier nanos;
   private final long began;
   private final RecentKeys keys;
-  private volatile Optional<BasicCredentials> api = Optional.empty();
+  private volatile Optional<Login> api = Optional.empty();
 
   /** The accepted nonces, oldest first, with the time of their acceptance. */
   private final Map<String, Long> used = new LinkedHashMap<>();
@@ -75,7 +74,7 @@ public final class Verifier {
   }
 
   /** Checks against these credentials from now on. */
-  public void require(Optional<BasicCredentials> credentials) {
+  public void require(Optional<Login> credentials) {
     api = credentials;
     keys();
   }

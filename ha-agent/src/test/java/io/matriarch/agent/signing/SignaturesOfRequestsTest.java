@@ -6,7 +6,6 @@ import static io.matriarch.agent.signing.Verifier.Verdict.WRONG;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.matriarch.agent.config.BasicCredentials;
 import io.matriarch.core.model.ClusterId;
 import java.net.URI;
 import java.time.Duration;
@@ -180,7 +179,7 @@ class SignaturesOfRequestsTest {
     return signer;
   }
 
-  private static Optional<BasicCredentials> login(String password) {
-    return Optional.of(new BasicCredentials("admin", password));
+  private static Optional<Login> login(String password) {
+    return Optional.of(new Login("admin", password));
   }
 }

@@ -1,9 +1,9 @@
 package io.matriarch.cli.rollout;
 
-import io.matriarch.agent.config.BasicCredentials;
 import io.matriarch.agent.peers.Caller;
 import io.matriarch.agent.peers.Peers;
 import io.matriarch.agent.peers.Reply;
+import io.matriarch.agent.signing.Login;
 import io.matriarch.agent.signing.Signer;
 import java.time.Duration;
 import java.util.Map;
@@ -29,8 +29,8 @@ final class SignedRequest {
       String body,
       boolean cannotCheck,
       Map<String, String> environment) {
-    BasicCredentials login =
-        new BasicCredentials(
+    Login login =
+        new Login(
             environment.getOrDefault("PATRONI_RESTAPI_USERNAME", ""),
             environment.getOrDefault("PATRONI_RESTAPI_PASSWORD", ""));
     Caller caller = new Caller(Optional.empty(), Optional.of(login));
