@@ -327,7 +327,9 @@ public final class BackupService implements Driver.Driven {
                         catalog
                             .unproven()
                             .ifPresent(backup -> json.put("unproven", backup.label()));
-                        json.put("late", schedule.isLate(catalog, ticker.wallClock(), underWay));
+                        json.put(
+                            "late",
+                            BackupPlanner.isLate(schedule, catalog, ticker.wallClock(), underWay));
                         json.put(
                             "last_backup",
                             catalog
@@ -371,7 +373,9 @@ public final class BackupService implements Driver.Driven {
       prepare();
       said =
           self.tool()
-              .backUp(full || schedule.isFullDue(self.catalog(), ticker.wallClock()), progress);
+              .backUp(
+                  full || BackupPlanner.isFullDue(schedule, self.catalog(), ticker.wallClock()),
+                  progress);
       remember();
       after = self.catalog();
       if (after.newest().isEmpty()) {

@@ -18,10 +18,10 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.model.RunState;
+import io.matriarch.core.operations.BackupSteps;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.TaskCancelled;
-import io.matriarch.core.upgrade.RestoreSteps;
 import io.matriarch.core.upgrade.UpgradeRun;
 import java.time.Duration;
 import java.util.List;
@@ -106,11 +106,11 @@ final class LocalMember {
         .orElseThrow(() -> new ResourceException("DCS is not accessible"));
   }
 
-  Optional<RestoreSteps> steps() {
+  Optional<BackupSteps> steps() {
     return node.upgradeSteps()
         .get()
-        .filter(RestoreSteps.class::isInstance)
-        .map(RestoreSteps.class::cast);
+        .filter(BackupSteps.class::isInstance)
+        .map(BackupSteps.class::cast);
   }
 
   BackupTool tool() throws ResourceException {

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.matriarch.core.api.SystemTicker;
 import io.matriarch.core.backup.BackupTool;
 import io.matriarch.core.backup.Catalog;
+import io.matriarch.core.operations.BackupSteps;
 import io.matriarch.core.resource.TaskCancelled;
-import io.matriarch.core.upgrade.RestoreSteps;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.util.List;
@@ -39,7 +39,7 @@ class BackupScheduleRoutesTest {
   @BeforeEach
   void start() throws IOException, InterruptedException {
     BackupTool tool = standIn(BackupTool.class, this::repository);
-    node.steps = Optional.of(standIn(RestoreSteps.class, (method, arguments) -> tool));
+    node.steps = Optional.of(standIn(BackupSteps.class, (method, arguments) -> tool));
     server =
         RestServer.start(Loopback.section(Loopback.freePort().port()), node, new SystemTicker());
     begun.acquire();

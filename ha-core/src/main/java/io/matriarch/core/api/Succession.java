@@ -1,9 +1,12 @@
 package io.matriarch.core.api;
 
 import io.matriarch.core.config.ClusterConfig;
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.internal.election.Copy;
 import io.matriarch.core.internal.election.ElectionDryRun;
+import io.matriarch.core.internal.election.SwitchoverPreflight;
+import io.matriarch.core.internal.election.Upstream;
 import io.matriarch.core.internal.peerlease.PeerLeases;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Epochs;
@@ -12,6 +15,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.model.Signal;
+import io.matriarch.core.model.Tags;
 import io.matriarch.core.peer.PeerStatus;
 import io.matriarch.core.wire.SyncCodec;
 import java.util.Collection;
@@ -234,6 +238,38 @@ public record Succession(List<NodeName> winners, SortedMap<NodeName, String> obj
             view.members().values().stream()
                 .filter(member -> member.site().isPresent() && !member.site().equals(site))
                 .toList());
+  }
+
+  /**
+   * {@return whether these tags allow a member to be a synchronous standby}
+   *
+   * @param tags the member's tags
+   */
+  public static boolean mayConfirm(Tags tags) {
+    return SwitchoverPreflight.mayConfirm(tags);
+  }
+
+  /**
+   * {@return whether a primary in this site could acknowledge no commit, only because of the other
+   * members' sites}
+   *
+   * @param sync the settings of synchronous replication
+   * @param site the site of that primary
+   * @param others the sites of the other members that {@link #mayConfirm}
+   */
+  public static boolean sitesBarAll(
+      SynchronousReplication sync, Optional<String> site, List<Optional<String>> others) {
+    return SwitchoverPreflight.sitesBarAll(sync, site, others);
+  }
+
+  /**
+   * {@return whether the member streams from another replica instead of the leader}
+   *
+   * @param member the member's record
+   * @param view the cluster's keys in the store
+   */
+  public static boolean cascades(MemberRecord member, ClusterView view) {
+    return Upstream.cascades(member, view);
   }
 
   /**

@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * The section {@code backup} of the dynamic configuration. An empty interval means never. Pure.
@@ -73,30 +72,5 @@ public record BackupSchedule(
     return hour.isEmpty() || every.get().toDays() == 0
         ? due
         : due.minus(offset).truncatedTo(ChronoUnit.DAYS).plus(offset);
-  }
-
-  public boolean isFullDue(Catalog catalog, Instant now) {
-    return catalog.lastFull().map(last -> !now.isBefore(next(last, full))).orElse(true);
-  }
-
-  /** When the next backup of either type is to begin. */
-  public Instant dueAt(Catalog catalog) {
-    if (catalog.needsBackup() || catalog.lastFull().isEmpty()) {
-      return Instant.MIN;
-    }
-    Instant nextFull = next(catalog.lastFull().get(), full);
-    Instant nextIncremental = next(catalog.newest().orElseThrow().start(), incremental);
-    return nextFull.isBefore(nextIncremental) ? nextFull : nextIncremental;
-  }
-
-  /**
-   * No backup leads to the present and none is under way, or a whole interval has passed since one
-   * was due.
-   */
-  public boolean isLate(Catalog catalog, Instant now, boolean underWay) {
-    Instant last = catalog.newest().map(Catalog.Backup::stop).orElse(now);
-    return (catalog.needsBackup() && !underWay)
-        || Stream.concat(full.stream(), incremental.stream())
-            .anyMatch(every -> last.plus(every.multipliedBy(2)).isBefore(now));
   }
 }

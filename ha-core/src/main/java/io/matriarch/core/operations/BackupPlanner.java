@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The schedule of backups and drills as one pure function, which every agent calls after each
@@ -174,6 +175,36 @@ public final class BackupPlanner {
     return planner.decide(planner.noticing(before));
   }
 
+  public static boolean isFullDue(BackupSchedule schedule, Catalog catalog, Instant now) {
+    return catalog
+        .lastFull()
+        .map(last -> !now.isBefore(schedule.next(last, schedule.full())))
+        .orElse(true);
+  }
+
+  /** When the next backup of either type is to begin. */
+  public static Instant dueAt(BackupSchedule schedule, Catalog catalog) {
+    if (catalog.needsBackup() || catalog.lastFull().isEmpty()) {
+      return Instant.MIN;
+    }
+    Instant nextFull = schedule.next(catalog.lastFull().get(), schedule.full());
+    Instant nextIncremental =
+        schedule.next(catalog.newest().orElseThrow().start(), schedule.incremental());
+    return nextFull.isBefore(nextIncremental) ? nextFull : nextIncremental;
+  }
+
+  /**
+   * No backup leads to the present and none is under way, or a whole interval has passed since one
+   * was due.
+   */
+  public static boolean isLate(
+      BackupSchedule schedule, Catalog catalog, Instant now, boolean underWay) {
+    Instant last = catalog.newest().map(Catalog.Backup::stop).orElse(now);
+    return (catalog.needsBackup() && !underWay)
+        || Stream.concat(schedule.full().stream(), schedule.incremental().stream())
+            .anyMatch(every -> last.plus(every.multipliedBy(2)).isBefore(now));
+  }
+
   private Memory noticing(Memory before) {
     Known known = in.leading() ? before.known() : before.known().startingOver(Optional.empty());
     if (in.server().isEmpty() || in.server().equals(before.server())) {
@@ -214,7 +245,7 @@ public final class BackupPlanner {
     boolean newGap = server.gap().isPresent() && !server.gap().equals(known.passedGap());
     return newGap || known.failure().isPresent()
         ? MonoTime.MIN
-        : at(known.catalog().map(server.schedule()::dueAt).orElse(Instant.MAX));
+        : at(known.catalog().map(catalog -> dueAt(server.schedule(), catalog)).orElse(Instant.MAX));
   }
 
   private MonoTime drillAt(BackupSchedule schedule, Known known) {

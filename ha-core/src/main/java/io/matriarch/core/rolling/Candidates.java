@@ -1,8 +1,8 @@
 package io.matriarch.core.rolling;
 
+import io.matriarch.core.api.Succession;
 import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.config.SynchronousReplication.Mode;
-import io.matriarch.core.internal.election.SwitchoverPreflight;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -33,11 +33,10 @@ final class Candidates {
         cluster.servers().stream()
             .filter(
                 other ->
-                    !other.name().equals(candidate.name())
-                        && SwitchoverPreflight.mayConfirm(other.tags()))
+                    !other.name().equals(candidate.name()) && Succession.mayConfirm(other.tags()))
             .map(Server::site)
             .toList();
-    boolean barred = SwitchoverPreflight.sitesBarAll(sync, candidate.site(), sites);
+    boolean barred = Succession.sitesBarAll(sync, candidate.site(), sites);
     return Optional.of(
             candidate.name() + " would have no synchronous standby under synchronous_cross_site")
         .filter(any -> barred);

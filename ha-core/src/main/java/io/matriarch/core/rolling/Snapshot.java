@@ -5,8 +5,6 @@ import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.config.SynchronousReplication.Mode;
-import io.matriarch.core.internal.election.SwitchoverPreflight;
-import io.matriarch.core.internal.election.Upstream;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.LeaderBeacon;
@@ -180,7 +178,7 @@ public record Snapshot(
   private static boolean livesOnArchive(MemberRecord member, ClusterView view) {
     MemberRecord source = member;
     for (int left = view.members().size();
-        left > 0 && !source.tags().nostream() && Upstream.cascades(source, view);
+        left > 0 && !source.tags().nostream() && Succession.cascades(source, view);
         left--) {
       source = source.tags().replicatefrom().flatMap(view::member).orElseThrow();
     }
@@ -248,7 +246,7 @@ public record Snapshot(
   }
 
   boolean mayConfirm(Server replica) {
-    return SwitchoverPreflight.mayConfirm(replica.tags())
+    return Succession.mayConfirm(replica.tags())
         && !cascades(replica)
         && synchronous().crossSite().admits(leader().flatMap(Server::site), replica.site())
         && (replica.ready() || !replica.delayed());

@@ -1,6 +1,5 @@
 package io.matriarch.core.upgrade;
 
-import io.matriarch.core.backup.BackupTool;
 import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
@@ -14,9 +13,6 @@ import io.matriarch.core.resource.UpgradableResource;
 public interface RestoreSteps extends UpgradableResource.Steps {
   /** The attribute of a report that has the encoded point at which the restored copy waits. */
   String PAUSED_AT = "restore_paused_at";
-
-  /** Does not block. */
-  BackupTool backups();
 
   /** How far the restore on this member is, for people. Does not block. */
   String progress();

@@ -415,7 +415,10 @@ class BackupPlannerTest {
       Instant start = now;
       Optional<Object> told = gap;
       boolean missing = walMissing;
-      String type = SCHEDULE.isFullDue(catalog(), now) || newest().hasFailed() ? "full" : "incr";
+      String type =
+          BackupPlanner.isFullDue(SCHEDULE, catalog(), now) || newest().hasFailed()
+              ? "full"
+              : "incr";
       later(
           writable ? BACKUP : ofSeconds(1),
           known -> {

@@ -6,12 +6,20 @@ import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderBeacon;
+import io.matriarch.core.model.LeaderRecord;
+import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Position;
+import io.matriarch.core.model.Term;
+import io.matriarch.core.model.Versioned;
+import io.matriarch.core.upgrade.Upgrade;
+import io.matriarch.core.upgrade.UpgradeRun;
 import io.matriarch.core.wire.MemberCodec;
 import io.matriarch.core.wire.MemberStatusCodec;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -45,6 +53,48 @@ class SnapshotTest {
 
     assertThat(server.tags().nosync()).isFalse();
     assertThat(server.tags().nofailover()).isFalse();
+  }
+
+  @Test
+  void aRollingRestartPassesOverTheSpare() {
+    NodeName spare = NodeName.of("spare");
+    TreeMap<NodeName, MemberRecord> members = new TreeMap<>();
+    for (NodeName name : List.of(SOURCE, REPLICA, spare)) {
+      members.put(name, MemberCodec.decode(name, OURS));
+    }
+    Upgrade upgrade =
+        Upgrade.of(15, 18, SOURCE)
+            .withNewSystemId("2")
+            .withSpare(Optional.of(spare))
+            .withReplicas(List.of(REPLICA));
+    String config =
+        new UpgradeRun(
+                7,
+                upgrade,
+                UpgradeRun.Phase.OPEN,
+                "1",
+                new Position(0, 0),
+                new Lsn(9),
+                "",
+                "",
+                List.of())
+            .into("{}");
+    ClusterView view =
+        new ClusterView(
+            MonoTime.MIN,
+            Optional.of(new LeaderRecord(SOURCE, new Term(1), false, "", Optional.empty())),
+            members,
+            Optional.of(new Versioned(config, "1")),
+            Optional.of(new Versioned("2", "1")),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            LeaderBeacon.EMPTY);
+
+    assertThat(Snapshot.of(view, ClusterConfig.parse(config), Map.of()).servers())
+        .extracting(Server::name)
+        .containsExactlyInAnyOrder(SOURCE, REPLICA);
   }
 
   private static MemberStatus status(MemberRecord member, String json) {

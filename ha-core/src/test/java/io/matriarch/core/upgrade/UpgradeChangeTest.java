@@ -21,8 +21,6 @@ import io.matriarch.core.model.Term;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.UpgradeMark;
-import io.matriarch.core.rolling.Server;
-import io.matriarch.core.rolling.Snapshot;
 import io.matriarch.core.upgrade.UpgradeRun.Phase;
 import java.time.Instant;
 import java.util.List;
@@ -164,13 +162,6 @@ class UpgradeChangeTest {
             change.patch(Map.of(UpgradeRun.KEY, Map.of("phase", "finished"))))) {
       assertThat(UpgradeRun.of(view(edit.result().text(), "2"))).contains(run);
     }
-  }
-
-  @Test
-  void aRollingRestartPassesOverTheSpare() {
-    assertThat(Snapshot.of(view(OPEN), ClusterConfig.parse(OPEN.into("{}")), Map.of()).servers())
-        .extracting(Server::name)
-        .containsExactly(A, B);
   }
 
   @Test

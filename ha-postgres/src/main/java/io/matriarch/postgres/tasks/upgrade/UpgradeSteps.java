@@ -5,6 +5,7 @@ import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.SyncStandbys;
+import io.matriarch.core.operations.BackupSteps;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.TaskCancelled;
@@ -14,7 +15,6 @@ import io.matriarch.core.resource.UpgradableResource.Order;
 import io.matriarch.core.resource.UpgradableResource.Review;
 import io.matriarch.core.resource.UpgradeMark;
 import io.matriarch.core.resource.UpgradeMark.Stage;
-import io.matriarch.core.upgrade.RestoreSteps;
 import io.matriarch.core.upgrade.RunCodec;
 import io.matriarch.postgres.archive.ArchiveCommand;
 import io.matriarch.postgres.backup.Repository;
@@ -53,7 +53,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The steps of a major upgrade on PostgreSQL. Each checks the mark first. Thread safe. */
-public final class UpgradeSteps implements RestoreSteps {
+public final class UpgradeSteps implements BackupSteps {
   private static final Logger LOG = LoggerFactory.getLogger(UpgradeSteps.class);
 
   static final Duration ASKING = Duration.ofSeconds(15);

@@ -1,0 +1,10 @@
+package io.matriarch.core.operations;
+
+import io.matriarch.core.backup.BackupTool;
+import io.matriarch.core.upgrade.RestoreSteps;
+
+/** The steps of a resource that also takes backups. The state machine never calls the tool. */
+public interface BackupSteps extends RestoreSteps {
+  /** Does not block. */
+  BackupTool backups();
+}
