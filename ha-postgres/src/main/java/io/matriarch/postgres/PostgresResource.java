@@ -36,9 +36,10 @@ import io.matriarch.core.tls.ClusterKey;
 import io.matriarch.core.wire.TlsCodec;
 import io.matriarch.postgres.archive.ArchiveGate;
 import io.matriarch.postgres.archive.ArchiveKeeper;
-import io.matriarch.postgres.check.Inspection;
 import io.matriarch.postgres.hang.HangWatch;
 import io.matriarch.postgres.instance.Instance;
+import io.matriarch.postgres.internal.Operations;
+import io.matriarch.postgres.internal.OperationsProvider;
 import io.matriarch.postgres.live.ChangeReviewer;
 import io.matriarch.postgres.live.LiveConfiguration;
 import io.matriarch.postgres.parameters.ControlledParameters;
@@ -60,7 +61,6 @@ import io.matriarch.postgres.tasks.lifecycle.StartTask;
 import io.matriarch.postgres.tasks.lifecycle.StopTask;
 import io.matriarch.postgres.tasks.rewind.RewindTask;
 import io.matriarch.postgres.tasks.upgrade.MarkFile;
-import io.matriarch.postgres.tasks.upgrade.UpgradeSteps;
 import io.matriarch.postgres.timeline.ArchiveGuard;
 import io.matriarch.postgres.timeline.Comparison;
 import io.matriarch.postgres.timeline.ForeignTimelines;
@@ -110,9 +110,8 @@ public final class PostgresResource
   private final StartTask start;
   private final LiveConfiguration live;
   private final ChangeReviewer reviewer;
-  private final Inspection inspection;
   private final MarkFile upgradeMark;
-  private final UpgradeSteps upgrade;
+  private final Operations operations;
 
   /**
    * Takes the server as it is; nothing is started or stopped yet.
@@ -155,21 +154,20 @@ public final class PostgresResource
     promote = new PromoteTask(instance, checkpoints, slots.consumers(), archive);
     start = new StartTask(instance, interrupted, promote);
     live = new LiveConfiguration(instance);
-    inspection = new Inspection(instance, slots);
-    upgrade =
-        new UpgradeSteps(
-            instance,
-            upgradeMark,
-            stop,
-            slots::names,
-            () -> {
-              archive.rest();
-              gate.open();
-              slots.logical().forgetCopies();
-            });
+    Runnable beforeExchange =
+        () -> {
+          archive.rest();
+          gate.open();
+          slots.logical().forgetCopies();
+        };
+    operations =
+        OperationsProvider.find()
+            .map(provider -> provider.of(instance, upgradeMark, stop, slots, beforeExchange))
+            .orElseGet(Operations::missing);
     reviewer =
         new ChangeReviewer(
             instance,
+            operations::backupRefusals,
             new PostgresConfigBuilder(config.name(), config.scope(), config.dataDir()).build());
   }
 
@@ -177,7 +175,7 @@ public final class PostgresResource
   public ResourceReport observe(Call call) {
 
     ResourceReport report = upgradeMark.report(() -> hangWatch.report(() -> reporter.look(call)));
-    upgrade.tidy();
+    operations.tidy();
     reconnector.seen(report);
     afterLook.run();
     archive.seen(report);
@@ -483,7 +481,7 @@ public final class PostgresResource
 
   @Override
   public Steps upgradeSteps() {
-    return upgrade;
+    return operations.steps();
   }
 
   @Override
@@ -502,12 +500,12 @@ public final class PostgresResource
 
   @Override
   public Map<String, Object> inspect(Call call) throws ResourceException {
-    return inspection.ask(Optional.empty(), call.deadline());
+    return operations.inspect(Optional.empty(), call.deadline());
   }
 
   @Override
   public Map<String, Object> inspect(ClusterView view, Call call) throws ResourceException {
-    return inspection.ask(Optional.of(view), call.deadline());
+    return operations.inspect(Optional.of(view), call.deadline());
   }
 
   @Override

@@ -17,6 +17,7 @@ import io.matriarch.postgres.PostgresNode;
 import io.matriarch.postgres.PostgresNodeBuilder;
 import io.matriarch.postgres.PromotionVeto;
 import io.matriarch.postgres.StartRefusedException;
+import io.matriarch.postgres.internal.OperationsProvider;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -334,6 +335,9 @@ public final class PostgresMemberBuilder {
         store.orElseThrow(
             () -> wrong("store: is missing; name the DCS, as in store(\"etcd3\", settings)"));
     MemberApi api = api();
+    if (OperationsProvider.find().isEmpty()) {
+      throw new StartRefusedException(aboutThisMember(OperationsProvider.MISSING));
+    }
     Deque<Runnable> undo = new ArrayDeque<>();
     try {
       PostgresMember member = assemble(connect, api, undo);

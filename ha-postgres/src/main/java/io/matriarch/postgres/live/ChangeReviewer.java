@@ -5,7 +5,6 @@ import io.matriarch.core.model.MemberReview;
 import io.matriarch.core.model.ParameterChange;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.postgres.PostgresConfig;
-import io.matriarch.postgres.backup.Repository;
 import io.matriarch.postgres.control.DataDirectory;
 import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.instance.Instance;
@@ -35,7 +34,15 @@ import java.util.TreeMap;
  * the server. Thread safe.
  */
 public final class ChangeReviewer {
+  /** Returns the reasons to refuse the backup settings of a proposed configuration. */
+  public interface BackupReview {
+    List<String> refusals(
+        String stored, String proposed, List<MemberRecord> members, Map<String, String> sources)
+        throws InterruptedException;
+  }
+
   private final Instance instance;
+  private final BackupReview backups;
   private final PostgresConfig bare;
   private final ParameterCheck parameters;
   private final LibraryCheck libraries;
@@ -44,7 +51,8 @@ public final class ChangeReviewer {
   /**
    * @param bare the configuration of a node that sets nothing itself
    */
-  public ChangeReviewer(Instance of, PostgresConfig bare) {
+  public ChangeReviewer(Instance of, BackupReview backups, PostgresConfig bare) {
+    this.backups = backups;
     this.bare = bare;
     this.instance = of;
     this.parameters = new ParameterCheck(of.data(), of.programs(), of.runner(), of.ticker());
@@ -63,8 +71,7 @@ public final class ChangeReviewer {
               instance.config(), instance.settings().major(), role, stored, proposed, autoConf);
       List<String> hbaInForce = DataDirectory.lines(instance.files().hba());
       Review review = new Review(role, change, ServerFacts.of(instance), hbaInForce);
-      review.refusals.addAll(
-          new Repository(instance).refusals(stored, proposed, members, review.facts.sources()));
+      review.refusals.addAll(backups.refusals(stored, proposed, members, review.facts.sources()));
       new ClusterPromotion(instance)
           .refusal(stored, proposed, members)
           .ifPresent(review.refusals::add);

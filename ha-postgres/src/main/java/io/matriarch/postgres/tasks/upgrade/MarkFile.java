@@ -43,7 +43,7 @@ public final class MarkFile {
   }
 
   /** Tells where a restored copy waits, for as long as its server runs. */
-  void pausedAt(Supplier<Optional<String>> point) {
+  public void pausedAt(Supplier<Optional<String>> point) {
     pausedAt = point;
   }
 
@@ -61,7 +61,7 @@ public final class MarkFile {
     return isAt(Stage.ACTIVATING) || isRestoring();
   }
 
-  boolean isRestoring() throws ResourceException {
+  public boolean isRestoring() throws ResourceException {
     return read().filter(MarkFile::isRestoring).isPresent();
   }
 
@@ -76,17 +76,17 @@ public final class MarkFile {
     }
   }
 
-  boolean isAt(Stage... stages) throws ResourceException {
+  public boolean isAt(Stage... stages) throws ResourceException {
     return read().filter(known -> List.of(stages).contains(known.stage())).isPresent();
   }
 
   /** The file must have been read. */
-  boolean isAt(long run, Stage... stages) {
+  public boolean isAt(long run, Stage... stages) {
     return mark.filter(known -> known.run() == run && List.of(stages).contains(known.stage()))
         .isPresent();
   }
 
-  Optional<UpgradeMark> read() throws ResourceException {
+  public Optional<UpgradeMark> read() throws ResourceException {
     if (!loaded) {
       load();
     }
@@ -110,18 +110,18 @@ public final class MarkFile {
     }
   }
 
-  void write(long run, Stage stage, String systemId) throws IOException, ResourceException {
+  public void write(long run, Stage stage, String systemId) throws IOException, ResourceException {
     write(new UpgradeMark(run, stage, systemId));
   }
 
-  synchronized void write(UpgradeMark next) throws IOException, ResourceException {
+  public synchronized void write(UpgradeMark next) throws IOException, ResourceException {
     DataPlace.of(new Workspace(instance).data()).prepare();
     instance.data().write(file(), next.text() + "\n");
     mark = Optional.of(next);
     instance.hint().run();
   }
 
-  synchronized void remove() throws IOException, ResourceException {
+  public synchronized void remove() throws IOException, ResourceException {
     if (Files.deleteIfExists(file())) {
       Disk.sync(file().getParent());
     }

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Makes directories and files with the owner and the modes of the data directory. One thread. */
-final class Trees {
+public final class Trees {
   /** A file of a table or an index: its path without the suffixes, the fork and the segment. */
   private static final Pattern RELATION =
       Pattern.compile("((?:base|pg_tblspc/\\d+/PG_\\w+)/\\d+/\\d+)(_fsm|_vm)?(\\.\\d+)?");
@@ -34,18 +34,18 @@ final class Trees {
   private final Instance instance;
   private final boolean shared;
 
-  Trees(Instance instance) throws IOException {
+  public Trees(Instance instance) throws IOException {
     this.instance = instance;
     this.shared =
         Files.getPosixFilePermissions(instance.data().path())
             .contains(PosixFilePermission.GROUP_READ);
   }
 
-  boolean groupMayRead() {
+  public boolean groupMayRead() {
     return shared;
   }
 
-  static List<String> names(Path directory) throws IOException {
+  public static List<String> names(Path directory) throws IOException {
     try (Stream<Path> entries = Files.list(directory)) {
       return entries.map(entry -> entry.getFileName().toString()).sorted().toList();
     } catch (UncheckedIOException e) {
@@ -54,7 +54,7 @@ final class Trees {
   }
 
   /** These entries and all below them but temporary files, parents first. Links are followed. */
-  static List<String> walk(Path root, List<String> entries) throws IOException {
+  public static List<String> walk(Path root, List<String> entries) throws IOException {
     List<String> paths = new ArrayList<>(entries);
     for (int i = 0; i < paths.size(); i++) {
       String parent = paths.get(i);
@@ -68,11 +68,11 @@ final class Trees {
   }
 
   /** The relation's path, as {@code pg_relation_filepath} tells it; empty for an init fork. */
-  static Optional<String> relation(String path) {
+  public static Optional<String> relation(String path) {
     return Optional.of(RELATION.matcher(path)).filter(Matcher::matches).map(name -> name.group(1));
   }
 
-  void directory(Path path) throws IOException {
+  public void directory(Path path) throws IOException {
     if (!Files.isDirectory(path)) {
       Files.createDirectory(path);
       give(path, shared ? "rwxr-x---" : "rwx------");
@@ -80,13 +80,13 @@ final class Trees {
   }
 
   /** Fails if the name is taken, so nothing is ever written through a link to a table. */
-  OutputStream file(Path path) throws IOException {
+  public OutputStream file(Path path) throws IOException {
     Files.createFile(path);
     give(path, shared ? "rw-r-----" : "rw-------");
     return Files.newOutputStream(path, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
   }
 
-  void copy(Path from, Path to) throws IOException {
+  public void copy(Path from, Path to) throws IOException {
     Files.copy(from, to);
     instance.user().own(to);
   }
@@ -97,7 +97,7 @@ final class Trees {
   }
 
   /** Returns when these paths, the root and its name are on the disk. */
-  static void sync(Path root, List<String> paths, Runnable advanced)
+  public static void sync(Path root, List<String> paths, Runnable advanced)
       throws IOException, InterruptedException {
     ExecutorService threads = Executors.newFixedThreadPool(SYNCING_THREADS);
     try {

@@ -25,13 +25,13 @@ import java.util.TreeSet;
  * <p>Only PostgreSQL's own entries change places. Configuration files, certificates, logs and the
  * links to tablespaces stay where they are.
  */
-final class Workspace {
-  static final String WAL = "pg_wal";
-  static final String TABLESPACES = "pg_tblspc";
-  static final String CONTROL = "global/pg_control";
+public final class Workspace {
+  public static final String WAL = "pg_wal";
+  public static final String TABLESPACES = "pg_tblspc";
+  public static final String CONTROL = "global/pg_control";
 
   /** The entries of a data directory that belong to one version. Without the first, none starts. */
-  static final List<String> ENTRIES =
+  public static final List<String> ENTRIES =
       List.of(
           "global",
           "PG_VERSION",
@@ -54,7 +54,7 @@ final class Workspace {
    * What the agent and backups have noted about the old copy. The names of the logical slots stay,
    * so that a lost slot is not made again behind its consumer's back.
    */
-  static final String NOTES =
+  public static final String NOTES =
       "pgsql_tmp\\.matriarch\\..*|matriarch\\.(archive_.*|former_slots)"
           + "|backup_manifest|(backup_label|tablespace_map)\\.old|postmaster\\.opts";
 
@@ -73,39 +73,39 @@ final class Workspace {
   private final Path data;
   private final Path folder;
 
-  Workspace(Instance instance) throws IOException, ResourceException {
+  public Workspace(Instance instance) throws IOException, ResourceException {
     this.instance = instance;
     this.data = Replacement.of(instance).directory();
     this.folder = DataPlace.of(data).name("matriarch-upgrade");
   }
 
-  Path data() {
+  public Path data() {
     return data;
   }
 
-  Path folder() {
+  public Path folder() {
     return folder;
   }
 
   /** The new copy, until it is activated. */
-  Path fresh() {
+  public Path fresh() {
     return folder.resolve(NEW);
   }
 
-  Path beside(String suffix) {
+  public Path beside(String suffix) {
     return folder.resolveSibling(folder.getFileName() + "." + suffix);
   }
 
-  boolean hasExternalWal() throws IOException {
+  public boolean hasExternalWal() throws IOException {
     return isElsewhere(data.resolve(WAL));
   }
 
-  static boolean isElsewhere(Path entry) throws IOException {
+  public static boolean isElsewhere(Path entry) throws IOException {
     return Files.isSymbolicLink(entry) || Disk.isMountPoint(entry);
   }
 
   /** Paths in the data directory. */
-  List<String> tablespaces() throws IOException {
+  public List<String> tablespaces() throws IOException {
     return Trees.names(data.resolve(TABLESPACES)).stream()
         .filter(name -> name.matches("\\d+"))
         .map(name -> TABLESPACES + "/" + name)
@@ -113,7 +113,7 @@ final class Workspace {
   }
 
   /** The paths in the data directory that may lead to another file system. */
-  List<String> links() throws IOException {
+  public List<String> links() throws IOException {
     List<String> links = new ArrayList<>(tablespaces());
     if (hasExternalWal()) {
       links.add(WAL);
@@ -122,7 +122,7 @@ final class Workspace {
   }
 
   /** Where the same link of the new copy leads. */
-  Path target(String link) throws IOException {
+  public Path target(String link) throws IOException {
     return outpost(link).resolve(NEW);
   }
 
@@ -131,7 +131,7 @@ final class Workspace {
   }
 
   /** Makes the missing folders. They are noted first, since a link may be gone when they go. */
-  void create() throws IOException {
+  public void create() throws IOException {
     DataPlace.of(data).prepare();
     instance.data().create(folder);
     Set<String> noted = new TreeSet<>(read(OUTPOSTS));
@@ -147,20 +147,20 @@ final class Workspace {
     }
   }
 
-  List<String> read(String note) throws IOException {
+  public List<String> read(String note) throws IOException {
     return Files.exists(folder.resolve(note))
         ? Files.readAllLines(folder.resolve(note))
         : List.of();
   }
 
-  void write(String note, Collection<String> lines) throws IOException {
+  public void write(String note, Collection<String> lines) throws IOException {
     instance.data().write(folder.resolve(note), String.join("\n", lines));
   }
 
   /**
    * Puts the new copy in the place of the old one. Goes on wherever an earlier call was cut off.
    */
-  void exchange() throws IOException {
+  public void exchange() throws IOException {
     Path wal = fresh().resolve(WAL);
     if (Files.isSymbolicLink(wal)) {
       Files.delete(wal);
@@ -212,7 +212,7 @@ final class Workspace {
   }
 
   /** Removes a new copy that was never activated. */
-  void discard() throws IOException {
+  public void discard() throws IOException {
     if (Files.exists(folder.resolve(OLD))) {
       throw new IOException(
           folder + " holds data of an earlier upgrade; remove it by hand if they are not needed");
@@ -221,7 +221,7 @@ final class Workspace {
   }
 
   /** Removes the folders with whichever copy is in them. */
-  void remove() throws IOException {
+  public void remove() throws IOException {
     for (String line : read(OUTPOSTS)) {
       if (String.valueOf(Path.of(line).getFileName()).startsWith(OUTPOST)) {
         Directories.delete(Path.of(line));

@@ -1,0 +1,131 @@
+package io.matriarch.postgres.internal;
+
+import io.matriarch.core.backup.BackupSchedule;
+import io.matriarch.core.backup.RestorePoint;
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.Lsn;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.SyncStandbys;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.resource.TaskContext;
+import io.matriarch.core.resource.UpgradableResource.Order;
+import io.matriarch.core.resource.UpgradableResource.Review;
+import io.matriarch.core.upgrade.RestoreSteps;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Takes the place of {@code ha-operations} in a program that has only the controller. */
+final class MissingOperations implements Operations, RestoreSteps {
+  private static ResourceException failure() {
+    return new ResourceException(OperationsProvider.MISSING, null, false);
+  }
+
+  @Override
+  public RestoreSteps steps() {
+    return this;
+  }
+
+  @Override
+  public void tidy() {}
+
+  @Override
+  public Map<String, Object> inspect(Optional<ClusterView> view, MonoTime deadline)
+      throws ResourceException {
+    throw failure();
+  }
+
+  /** Refuses only a change that enables backups, so that all other changes remain possible. */
+  @Override
+  public List<String> backupRefusals(
+      String stored, String proposed, List<MemberRecord> members, Map<String, String> sources) {
+    return BackupSchedule.of(proposed).isPresent() && BackupSchedule.of(stored).isEmpty()
+        ? List.of("backup: " + OperationsProvider.MISSING)
+        : List.of();
+  }
+
+  @Override
+  public String progress() {
+    return "";
+  }
+
+  @Override
+  public Review review(Order order, TaskContext task) throws ResourceException {
+    throw failure();
+  }
+
+  @Override
+  public Duration rehearse(Order order, TaskContext task) throws ResourceException {
+    throw failure();
+  }
+
+  @Override
+  public void prepare(Order order, TaskContext task) throws ResourceException {
+    throw failure();
+  }
+
+  @Override
+  public void stopAt(Order order, Lsn end, TaskContext task) throws ResourceException {
+    throw failure();
+  }
+
+  @Override
+  public void convert(Order order, Lsn end, TaskContext task) throws ResourceException {
+    throw failure();
+  }
+
+  @Override
+  public void send(Order order, OutputStream to, TaskContext task) throws ResourceException {
+    throw failure();
+  }
+
+  @Override
+  public void receive(Order order, InputStream from, TaskContext task) throws ResourceException {
+    throw failure();
+  }
+
+  @Override
+  public void activate(Order order, Optional<SyncStandbys> standbys, TaskContext task)
+      throws ResourceException {
+    throw failure();
+  }
+
+  @Override
+  public void undo(TaskContext task) throws ResourceException {
+    throw failure();
+  }
+
+  @Override
+  public List<String> afterwards(Order order, TaskContext task) throws ResourceException {
+    throw failure();
+  }
+
+  @Override
+  public void finish(TaskContext task) throws ResourceException {
+    throw failure();
+  }
+
+  @Override
+  public void hold(Order order, TaskContext task) throws ResourceException {
+    throw failure();
+  }
+
+  @Override
+  public void take(Order order, boolean keep, TaskContext task) throws ResourceException {
+    throw failure();
+  }
+
+  @Override
+  public void restore(Order order, RestorePoint point, TaskContext task) throws ResourceException {
+    throw failure();
+  }
+
+  @Override
+  public void promote(Order order, RestorePoint point, TaskContext task) throws ResourceException {
+    throw failure();
+  }
+}
