@@ -29,13 +29,13 @@ import java.util.concurrent.atomic.AtomicReference;
 public final class StatusJson {
   // Names under which a resource's report carries what only status pages want.
   public static final String POSTMASTER_START_TIME = "postmaster_start_time";
-  static final String SERVER_VERSION = "server_version";
-  static final String REPLAYED_TIMESTAMP = "replayed_timestamp";
-  static final String REPLAY_PAUSED = "replay_paused";
-  static final String SLOTS_AHEAD = "logical_slots_ahead";
-  static final String ARCHIVE_GAP = "archive_gap";
+  public static final String SERVER_VERSION = "server_version";
+  public static final String REPLAYED_TIMESTAMP = "replayed_timestamp";
+  public static final String REPLAY_PAUSED = "replay_paused";
+  public static final String SLOTS_AHEAD = "logical_slots_ahead";
+  public static final String ARCHIVE_GAP = "archive_gap";
   public static final String ABANDONED_SLOTS = "abandoned_slots";
-  static final String SYNCHRONOUS = "synchronous";
+  public static final String SYNCHRONOUS = "synchronous";
   static final String REPLICATION = "replication";
   private static final String LATEST_END = "latest_end_lsn";
 
@@ -173,7 +173,7 @@ public final class StatusJson {
   }
 
   /** The position received from the source; what was replayed where nothing streams. */
-  static long received(ResourceReport report) {
+  public static long received(ResourceReport report) {
     long received = report.received().orElse(0);
     return received > 0 ? received : report.replayed().orElse(0);
   }
@@ -183,7 +183,7 @@ public final class StatusJson {
   }
 
   /** The end of the source's log as the receiver last heard of it. */
-  static OptionalLong latestEnd(ResourceReport report) {
+  public static OptionalLong latestEnd(ResourceReport report) {
     return report.attributes().get(LATEST_END) instanceof Number n
         ? OptionalLong.of(n.longValue())
         : OptionalLong.empty();
