@@ -37,6 +37,7 @@
     <module>dcs-jdbc</module>
     <module>ha-postgres</module>
     <module>ha-datasource</module>
+    <module>ha-client</module>
     <module>ha-agent</module>
     <module>ha-micrometer</module>
     <module>ha-spring-boot-starter</module>
@@ -168,6 +169,11 @@
       <dependency>
         <groupId>io.matriarch</groupId>
         <artifactId>ha-datasource</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.matriarch</groupId>
+        <artifactId>ha-client</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

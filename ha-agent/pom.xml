@@ -15,13 +15,17 @@
 
   <properties>
     <module.name>io.matriarch.agent</module.name>
-    <internal.packages>io.matriarch.agent.backup:io.matriarch.agent.check:io.matriarch.agent.config.validate:io.matriarch.agent.operations:io.matriarch.agent.page:io.matriarch.agent.peers:io.matriarch.agent.rolling:io.matriarch.agent.signing:io.matriarch.agent.status:io.matriarch.agent.upgrade</internal.packages>
+    <internal.packages>io.matriarch.agent.backup:io.matriarch.agent.check:io.matriarch.agent.config.validate:io.matriarch.agent.operations:io.matriarch.agent.page:io.matriarch.agent.rolling:io.matriarch.agent.status:io.matriarch.agent.upgrade</internal.packages>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.matriarch</groupId>
       <artifactId>ha-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.matriarch</groupId>
+      <artifactId>ha-client</artifactId>
     </dependency>
     <!-- Only PostgresMember needs it. Users of ClusterClient do not inherit the JDBC driver. -->
     <dependency>
@@ -49,4 +53,68 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <!--
+        A program that requires this module must also see ClusterClient. Without a descriptor, Maven would
+        leave ha-client off that program's module path. Only the jar has the descriptor, as in ha-core.
+      -->
+      <plugin>
+        <groupId>org.moditect</groupId>
+        <artifactId>moditect-maven-plugin</artifactId>
+        <version>1.3.0.Final</version>
+        <executions>
+          <execution>
+            <phase>package</phase>
+            <goals>
+              <goal>add-module-info</goal>
+            </goals>
+            <configuration>
+              <overwriteExistingFiles>true</overwriteExistingFiles>
+              <failOnWarning>false</failOnWarning>
+              <jvmVersion>base</jvmVersion>
+              <module>
+                <moduleInfoSource>
+                  module ${module.name} {
+                    requires transitive io.matriarch.core;
+                    requires transitive io.matriarch.agent.client;
+                    requires java.net.http;
+                    requires jdk.httpserver;
+                    requires org.slf4j;
+                    requires static io.matriarch.postgres;
+                    requires static org.yaml.snakeyaml;
+                    exports io.matriarch.agent.config;
+                    exports io.matriarch.agent.config.validate to io.matriarch.cli;
+                    exports io.matriarch.agent.member;
+                    exports io.matriarch.agent.rest;
+                    exports io.matriarch.agent.tls;
+                  }
+                </moduleInfoSource>
+              </module>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- That plugin leaves a jar which only its owner can read. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <version>3.2.0</version>
+        <executions>
+          <execution>
+            <phase>package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <chmod file="${project.build.directory}/${project.build.finalName}.jar" perm="a+r"/>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

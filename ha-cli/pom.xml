@@ -25,6 +25,10 @@
     </dependency>
     <dependency>
       <groupId>io.matriarch</groupId>
+      <artifactId>ha-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.matriarch</groupId>
       <artifactId>ha-agent</artifactId>
     </dependency>
     <dependency>

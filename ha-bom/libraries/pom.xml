@@ -82,6 +82,11 @@
       </dependency>
       <dependency>
         <groupId>io.matriarch</groupId>
+        <artifactId>ha-client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.matriarch</groupId>
         <artifactId>ha-agent</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -5,23 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Each package of this module uses only those below it, and only one of them dials. */
+/** Each package of this module uses only those below it, and none of them dials. */
 class FloorsTest {
   /** The lowest first. */
   private static final List<String> FLOORS =
       List.of(
-          "input",
           "tls",
           "config",
-          "signing",
-          "peers",
-          "client",
           "status",
           "operations",
           "rolling",
@@ -34,7 +29,7 @@ class FloorsTest {
 
   private static final Path ROOT = Path.of("src/main/java/io/matriarch/agent");
   private static final Pattern USE =
-      Pattern.compile("(?m)^(?! */?\\*).*io\\.matriarch\\.agent\\.(\\w+)");
+      Pattern.compile("(?m)^(?! */?\\*).*io\\.matriarch\\.agent\\.(?!client\\.)(\\w+)");
 
   @Test
   void noPackageUsesOneAboveIt() throws IOException {
@@ -56,15 +51,14 @@ class FloorsTest {
     }
   }
 
+  /** All calls to other members go through ha-client. */
   @Test
-  void oneClassHasAnHttpClient() throws IOException {
-    List<Path> dialing = new ArrayList<>();
+  void noClassHasAnHttpClient() throws IOException {
     for (Path file : sources()) {
-      if (Files.readString(file).contains("import java.net.http.HttpClient;")) {
-        dialing.add(ROOT.relativize(file));
-      }
+      assertThat(Files.readString(file))
+          .as("%s", file)
+          .doesNotContain("import java.net.http.HttpClient;");
     }
-    assertThat(dialing).containsExactly(Path.of("peers", "PeerClient.java"));
   }
 
   private static String floor(Path file) {

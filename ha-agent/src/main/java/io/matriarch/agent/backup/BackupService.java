@@ -1,11 +1,11 @@
 package io.matriarch.agent.backup;
 
+import io.matriarch.agent.client.internal.peers.Peers;
+import io.matriarch.agent.client.internal.status.StatusJson;
 import io.matriarch.agent.operations.Driver;
 import io.matriarch.agent.operations.Driver.Wait;
 import io.matriarch.agent.operations.JobThread;
 import io.matriarch.agent.operations.OwnNode;
-import io.matriarch.agent.peers.Peers;
-import io.matriarch.agent.status.StatusJson;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.backup.BackupSchedule;
 import io.matriarch.core.backup.BackupTool;

@@ -1,7 +1,7 @@
 package io.matriarch.agent.backup;
 
+import io.matriarch.agent.client.internal.status.SyncMembership;
 import io.matriarch.agent.operations.Driver;
-import io.matriarch.agent.status.SyncMembership;
 import io.matriarch.core.backup.BackupSchedule;
 import io.matriarch.core.backup.BackupTool.Use;
 import io.matriarch.core.backup.Catalog;

@@ -1,10 +1,10 @@
 package io.matriarch.agent.backup;
 
+import io.matriarch.agent.client.internal.peers.Peers;
+import io.matriarch.agent.client.internal.peers.Reply;
+import io.matriarch.agent.client.internal.status.StatusJson;
 import io.matriarch.agent.operations.Driver;
 import io.matriarch.agent.operations.OwnNode;
-import io.matriarch.agent.peers.Peers;
-import io.matriarch.agent.peers.Reply;
-import io.matriarch.agent.status.StatusJson;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.backup.BackupSchedule;
 import io.matriarch.core.backup.BackupTool;

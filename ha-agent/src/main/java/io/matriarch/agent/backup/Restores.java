@@ -1,6 +1,6 @@
 package io.matriarch.agent.backup;
 
-import io.matriarch.agent.peers.Roster;
+import io.matriarch.agent.client.internal.peers.Roster;
 import io.matriarch.agent.upgrade.Upgrades;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.NodeStatus;

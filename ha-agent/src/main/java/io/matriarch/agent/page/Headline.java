@@ -1,7 +1,7 @@
 package io.matriarch.agent.page;
 
+import io.matriarch.agent.client.internal.status.SyncMembership;
 import io.matriarch.agent.page.Overview.Member;
-import io.matriarch.agent.status.SyncMembership;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.model.MemberStatus;

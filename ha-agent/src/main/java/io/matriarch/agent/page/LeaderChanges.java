@@ -1,6 +1,6 @@
 package io.matriarch.agent.page;
 
-import io.matriarch.agent.status.FailoverReport;
+import io.matriarch.agent.client.internal.status.FailoverReport;
 import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.JournalEntry.Predecessor;
 import io.matriarch.core.config.ClusterConfig;

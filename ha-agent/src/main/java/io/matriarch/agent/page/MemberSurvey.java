@@ -1,8 +1,8 @@
 package io.matriarch.agent.page;
 
-import io.matriarch.agent.peers.Peers;
-import io.matriarch.agent.peers.Roster;
-import io.matriarch.agent.status.StatusJson;
+import io.matriarch.agent.client.internal.peers.Peers;
+import io.matriarch.agent.client.internal.peers.Roster;
+import io.matriarch.agent.client.internal.status.StatusJson;
 import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.api.StatusNow;

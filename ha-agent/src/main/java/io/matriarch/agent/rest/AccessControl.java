@@ -1,9 +1,9 @@
 package io.matriarch.agent.rest;
 
+import io.matriarch.agent.client.internal.signing.Verifier;
 import io.matriarch.agent.config.BasicCredentials;
 import io.matriarch.agent.config.RestSection;
 import io.matriarch.agent.config.TlsSection;
-import io.matriarch.agent.signing.Verifier;
 import io.matriarch.core.model.ClusterView;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

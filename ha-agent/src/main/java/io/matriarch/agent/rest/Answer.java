@@ -1,6 +1,6 @@
 package io.matriarch.agent.rest;
 
-import io.matriarch.agent.peers.Causes;
+import io.matriarch.agent.client.internal.peers.Causes;
 import io.matriarch.core.api.CommandResult.Cause;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -1,6 +1,6 @@
 package io.matriarch.agent.rest;
 
-import io.matriarch.agent.status.StatusJson;
+import io.matriarch.agent.client.internal.status.StatusJson;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.ConfigHistory;
 import io.matriarch.core.api.NodeStatus;

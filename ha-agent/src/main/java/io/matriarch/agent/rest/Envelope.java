@@ -1,6 +1,6 @@
 package io.matriarch.agent.rest;
 
-import io.matriarch.agent.peers.Addressee;
+import io.matriarch.agent.client.internal.peers.Addressee;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.NodeName;

@@ -1,7 +1,7 @@
 package io.matriarch.agent.rest;
 
-import io.matriarch.agent.status.FailoverReport;
-import io.matriarch.agent.status.StatusJson;
+import io.matriarch.agent.client.internal.status.FailoverReport;
+import io.matriarch.agent.client.internal.status.StatusJson;
 import io.matriarch.core.api.Explanation;
 import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.NodeStatus;

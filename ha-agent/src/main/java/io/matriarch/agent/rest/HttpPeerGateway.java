@@ -1,10 +1,10 @@
 package io.matriarch.agent.rest;
 
-import io.matriarch.agent.peers.Addressee;
-import io.matriarch.agent.peers.FailsafeRequest;
-import io.matriarch.agent.peers.PeerClient;
-import io.matriarch.agent.peers.PeerLeaseClient;
-import io.matriarch.agent.signing.Signer;
+import io.matriarch.agent.client.internal.peers.Addressee;
+import io.matriarch.agent.client.internal.peers.FailsafeRequest;
+import io.matriarch.agent.client.internal.peers.PeerClient;
+import io.matriarch.agent.client.internal.peers.PeerLeaseClient;
+import io.matriarch.agent.client.internal.signing.Signer;
 import io.matriarch.agent.upgrade.Upgrades;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterId;

@@ -1,9 +1,9 @@
 package io.matriarch.agent.rest;
 
+import io.matriarch.agent.client.internal.peers.Peers;
+import io.matriarch.agent.client.internal.peers.Reply;
 import io.matriarch.agent.page.MemberSurvey;
 import io.matriarch.agent.page.Overview;
-import io.matriarch.agent.peers.Peers;
-import io.matriarch.agent.peers.Reply;
 import io.matriarch.agent.rolling.RollingService;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.model.MemberRecord;

@@ -1,10 +1,10 @@
 package io.matriarch.agent.rest;
 
+import io.matriarch.agent.client.internal.peers.Caller;
+import io.matriarch.agent.client.internal.signing.Login;
 import io.matriarch.agent.config.BasicCredentials;
 import io.matriarch.agent.config.CtlSection;
 import io.matriarch.agent.config.RestSection;
-import io.matriarch.agent.peers.Caller;
-import io.matriarch.agent.signing.Login;
 import io.matriarch.agent.tls.TlsFileException;
 import io.matriarch.core.tls.Identity;
 import io.matriarch.core.tls.PemException;

@@ -1,6 +1,6 @@
 package io.matriarch.agent.rest;
 
-import io.matriarch.agent.peers.PeerLeaseClient;
+import io.matriarch.agent.client.internal.peers.PeerLeaseClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package io.matriarch.agent.rest;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpsExchange;
-import io.matriarch.agent.signing.Message;
+import io.matriarch.agent.client.internal.signing.Message;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Values;
 import io.matriarch.core.settings.InvisibleCharacters;

@@ -1,6 +1,6 @@
 package io.matriarch.agent.rest;
 
-import io.matriarch.agent.signing.Verifier;
+import io.matriarch.agent.client.internal.signing.Verifier;
 import io.matriarch.core.model.ClusterView;
 import java.io.IOException;
 import java.util.Collection;

@@ -2,14 +2,14 @@ package io.matriarch.agent.rest;
 
 import io.matriarch.agent.backup.BackupService;
 import io.matriarch.agent.backup.Restores;
+import io.matriarch.agent.client.internal.peers.Peers;
+import io.matriarch.agent.client.internal.peers.Roster;
+import io.matriarch.agent.client.internal.signing.Signer;
+import io.matriarch.agent.client.internal.signing.Verifier;
 import io.matriarch.agent.operations.Driver;
 import io.matriarch.agent.operations.OwnNode;
 import io.matriarch.agent.page.MemberSurvey;
-import io.matriarch.agent.peers.Peers;
-import io.matriarch.agent.peers.Roster;
 import io.matriarch.agent.rolling.RollingService;
-import io.matriarch.agent.signing.Signer;
-import io.matriarch.agent.signing.Verifier;
 import io.matriarch.agent.upgrade.Upgrades;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.ClusterView;

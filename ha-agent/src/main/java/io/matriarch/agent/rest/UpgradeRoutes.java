@@ -1,6 +1,6 @@
 package io.matriarch.agent.rest;
 
-import io.matriarch.agent.peers.Causes;
+import io.matriarch.agent.client.internal.peers.Causes;
 import io.matriarch.agent.upgrade.Upgrades;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.config.UnknownSettings;

@@ -1,8 +1,8 @@
 package io.matriarch.agent.rolling;
 
-import io.matriarch.agent.peers.Causes;
-import io.matriarch.agent.peers.Peers;
-import io.matriarch.agent.peers.Reply;
+import io.matriarch.agent.client.internal.peers.Causes;
+import io.matriarch.agent.client.internal.peers.Peers;
+import io.matriarch.agent.client.internal.peers.Reply;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.CommandResult.Outcome;

@@ -1,11 +1,11 @@
 package io.matriarch.agent.rolling;
 
+import io.matriarch.agent.client.internal.peers.Peers;
+import io.matriarch.agent.client.internal.peers.Roster;
 import io.matriarch.agent.operations.Driver;
 import io.matriarch.agent.operations.Driver.Wait;
 import io.matriarch.agent.operations.JobThread;
 import io.matriarch.agent.operations.OwnNode;
-import io.matriarch.agent.peers.Peers;
-import io.matriarch.agent.peers.Roster;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.ConfigHistory;
 import io.matriarch.core.api.NodeStatus;

@@ -1,5 +1,7 @@
 package io.matriarch.agent.status;
 
+import io.matriarch.agent.client.internal.status.StatusJson;
+import io.matriarch.agent.client.internal.status.SyncMembership;
 import io.matriarch.core.api.FastFailover;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.config.ClusterConfig;

@@ -1,12 +1,12 @@
 package io.matriarch.agent.upgrade;
 
+import io.matriarch.agent.client.internal.peers.Peers;
+import io.matriarch.agent.client.internal.peers.Reply;
+import io.matriarch.agent.client.internal.peers.Roster;
 import io.matriarch.agent.operations.Driver;
 import io.matriarch.agent.operations.Driver.Wait;
 import io.matriarch.agent.operations.JobThread;
 import io.matriarch.agent.operations.OwnNode;
-import io.matriarch.agent.peers.Peers;
-import io.matriarch.agent.peers.Reply;
-import io.matriarch.agent.peers.Roster;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.CommandResult.Outcome;

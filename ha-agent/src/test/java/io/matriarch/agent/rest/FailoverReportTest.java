@@ -2,7 +2,7 @@ package io.matriarch.agent.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.matriarch.agent.status.FailoverReport;
+import io.matriarch.agent.client.internal.status.FailoverReport;
 import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.JournalEntry.Kind;
 import io.matriarch.core.api.JournalEntry.Phase;

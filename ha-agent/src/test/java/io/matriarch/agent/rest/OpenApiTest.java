@@ -2,9 +2,9 @@ package io.matriarch.agent.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.matriarch.agent.status.FailoverReport;
+import io.matriarch.agent.client.internal.status.FailoverReport;
+import io.matriarch.agent.client.internal.status.StatusJson;
 import io.matriarch.agent.status.HealthRules;
-import io.matriarch.agent.status.StatusJson;
 import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.StatusNow;
 import io.matriarch.core.config.Json;

@@ -2,9 +2,9 @@ package io.matriarch.agent.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.matriarch.agent.peers.Peers;
-import io.matriarch.agent.peers.Reply;
-import io.matriarch.agent.signing.Signer;
+import io.matriarch.agent.client.internal.peers.Peers;
+import io.matriarch.agent.client.internal.peers.Reply;
+import io.matriarch.agent.client.internal.signing.Signer;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MemberStatus;

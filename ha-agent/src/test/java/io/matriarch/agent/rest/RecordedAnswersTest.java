@@ -2,7 +2,7 @@ package io.matriarch.agent.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.matriarch.agent.status.StatusJson;
+import io.matriarch.agent.client.internal.status.StatusJson;
 import io.matriarch.core.api.StatusNow;
 import io.matriarch.core.config.Json;
 import java.io.IOException;

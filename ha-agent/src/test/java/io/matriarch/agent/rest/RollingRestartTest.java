@@ -9,7 +9,7 @@ import io.matriarch.agent.client.Outcome;
 import io.matriarch.agent.client.RollingRestart;
 import io.matriarch.agent.client.RollingRestart.Request;
 import io.matriarch.agent.client.RollingRestart.State;
-import io.matriarch.agent.status.StatusJson;
+import io.matriarch.agent.client.internal.status.StatusJson;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.CommandResult.Cause;

@@ -1,10 +1,10 @@
 package io.matriarch.cli.rollout;
 
-import io.matriarch.agent.peers.Caller;
-import io.matriarch.agent.peers.Peers;
-import io.matriarch.agent.peers.Reply;
-import io.matriarch.agent.signing.Login;
-import io.matriarch.agent.signing.Signer;
+import io.matriarch.agent.client.internal.peers.Caller;
+import io.matriarch.agent.client.internal.peers.Peers;
+import io.matriarch.agent.client.internal.peers.Reply;
+import io.matriarch.agent.client.internal.signing.Login;
+import io.matriarch.agent.client.internal.signing.Signer;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;

@@ -1,2 +1,0 @@
-/** Calls to the REST APIs of members. Internal. */
-package io.matriarch.agent.peers;
