@@ -38,6 +38,7 @@
     <module>ha-postgres</module>
     <module>ha-datasource</module>
     <module>ha-client</module>
+    <module>ha-operations</module>
     <module>ha-agent</module>
     <module>ha-micrometer</module>
     <module>ha-spring-boot-starter</module>
@@ -174,6 +175,11 @@
       <dependency>
         <groupId>io.matriarch</groupId>
         <artifactId>ha-client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.matriarch</groupId>
+        <artifactId>ha-operations</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -15,7 +15,7 @@
 
   <properties>
     <module.name>io.matriarch.agent</module.name>
-    <internal.packages>io.matriarch.agent.backup:io.matriarch.agent.check:io.matriarch.agent.config.validate:io.matriarch.agent.operations:io.matriarch.agent.page:io.matriarch.agent.rolling:io.matriarch.agent.status:io.matriarch.agent.upgrade</internal.packages>
+    <internal.packages>io.matriarch.agent.backup:io.matriarch.agent.check:io.matriarch.agent.config.validate:io.matriarch.agent.page:io.matriarch.agent.rolling:io.matriarch.agent.status:io.matriarch.agent.upgrade</internal.packages>
   </properties>
 
   <dependencies>
@@ -26,6 +26,10 @@
     <dependency>
       <groupId>io.matriarch</groupId>
       <artifactId>ha-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.matriarch</groupId>
+      <artifactId>ha-operations</artifactId>
     </dependency>
     <!-- Only PostgresMember needs it. Users of ClusterClient do not inherit the JDBC driver. -->
     <dependency>
@@ -79,6 +83,7 @@
                   module ${module.name} {
                     requires transitive io.matriarch.core;
                     requires transitive io.matriarch.agent.client;
+                    requires io.matriarch.operations;
                     requires java.net.http;
                     requires jdk.httpserver;
                     requires org.slf4j;

@@ -87,6 +87,11 @@
       </dependency>
       <dependency>
         <groupId>io.matriarch</groupId>
+        <artifactId>ha-operations</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.matriarch</groupId>
         <artifactId>ha-agent</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -29,6 +29,10 @@
     </dependency>
     <dependency>
       <groupId>io.matriarch</groupId>
+      <artifactId>ha-operations</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.matriarch</groupId>
       <artifactId>ha-agent</artifactId>
     </dependency>
     <dependency>

@@ -15,16 +15,7 @@ class FloorsTest {
   /** The lowest first. */
   private static final List<String> FLOORS =
       List.of(
-          "tls",
-          "config",
-          "status",
-          "operations",
-          "rolling",
-          "upgrade",
-          "backup",
-          "check",
-          "page",
-          "rest",
+          "tls", "config", "status", "rolling", "upgrade", "backup", "check", "page", "rest",
           "member");
 
   private static final Path ROOT = Path.of("src/main/java/io/matriarch/agent");

@@ -1,7 +1,6 @@
 package io.matriarch.agent.backup;
 
 import io.matriarch.agent.client.internal.status.SyncMembership;
-import io.matriarch.agent.operations.Driver;
 import io.matriarch.core.backup.BackupSchedule;
 import io.matriarch.core.backup.BackupTool.Use;
 import io.matriarch.core.backup.Catalog;
@@ -15,6 +14,7 @@ import io.matriarch.core.model.Ticker;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.upgrade.RestoreChange;
+import io.matriarch.operations.internal.driver.Driver;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,7 +1,5 @@
 package io.matriarch.agent.backup;
 
-import io.matriarch.agent.operations.Driver;
-import io.matriarch.agent.operations.JobThread;
 import io.matriarch.core.backup.BackupTool;
 import io.matriarch.core.backup.DrillResult;
 import io.matriarch.core.backup.Job;
@@ -9,6 +7,8 @@ import io.matriarch.core.config.Json;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
+import io.matriarch.operations.internal.driver.Driver;
+import io.matriarch.operations.internal.driver.JobThread;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;

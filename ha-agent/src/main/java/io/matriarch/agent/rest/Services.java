@@ -6,8 +6,6 @@ import io.matriarch.agent.client.internal.peers.Peers;
 import io.matriarch.agent.client.internal.peers.Roster;
 import io.matriarch.agent.client.internal.signing.Signer;
 import io.matriarch.agent.client.internal.signing.Verifier;
-import io.matriarch.agent.operations.Driver;
-import io.matriarch.agent.operations.OwnNode;
 import io.matriarch.agent.page.MemberSurvey;
 import io.matriarch.agent.rolling.RollingService;
 import io.matriarch.agent.upgrade.Upgrades;
@@ -15,6 +13,8 @@ import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.net.OwnThread;
+import io.matriarch.operations.internal.driver.Driver;
+import io.matriarch.operations.internal.driver.OwnNode;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,4 +1,4 @@
-package io.matriarch.agent.operations;
+package io.matriarch.operations.internal.driver;
 
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;

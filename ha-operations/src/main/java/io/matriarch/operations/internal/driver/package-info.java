@@ -1,2 +1,2 @@
 /** The one driver of the long operations, and the threads of their blocking work. */
-package io.matriarch.agent.operations;
+package io.matriarch.operations.internal.driver;

@@ -1,4 +1,4 @@
-package io.matriarch.agent.operations;
+package io.matriarch.operations.internal.driver;
 
 import io.matriarch.core.model.MonoTime;
 import java.time.Duration;

@@ -1,11 +1,11 @@
-package io.matriarch.agent.operations;
+package io.matriarch.operations.internal.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.matriarch.agent.operations.Driver.Wait;
 import io.matriarch.core.api.SystemTicker;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.operations.internal.driver.Driver.Wait;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;

@@ -1,0 +1,41 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.matriarch</groupId>
+    <artifactId>matriarch-parent</artifactId>
+    <version>${revision}</version>
+  </parent>
+
+  <artifactId>ha-operations</artifactId>
+  <name>Matriarch :: operations</name>
+  <description>Backups, major upgrades, rolling restarts, checks and the web dashboard.</description>
+
+  <properties>
+    <module.name>io.matriarch.operations</module.name>
+    <internal.packages>io.matriarch.operations.internal.*</internal.packages>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.matriarch</groupId>
+      <artifactId>ha-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.matriarch</groupId>
+      <artifactId>ha-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.matriarch</groupId>
+      <artifactId>ha-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-simple</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+</project>
