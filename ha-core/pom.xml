@@ -17,7 +17,7 @@
     <module.name>io.matriarch.core</module.name>
     <!-- Awaitility fails a test for errors that other tests mean. -->
     <test.classes.at.once>1</test.classes.at.once>
-    <internal.packages>io.matriarch.core.internal.*:io.matriarch.core.backup:io.matriarch.core.operations:io.matriarch.core.rewind:io.matriarch.core.rolling:io.matriarch.core.upgrade</internal.packages>
+    <internal.packages>io.matriarch.core.internal.*:io.matriarch.core.backup:io.matriarch.core.operations:io.matriarch.core.rewind:io.matriarch.core.upgrade</internal.packages>
   </properties>
 
   <dependencies>
@@ -127,7 +127,6 @@
                     exports io.matriarch.core.upgrade to io.matriarch.agent, io.matriarch.agent.client, io.matriarch.cli, io.matriarch.operations, io.matriarch.postgres;
                     exports io.matriarch.core.operations to io.matriarch.agent, io.matriarch.operations, io.matriarch.postgres;
                     exports io.matriarch.core.rewind to io.matriarch.postgres, io.matriarch.testkit;
-                    exports io.matriarch.core.rolling to io.matriarch.agent, io.matriarch.cli, io.matriarch.testkit;
                     exports io.matriarch.core.settings;
                     exports io.matriarch.core.store;
                     exports io.matriarch.core.tls;

@@ -25,6 +25,10 @@
     </dependency>
     <dependency>
       <groupId>io.matriarch</groupId>
+      <artifactId>ha-operations</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.matriarch</groupId>
       <artifactId>ha-testkit</artifactId>
     </dependency>
     <dependency>

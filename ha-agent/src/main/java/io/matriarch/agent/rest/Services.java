@@ -7,7 +7,6 @@ import io.matriarch.agent.client.internal.peers.Roster;
 import io.matriarch.agent.client.internal.signing.Signer;
 import io.matriarch.agent.client.internal.signing.Verifier;
 import io.matriarch.agent.page.MemberSurvey;
-import io.matriarch.agent.rolling.RollingService;
 import io.matriarch.agent.upgrade.Upgrades;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.ClusterView;
@@ -15,6 +14,7 @@ import io.matriarch.core.model.Ticker;
 import io.matriarch.core.net.OwnThread;
 import io.matriarch.operations.internal.driver.Driver;
 import io.matriarch.operations.internal.driver.OwnNode;
+import io.matriarch.operations.internal.restart.RollingService;
 import java.util.List;
 import java.util.Optional;
 

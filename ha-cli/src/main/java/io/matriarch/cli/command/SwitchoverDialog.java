@@ -5,7 +5,7 @@ import io.matriarch.agent.client.Member;
 import io.matriarch.cli.CtlException;
 import io.matriarch.cli.cluster.Cluster;
 import io.matriarch.core.model.NodeName;
-import io.matriarch.core.rolling.LostSlots;
+import io.matriarch.operations.internal.restart.LostSlots;
 import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Optional;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.matriarch.core.config.Json;
-import io.matriarch.core.rolling.Run;
+import io.matriarch.operations.internal.restart.Run;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

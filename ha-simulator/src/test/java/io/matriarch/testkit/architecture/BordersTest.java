@@ -94,9 +94,12 @@ class BordersTest {
           .resideInAPackage(CORE + "internal..")
           .allowEmptyShould(true);
 
+  /** The client has no event for the progress of a long operation, so it polls. */
   @ArchTest
   static final ArchRule NOBODY_SLEEPS =
       noClasses()
+          .that()
+          .doNotHaveFullyQualifiedName("io.matriarch.agent.client.LongOperations")
           .should()
           .callMethod(Thread.class, "sleep", long.class)
           .orShould()

@@ -29,7 +29,9 @@ import java.util.UUID;
  * Decisions are a function of what is known: the same occurrences give the same effects, on every
  * machine and in every run.
  */
-@AnalyzeClasses(packages = "io.matriarch.core", importOptions = MainClasses.class)
+@AnalyzeClasses(
+    packages = {"io.matriarch.core", "io.matriarch.operations"},
+    importOptions = MainClasses.class)
 class PurityTest {
   private static final String SECRETS =
       "io\\.matriarch\\.core\\.settings\\.(Secrets|ValueText|InvisibleCharacters)(\\$.*)?";
@@ -40,7 +42,6 @@ class PurityTest {
     CORE + "wire..",
     CORE + "config..",
     CORE + "operations..",
-    CORE + "rolling..",
     CORE + "rewind..",
     INTERNAL + "event..",
     INTERNAL + "effect..",
@@ -53,6 +54,19 @@ class PurityTest {
     INTERNAL + "state..",
     INTERNAL + "sync.."
   };
+
+  /** The classes of ha-operations that decide. They share their packages with those that act. */
+  private static final DescribedPredicate<JavaClass> PURE_OPERATIONS =
+      describe(
+          "decisions of the long operations",
+          type ->
+              type.getName()
+                  .matches(
+                      "io\\.matriarch\\.operations\\.internal\\."
+                          + "(restart\\.(?!RollingService|MemberCommands)|backup\\.BackupPlanner).*"));
+
+  private static final DescribedPredicate<JavaClass> PURE_CODE =
+      resideInAnyPackage(PURE).or(PURE_OPERATIONS);
 
   /** Everything of the JDK that has no state, no clock and no outside. */
   private static final DescribedPredicate<JavaClass> HARMLESS =
@@ -83,12 +97,12 @@ class PurityTest {
   @ArchTest
   static final ArchRule PURE_CODE_USES_NOTHING_THAT_COULD_SURPRISE =
       classes()
-          .that()
-          .resideInAnyPackage(PURE)
+          .that(PURE_CODE)
           .and()
           .resideOutsideOfPackages(CORE + "wire..", CORE + "config..", CORE + "model..")
           .should()
-          .onlyDependOnClassesThat(HARMLESS.or(resideInAnyPackage("io.matriarch.core..")));
+          .onlyDependOnClassesThat(
+              HARMLESS.or(resideInAnyPackage("io.matriarch.core..")).or(PURE_OPERATIONS));
 
   @ArchTest
   static final ArchRule MODEL_KNOWS_ADDRESSES_BESIDES =
@@ -133,8 +147,7 @@ class PurityTest {
   @ArchTest
   static final ArchRule PURE_CODE_DOES_NOT_USE_THE_RUNTIME =
       noClasses()
-          .that()
-          .resideInAnyPackage(PURE)
+          .that(PURE_CODE)
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(INTERNAL + "runtime..");
@@ -142,8 +155,7 @@ class PurityTest {
   @ArchTest
   static final ArchRule PURE_CODE_READS_NO_CLOCK_AND_DRAWS_NO_LOTS =
       noClasses()
-          .that()
-          .resideInAnyPackage(PURE)
+          .that(PURE_CODE)
           .should()
           .callMethodWhere(
               describe("it reads a clock or draws lots", PurityTest::readsAClockOrDrawsLots));
@@ -151,8 +163,7 @@ class PurityTest {
   @ArchTest
   static final ArchRule PURE_CODE_DOES_NOT_DEPEND_ON_HASH_ORDER =
       noClasses()
-          .that()
-          .resideInAnyPackage(PURE)
+          .that(PURE_CODE)
           .should()
           .callConstructorWhere(describe("it makes a hash table", PurityTest::makesAHashTable));
 

@@ -4,7 +4,7 @@ import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.peerlease.PeerLeaseEffect;
 import io.matriarch.core.model.Term;
-import io.matriarch.core.rolling.Run;
+import io.matriarch.operations.internal.restart.Run;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.Wal;
 import io.matriarch.testkit.store.StoreImage;

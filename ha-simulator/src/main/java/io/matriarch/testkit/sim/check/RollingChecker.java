@@ -1,6 +1,6 @@
 package io.matriarch.testkit.sim.check;
 
-import io.matriarch.core.rolling.Run;
+import io.matriarch.operations.internal.restart.Run;
 import io.matriarch.testkit.sim.fault.Fault;
 import io.matriarch.testkit.sim.node.SimNode;
 import io.matriarch.testkit.sim.postgres.ServerPhase;

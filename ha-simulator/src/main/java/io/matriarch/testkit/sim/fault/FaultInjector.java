@@ -3,7 +3,7 @@ package io.matriarch.testkit.sim.fault;
 import io.matriarch.core.internal.event.Event;
 import io.matriarch.core.internal.machine.Step;
 import io.matriarch.core.internal.peerlease.PeerLeaseEffect;
-import io.matriarch.core.rolling.Run;
+import io.matriarch.operations.internal.restart.Run;
 import io.matriarch.testkit.sim.check.Checker;
 import io.matriarch.testkit.sim.check.RecentFaults;
 import io.matriarch.testkit.sim.node.SimNode;

@@ -1,4 +1,4 @@
-package io.matriarch.core.rolling;
+package io.matriarch.operations.internal.restart;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.matriarch.agent.rolling;
+package io.matriarch.operations.internal.restart;
 
 import io.matriarch.agent.client.internal.peers.Causes;
 import io.matriarch.agent.client.internal.peers.Peers;

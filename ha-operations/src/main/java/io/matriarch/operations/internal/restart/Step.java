@@ -1,4 +1,4 @@
-package io.matriarch.core.rolling;
+package io.matriarch.operations.internal.restart;
 
 import io.matriarch.core.model.NodeName;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.matriarch.core.rolling;
+package io.matriarch.operations.internal.restart;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,8 +8,8 @@ import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.model.FailoverRequest;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.RunState;
-import io.matriarch.core.rolling.Model.Node;
-import io.matriarch.core.rolling.Run.Request;
+import io.matriarch.operations.internal.restart.Model.Node;
+import io.matriarch.operations.internal.restart.Run.Request;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

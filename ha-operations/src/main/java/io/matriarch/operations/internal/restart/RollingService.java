@@ -1,4 +1,4 @@
-package io.matriarch.agent.rolling;
+package io.matriarch.operations.internal.restart;
 
 import io.matriarch.agent.client.internal.peers.Peers;
 import io.matriarch.agent.client.internal.peers.Roster;
@@ -9,11 +9,6 @@ import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
-import io.matriarch.core.rolling.Action;
-import io.matriarch.core.rolling.Memory;
-import io.matriarch.core.rolling.Rolling;
-import io.matriarch.core.rolling.Run;
-import io.matriarch.core.rolling.StoredRun;
 import io.matriarch.operations.internal.driver.Driver;
 import io.matriarch.operations.internal.driver.Driver.Wait;
 import io.matriarch.operations.internal.driver.JobThread;

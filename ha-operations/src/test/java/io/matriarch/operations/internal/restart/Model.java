@@ -1,4 +1,4 @@
-package io.matriarch.core.rolling;
+package io.matriarch.operations.internal.restart;
 
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.SynchronousReplication;
