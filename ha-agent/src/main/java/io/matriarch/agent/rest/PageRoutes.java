@@ -2,11 +2,11 @@ package io.matriarch.agent.rest;
 
 import io.matriarch.agent.client.internal.peers.Peers;
 import io.matriarch.agent.client.internal.peers.Reply;
-import io.matriarch.agent.page.MemberSurvey;
-import io.matriarch.agent.page.Overview;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.net.OwnThread;
+import io.matriarch.operations.internal.dashboard.MemberSurvey;
+import io.matriarch.operations.internal.dashboard.Overview;
 import io.matriarch.operations.internal.restart.RollingService;
 import io.matriarch.operations.internal.restart.StoredRun;
 import java.io.IOException;
@@ -172,8 +172,7 @@ final class PageRoutes {
 
   /** With the line ends that a browser hashes, whatever the checkout made of them. */
   private static String resource(String name) {
-    try (InputStream in =
-        Objects.requireNonNull(PageRoutes.class.getResourceAsStream(name), name)) {
+    try (InputStream in = Objects.requireNonNull(Overview.class.getResourceAsStream(name), name)) {
       return new String(in.readAllBytes(), StandardCharsets.UTF_8).replace("\r\n", "\n");
     } catch (IOException e) {
       throw new UncheckedIOException(e);

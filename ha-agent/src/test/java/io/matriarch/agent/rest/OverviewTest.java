@@ -2,13 +2,13 @@ package io.matriarch.agent.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.matriarch.agent.page.Headline;
-import io.matriarch.agent.page.LeaderChanges;
-import io.matriarch.agent.page.Overview;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.operations.internal.dashboard.Headline;
+import io.matriarch.operations.internal.dashboard.LeaderChanges;
+import io.matriarch.operations.internal.dashboard.Overview;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

@@ -1,4 +1,4 @@
-package io.matriarch.agent.page;
+package io.matriarch.operations.internal.dashboard;
 
 import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.MonoTime;

@@ -1,4 +1,4 @@
-package io.matriarch.agent.page;
+package io.matriarch.operations.internal.dashboard;
 
 import io.matriarch.agent.client.internal.status.StatusJson;
 import io.matriarch.agent.client.internal.status.SyncMembership;

@@ -1,4 +1,4 @@
-package io.matriarch.agent.page;
+package io.matriarch.operations.internal.dashboard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

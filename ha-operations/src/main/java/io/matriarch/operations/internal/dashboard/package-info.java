@@ -1,2 +1,2 @@
 /** The data of the page: overview, headline and changes of leader. Internal. */
-package io.matriarch.agent.page;
+package io.matriarch.operations.internal.dashboard;

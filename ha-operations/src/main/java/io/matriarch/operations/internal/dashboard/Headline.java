@@ -1,12 +1,12 @@
-package io.matriarch.agent.page;
+package io.matriarch.operations.internal.dashboard;
 
 import io.matriarch.agent.client.internal.status.SyncMembership;
-import io.matriarch.agent.page.Overview.Member;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.model.Role;
 import io.matriarch.core.upgrade.UpgradeRun;
+import io.matriarch.operations.internal.dashboard.Overview.Member;
 import io.matriarch.operations.internal.restart.Run;
 import java.util.List;
 import java.util.Locale;
