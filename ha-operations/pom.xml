@@ -15,6 +15,7 @@
 
   <properties>
     <module.name>io.matriarch.operations</module.name>
+    <test.classes.at.once>3</test.classes.at.once>
     <internal.packages>io.matriarch.operations.internal.*</internal.packages>
   </properties>
 
@@ -27,9 +28,20 @@
       <groupId>io.matriarch</groupId>
       <artifactId>ha-client</artifactId>
     </dependency>
+    <!-- Only the packages named postgres and pgbackrest need it. A node with another resource does without. -->
+    <dependency>
+      <groupId>io.matriarch</groupId>
+      <artifactId>ha-postgres</artifactId>
+      <optional>true</optional>
+    </dependency>
     <dependency>
       <groupId>io.matriarch</groupId>
       <artifactId>ha-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.zaxxer</groupId>
+      <artifactId>HikariCP</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -38,4 +50,37 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <!--
+        The tests in io.matriarch.postgres use the fixtures of ha-postgres. A test jar would not do: Maven cannot
+        resolve one in a build with maven.test.skip, nor in the scripts' test runs, which compile nothing.
+      -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>postgres-fixtures</id>
+            <phase>process-test-sources</phase>
+            <goals>
+              <goal>testCompile</goal>
+            </goals>
+            <configuration>
+              <compileSourceRoots>
+                <root>${maven.multiModuleProjectDirectory}/ha-postgres/src/test/java</root>
+              </compileSourceRoots>
+              <testIncludes>
+                <include>io/matriarch/postgres/*.java</include>
+              </testIncludes>
+              <testExcludes>
+                <exclude>**/*Test.java</exclude>
+              </testExcludes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -23,6 +23,7 @@ tests_with_servers() {
   find $(modules) -path '*/src/test/*.java' -exec awk '
     FNR == 1 {
       module = substr(FILENAME, 1, index(FILENAME, "/src/"))
+      sub(/.*ha-operations/, "ha-postgres", module) # Its tests use the fixtures of that module.
       class = FILENAME; gsub(/^.*\/|\.java$/, "", class); class = module class
       file[class] = FILENAME
     }

@@ -47,7 +47,7 @@ set_up() {
 
 # Each test class is of one of these five kinds.
 tests_like() { tests_of_this_run | grep -E "$@" || true; }
-of_postgres='^(ha-postgres|ha-junit|ha-server|examples)/.*Test.java$'
+of_postgres='^(ha-postgres|ha-operations|ha-junit|ha-server|examples)/.*Test.java$'
 postgres_tests() { tests_like "$of_postgres" | run_tests postgres surefire:test@default-test; }
 store_tests() { tests_like '^dcs-' | run_tests stores surefire:test@default-test; }
 library_tests() { tests_like -v "^dcs-|$of_postgres|$of_simulator|EndToEnd.java$" | run_tests libraries surefire:test@default-test; }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class FloorsTest {
   /** The lowest first. */
   private static final List<String> FLOORS =
-      List.of("tls", "config", "status", "upgrade", "backup", "check", "rest", "member");
+      List.of("tls", "config", "status", "upgrade", "backup", "rest", "member");
 
   private static final Path ROOT = Path.of("src/main/java/io/matriarch/agent");
   private static final Pattern USE =

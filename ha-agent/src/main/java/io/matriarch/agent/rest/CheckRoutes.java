@@ -1,10 +1,5 @@
 package io.matriarch.agent.rest;
 
-import io.matriarch.agent.check.Machine;
-import io.matriarch.agent.check.MemberFacts;
-import io.matriarch.agent.check.Observations;
-import io.matriarch.agent.check.Report;
-import io.matriarch.agent.check.StoreNodes;
 import io.matriarch.agent.client.Assessment;
 import io.matriarch.agent.client.Assessment.Finding;
 import io.matriarch.agent.client.internal.peers.Peers;
@@ -30,6 +25,11 @@ import io.matriarch.core.wire.Trial;
 import io.matriarch.core.wire.Trial.Need;
 import io.matriarch.core.wire.Trial.Outcome;
 import io.matriarch.core.wire.Versions;
+import io.matriarch.operations.internal.check.Machine;
+import io.matriarch.operations.internal.check.MemberFacts;
+import io.matriarch.operations.internal.check.Observations;
+import io.matriarch.operations.internal.check.Report;
+import io.matriarch.operations.internal.check.StoreNodes;
 import java.nio.file.Path;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;

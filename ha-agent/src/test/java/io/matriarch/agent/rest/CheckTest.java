@@ -3,7 +3,6 @@ package io.matriarch.agent.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
-import io.matriarch.agent.check.Machine;
 import io.matriarch.agent.client.Assessment;
 import io.matriarch.agent.client.Assessment.Finding;
 import io.matriarch.agent.config.RestSection;
@@ -17,6 +16,7 @@ import io.matriarch.core.wire.MemberCodec;
 import io.matriarch.core.wire.Trial;
 import io.matriarch.core.wire.Trial.Need;
 import io.matriarch.core.wire.Trial.Outcome;
+import io.matriarch.operations.internal.check.Machine;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

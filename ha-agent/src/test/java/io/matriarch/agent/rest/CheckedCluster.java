@@ -1,9 +1,5 @@
 package io.matriarch.agent.rest;
 
-import io.matriarch.agent.check.MemberFacts;
-import io.matriarch.agent.check.Observations;
-import io.matriarch.agent.check.Report;
-import io.matriarch.agent.check.StoreNodes;
 import io.matriarch.agent.client.Assessment;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.config.Json;
@@ -19,6 +15,10 @@ import io.matriarch.core.wire.SyncCodec;
 import io.matriarch.core.wire.Trial;
 import io.matriarch.core.wire.Trial.Need;
 import io.matriarch.core.wire.Trial.Outcome;
+import io.matriarch.operations.internal.check.MemberFacts;
+import io.matriarch.operations.internal.check.Observations;
+import io.matriarch.operations.internal.check.Report;
+import io.matriarch.operations.internal.check.StoreNodes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

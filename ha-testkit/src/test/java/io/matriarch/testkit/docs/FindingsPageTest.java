@@ -24,7 +24,8 @@ import org.junit.jupiter.api.Test;
  */
 class FindingsPageTest {
   private static final Path PAGE = Path.of("../docs/findings.md");
-  private static final Path SOURCES = Path.of("../ha-agent/src/main/java/io/matriarch/agent/check");
+  private static final Path SOURCES =
+      Path.of("../ha-operations/src/main/java/io/matriarch/operations/internal/check");
   private static final String MARK =
       "<!-- Generated from the agent's sources by FindingsPageTest. -->\n";
   private static final Pattern ROW =

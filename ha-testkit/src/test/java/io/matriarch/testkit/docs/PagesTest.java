@@ -81,8 +81,12 @@ class PagesTest {
   void everyFindingOfCheckIsExplained() throws IOException {
     List<String> findings = new ArrayList<>();
     for (Path file :
-        files(ROOT.resolve("ha-agent/src/main/java/io/matriarch/agent/check"), ".java")) {
-      findings.addAll(matches(FINDING, file));
+        files(
+            ROOT.resolve("ha-operations/src/main/java/io/matriarch/operations/internal/check"),
+            ".java")) {
+      if (file.getParent().endsWith("check")) {
+        findings.addAll(matches(FINDING, file));
+      }
     }
     String page = Files.readString(ROOT.resolve("docs/findings.md"));
 

@@ -1,7 +1,0 @@
-/**
- * Judges whether a cluster would survive the loss of its primary. {@code Observations} go into
- * {@code Report}. {@code Needs} reads the members' trials, {@code Forecast} asks the core's
- * election, and the {@code Risks} of each subject have a row for each finding. Only {@code Machine}
- * does IO.
- */
-package io.matriarch.agent.check;

@@ -1,0 +1,97 @@
+package io.matriarch.operations.internal.check;
+
+import static io.matriarch.agent.client.Assessment.Status.WARNING;
+
+import io.matriarch.agent.client.Assessment.Finding;
+import io.matriarch.core.model.NodeName;
+import io.matriarch.core.model.Signal;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** The findings about replicas that are missing, behind or unfit. */
+final class ReplicaRisks extends Risks {
+  ReplicaRisks(Basis basis) {
+    super(basis);
+  }
+
+  @Override
+  void find() {
+    List<String> missing = seen.missing().stream().map(NodeName::value).sorted().toList();
+    if (!missing.isEmpty()) {
+      boolean builtIn = seen.storeNodes().filter(nodes -> !nodes.members().isEmpty()).isPresent();
+      findings.add(
+          new Finding(
+              "member-missing",
+              WARNING,
+              missing,
+              Words.list(missing, "and")
+                  + (missing.size() == 1 ? " is" : " are")
+                  + " down, or cut off from the store.",
+              builtIn
+                  ? "Start each missing agent, or replace its machine. If a node is permanently gone, run matriarch store remove with its name."
+                  : "Start each missing agent. If a member is permanently gone, clear this finding with matriarchctl reload "
+                      + seen.cluster()
+                      + "."));
+    }
+    Predicate<MemberFacts> follows =
+        m ->
+            seen.leaderName().isPresent()
+                && !seen.leads(m)
+                && m.answers()
+                && !m.peer().primary()
+                && !seen.standsStillForRestore();
+    Predicate<MemberFacts> cutOffStandbyLeader =
+        m -> seen.standbyCluster() && seen.leads(m) && m.serverRuns() && !m.receivesWal();
+    members(
+        "not-streaming",
+        WARNING,
+        follows
+            .and(m -> !m.serverRuns() || (!m.streams() && !m.published().tags().nostream()))
+            .or(cutOffStandbyLeader),
+        "Streaming replication is not running on %s.",
+        seen.members().stream().anyMatch(follows.and(MemberFacts::cannotStart))
+            ? "Run matriarchctl why to see the cause. If a member's data are damaged, run matriarchctl reinit "
+                + seen.cluster()
+                + " with the name of the member."
+            : "Run matriarchctl why to see the cause.");
+    members(
+        "needs-clone",
+        WARNING,
+        m -> m.signals().has(Signal.NEEDS_CLONE),
+        "A new clone is needed before %s can catch up. Until then, no replication slot keeps WAL for such a member.",
+        "If the WAL archive is temporarily unavailable, restore access to it. Otherwise, run matriarchctl reinit "
+            + seen.cluster()
+            + " with the name of the member.");
+    members(
+        "cannot-rewind",
+        WARNING,
+        MemberFacts::cannotRewind,
+        "Neither wal_log_hints nor data checksums are on for %s, so pg_rewind cannot run. After a failover, the former primary needs a full clone.",
+        "Run matriarchctl edit-config -p wal_log_hints=on, and then matriarchctl restart "
+            + seen.cluster()
+            + " --rolling --pending.");
+    members(
+        "replay-behind",
+        WARNING,
+        m -> m.mayLead() && m.replayBehind(),
+        "WAL replay is paused or far behind on %s. A promotion would have to wait until replay has finished.",
+        "If replay is paused, call pg_wal_replay_resume(). Otherwise, look for a slow disk or long-running queries on that replica.");
+    for (Forecast.Chance chance : forecast.chances()) {
+      MemberFacts member = chance.member();
+      boolean meantTo = member.mayLead() && (!seen.synchronous() || isListed(member));
+      if (chance.is(false)
+          && meantTo
+          && member.streams()
+          && !member.lacksStore()
+          && !forecast.mayBeElected(member)
+          && !forecast.candidates().isEmpty()) {
+        add(
+            "unfit-replica",
+            WARNING,
+            List.of(member),
+            "%s cannot take over: it %s.".formatted(member.name(), chance.reason()),
+            "Fix the cause. If the member should never become the primary, give it the tag nofailover.");
+      }
+    }
+  }
+}

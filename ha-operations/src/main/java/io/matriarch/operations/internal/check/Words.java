@@ -1,0 +1,33 @@
+package io.matriarch.operations.internal.check;
+
+import java.util.List;
+
+/** Lists and sizes inside sentences. */
+final class Words {
+  private static final List<String> UNITS = List.of("bytes", "kB", "MB", "GB", "TB");
+
+  private Words() {}
+
+  /** As in "a, b or c". */
+  static String names(List<MemberFacts> members, String conjunction) {
+    return list(members.stream().map(member -> member.name().value()).toList(), conjunction);
+  }
+
+  static String list(List<String> names, String conjunction) {
+    int last = names.size() - 1;
+    return last < 1
+        ? String.join("", names)
+        : String.join(", ", names.subList(0, last)) + " " + conjunction + " " + names.get(last);
+  }
+
+  /** In PostgreSQL's units, rounded down. */
+  static String bytes(long bytes) {
+    long number = bytes;
+    int unit = 0;
+    while (number >= 10 * 1024 && unit < UNITS.size() - 1) {
+      number /= 1024;
+      unit++;
+    }
+    return number + " " + UNITS.get(unit);
+  }
+}

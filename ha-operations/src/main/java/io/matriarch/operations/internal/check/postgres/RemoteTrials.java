@@ -1,0 +1,185 @@
+package io.matriarch.operations.internal.check.postgres;
+
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.model.ReplicationSource;
+import io.matriarch.core.wire.Trial;
+import io.matriarch.core.wire.Trial.Need;
+import io.matriarch.core.wire.Trial.Outcome;
+import io.matriarch.postgres.Credentials;
+import io.matriarch.postgres.PostgresConfig;
+import io.matriarch.postgres.control.DataDirectory;
+import io.matriarch.postgres.instance.Instance;
+import io.matriarch.postgres.parameters.HbaClient;
+import io.matriarch.postgres.parameters.SessionSettings;
+import io.matriarch.postgres.parameters.SlotNames;
+import io.matriarch.postgres.sql.Connections;
+import io.matriarch.postgres.sql.Dsn;
+import io.matriarch.postgres.sql.ReplicationProtocol;
+import io.matriarch.postgres.sql.SqlFailure;
+import java.net.ConnectException;
+import java.net.NoRouteToHostException;
+import java.net.UnknownHostException;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import javax.net.ssl.SSLException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The trials that connect to another member's server. Thread safe; each blocks. */
+final class RemoteTrials {
+  private static final Logger LOG = LoggerFactory.getLogger(RemoteTrials.class);
+
+  /** A primary may keep the superuser out on purpose, and logs each attempt. */
+  private static final Duration AFTER_REFUSAL = Duration.ofHours(1);
+
+  /** No right to replicate; the server wants a password that there is not, or has no TLS. */
+  private static final Set<String> OTHER_REFUSALS = Set.of("42501", "08004");
+
+  /** Clients that come from the primary's own address are lost with its machine. */
+  private static final String CLIENTS =
+      """
+      SELECT DISTINCT usename, datname, host(client_addr), ssl
+        FROM pg_stat_activity JOIN pg_stat_ssl USING (pid)
+       WHERE usename IS NOT NULL AND datname IS NOT NULL AND application_name !~ '^(matriarch|Patroni)'
+         AND (client_addr <> inet_server_addr() OR client_addr IN ('127.0.0.1', '::1'))
+      """;
+
+  private final Instance instance;
+  private volatile MonoTime askPrimaryAt = MonoTime.MIN;
+  private volatile String logged = "";
+
+  RemoteTrials(Instance instance) {
+    this.instance = instance;
+  }
+
+  /** Logs in as the WAL receiver would after the candidate's promotion, and streams nothing. */
+  Trial follow(ReplicationSource candidate, String systemId, Duration within) {
+    try (Connection server = instance.connections().replication(candidate, within)) {
+      server.setNetworkTimeout(Runnable::run, (int) within.toMillis());
+      return isThatMember(server, candidate, systemId)
+          ? Trial.of(Need.LOGIN, Optional.empty())
+          : Trial.of(Need.ADDRESS, Optional.of("another server answers at " + candidate.address()));
+    } catch (SQLException e) {
+      LOG.debug("cannot replicate from {}: {}", candidate.name(), e.getMessage());
+      return failure(e, candidate);
+    }
+  }
+
+  /** A replica knows its member's name only as that of its slot, and only if slots are used. */
+  private static boolean isThatMember(Connection server, ReplicationSource member, String systemId)
+      throws SQLException {
+    try (Statement statement = server.createStatement();
+        ResultSet slot = statement.executeQuery("SHOW primary_slot_name")) {
+      slot.next();
+      return List.of("", SlotNames.of(member.name())).contains(slot.getString(1))
+          && !Connections.isWritable(server)
+          && (systemId.isEmpty()
+              || systemId.equals(ReplicationProtocol.identify(server).systemId()));
+    }
+  }
+
+  private static Trial failure(SQLException e, ReplicationSource candidate) {
+    Throwable cause = e.getCause();
+    String state = String.valueOf(e.getSQLState());
+    if (state.equals("28P01")) {
+      return Trial.of(Need.PASSWORD, Optional.of("the replication password is refused"));
+    }
+    if (SqlFailure.of(e) == SqlFailure.NOT_ALLOWED || OTHER_REFUSALS.contains(state)) {
+      return Trial.of(Need.LOGIN, Optional.of("the replication login is refused"));
+    }
+    if (cause instanceof SSLException) {
+      return Trial.of(Need.ADDRESS, Optional.of("TLS fails at " + candidate.address()));
+    }
+    if (cause instanceof ConnectException
+        || cause instanceof NoRouteToHostException
+        || cause instanceof UnknownHostException) {
+      return Trial.of(Need.ADDRESS, Optional.of("no server is reached at " + candidate.address()));
+    }
+    return new Trial(
+        Need.ADDRESS,
+        "",
+        Outcome.UNKNOWN,
+        SqlFailure.of(e) == SqlFailure.NO_CONNECTION_LEFT
+            ? "all walsenders are in use"
+            : "no login at " + candidate.address() + " came about (SQLSTATE " + state + ")");
+  }
+
+  /** Matches the primary's sessions against these lines. Only the log names a client. */
+  Trial clients(ReplicationSource primary, List<String> hba, Duration within) {
+    Trial keptOut =
+        new Trial(Need.CLIENTS, "", Outcome.SKIPPED, "the primary admits no superuser from there");
+    if (instance.ticker().now().isBefore(askPrimaryAt)) {
+      return keptOut;
+    }
+    PostgresConfig config = instance.config();
+    Dsn dsn =
+        new Dsn(
+            primary.host(),
+            primary.port(),
+            config.database(),
+            instance.tls().secure(config.superuser(), primary));
+    String options = SessionSettings.options(SessionSettings.OLDEST, within);
+    try (Connection server = dsn.connectToMember(within, Map.of("options", options));
+        Statement statement = server.createStatement();
+        ResultSet sessions = statement.executeQuery(CLIENTS)) {
+      return admitted(sessions, hba);
+    } catch (SQLException e) {
+      if (failure(e, primary).need() != Need.ADDRESS) {
+        askPrimaryAt = instance.in(AFTER_REFUSAL);
+        return keptOut;
+      }
+      return new Trial(Need.CLIENTS, "", Outcome.UNKNOWN, "the primary did not list its sessions");
+    }
+  }
+
+  private Trial admitted(ResultSet session, List<String> hba) throws SQLException {
+    SortedSet<String> refused = new TreeSet<>();
+    int clients = 0;
+    while (session.next()) {
+      clients++;
+      String role = session.getString(1);
+      String database = session.getString(2);
+      String address = session.getString(3);
+      // The client may have any password and certificate.
+      Credentials proof =
+          Credentials.of(DataDirectory.line(role), "")
+              .connecting(
+                  Map.of("sslcert", "", "sslmode", session.getBoolean(4) ? "require" : "disable"));
+      new HbaClient(
+              proof, Optional.of(DataDirectory.line(database)), false, HbaClient.lookUp(address))
+          .refusal(hba)
+          .ifPresent(
+              why ->
+                  refused.add(
+                      "role %s, database %s, from %s: %s".formatted(role, database, address, why)));
+    }
+    if (refused.isEmpty()) {
+      return clients == 0
+          ? new Trial(Need.CLIENTS, "", Outcome.SKIPPED, "the primary has no clients")
+          : Trial.of(Need.CLIENTS, Optional.empty());
+    }
+    if (!refused.contains(logged)) {
+      logged = refused.first();
+      LOG.warn(
+          "as primary this member would refuse a client: {}",
+          refused.first().replaceAll("\\p{Cc}", " "));
+    }
+    return Trial.of(
+        Need.CLIENTS,
+        Optional.of(
+            "pg_hba refuses "
+                + refused.size()
+                + " of the primary's "
+                + clients
+                + " kinds of session"));
+  }
+}

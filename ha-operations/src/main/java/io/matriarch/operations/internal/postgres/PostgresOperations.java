@@ -1,0 +1,59 @@
+package io.matriarch.operations.internal.postgres;
+
+import io.matriarch.core.model.ClusterView;
+import io.matriarch.core.model.MemberRecord;
+import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.core.upgrade.RestoreSteps;
+import io.matriarch.operations.internal.check.postgres.Inspection;
+import io.matriarch.postgres.backup.Repository;
+import io.matriarch.postgres.instance.Instance;
+import io.matriarch.postgres.internal.Operations;
+import io.matriarch.postgres.internal.OperationsProvider;
+import io.matriarch.postgres.slots.ReplicationSlots;
+import io.matriarch.postgres.tasks.lifecycle.StopTask;
+import io.matriarch.postgres.tasks.upgrade.MarkFile;
+import io.matriarch.postgres.tasks.upgrade.UpgradeSteps;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Adds upgrades, restores, backups and the trials of {@code check} to the PostgreSQL controller.
+ */
+public final class PostgresOperations implements OperationsProvider {
+  @Override
+  public Operations of(
+      Instance instance,
+      MarkFile marks,
+      StopTask stop,
+      ReplicationSlots slots,
+      Runnable beforeExchange) {
+    Inspection inspection = new Inspection(instance, slots);
+    UpgradeSteps steps = new UpgradeSteps(instance, marks, stop, slots::names, beforeExchange);
+    return new Operations() {
+      @Override
+      public RestoreSteps steps() {
+        return steps;
+      }
+
+      @Override
+      public void tidy() {
+        steps.tidy();
+      }
+
+      @Override
+      public Map<String, Object> inspect(Optional<ClusterView> view, MonoTime deadline)
+          throws ResourceException {
+        return inspection.ask(view, deadline);
+      }
+
+      @Override
+      public List<String> backupRefusals(
+          String stored, String proposed, List<MemberRecord> members, Map<String, String> sources)
+          throws InterruptedException {
+        return new Repository(instance).refusals(stored, proposed, members, sources);
+      }
+    };
+  }
+}

@@ -1,2 +1,0 @@
-/** Connects the features to the PostgreSQL controller, which finds this package as a service. */
-package io.matriarch.postgres.provider;
