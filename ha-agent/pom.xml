@@ -15,7 +15,7 @@
 
   <properties>
     <module.name>io.matriarch.agent</module.name>
-    <internal.packages>io.matriarch.agent.backup:io.matriarch.agent.config.validate:io.matriarch.agent.status:io.matriarch.agent.upgrade</internal.packages>
+    <internal.packages>io.matriarch.agent.config.validate:io.matriarch.agent.status</internal.packages>
   </properties>
 
   <dependencies>

@@ -125,7 +125,7 @@
                     exports io.matriarch.core.resource;
                     exports io.matriarch.core.backup to io.matriarch.agent, io.matriarch.agent.client, io.matriarch.cli, io.matriarch.operations, io.matriarch.postgres;
                     exports io.matriarch.core.upgrade to io.matriarch.agent, io.matriarch.agent.client, io.matriarch.cli, io.matriarch.operations, io.matriarch.postgres;
-                    exports io.matriarch.core.operations to io.matriarch.agent, io.matriarch.operations, io.matriarch.postgres;
+                    exports io.matriarch.core.operations to io.matriarch.agent, io.matriarch.operations;
                     exports io.matriarch.core.rewind to io.matriarch.postgres, io.matriarch.testkit;
                     exports io.matriarch.core.settings;
                     exports io.matriarch.core.store;

@@ -16,7 +16,7 @@
   <properties>
     <module.name>io.matriarch.postgres</module.name>
     <test.classes.at.once>3</test.classes.at.once>
-    <internal.packages>io.matriarch.postgres.archive:io.matriarch.postgres.backup:io.matriarch.postgres.control:io.matriarch.postgres.hang:io.matriarch.postgres.instance:io.matriarch.postgres.internal:io.matriarch.postgres.live:io.matriarch.postgres.os:io.matriarch.postgres.parameters:io.matriarch.postgres.predecessor:io.matriarch.postgres.process:io.matriarch.postgres.scripts:io.matriarch.postgres.slots:io.matriarch.postgres.sql:io.matriarch.postgres.tasks.bootstrap:io.matriarch.postgres.tasks.clone:io.matriarch.postgres.tasks.data:io.matriarch.postgres.tasks.lifecycle:io.matriarch.postgres.tasks.rewind:io.matriarch.postgres.tasks.upgrade:io.matriarch.postgres.timeline:io.matriarch.postgres.tls:io.matriarch.postgres.version:io.matriarch.postgres.wal</internal.packages>
+    <internal.packages>io.matriarch.postgres.archive:io.matriarch.postgres.control:io.matriarch.postgres.hang:io.matriarch.postgres.instance:io.matriarch.postgres.internal:io.matriarch.postgres.live:io.matriarch.postgres.os:io.matriarch.postgres.parameters:io.matriarch.postgres.predecessor:io.matriarch.postgres.process:io.matriarch.postgres.scripts:io.matriarch.postgres.slots:io.matriarch.postgres.sql:io.matriarch.postgres.tasks.bootstrap:io.matriarch.postgres.tasks.clone:io.matriarch.postgres.tasks.data:io.matriarch.postgres.tasks.lifecycle:io.matriarch.postgres.tasks.rewind:io.matriarch.postgres.tasks.upgrade:io.matriarch.postgres.timeline:io.matriarch.postgres.tls:io.matriarch.postgres.version:io.matriarch.postgres.wal</internal.packages>
   </properties>
 
   <dependencies>

@@ -13,8 +13,7 @@ import org.junit.jupiter.api.Test;
 /** Each package of this module uses only those below it, and none of them dials. */
 class FloorsTest {
   /** The lowest first. */
-  private static final List<String> FLOORS =
-      List.of("tls", "config", "status", "upgrade", "backup", "rest", "member");
+  private static final List<String> FLOORS = List.of("tls", "config", "status", "rest", "member");
 
   private static final Path ROOT = Path.of("src/main/java/io/matriarch/agent");
   private static final Pattern USE =

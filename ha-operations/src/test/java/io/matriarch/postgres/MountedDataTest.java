@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.ResourceReport.DataState;
 import io.matriarch.core.resource.StopMode;
-import io.matriarch.postgres.backup.FirstRestore;
+import io.matriarch.operations.internal.backup.pgbackrest.FirstRestore;
 import io.matriarch.postgres.control.WorkMark;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,10 +1,5 @@
 package io.matriarch.agent.rest;
 
-import io.matriarch.agent.backup.BackupService;
-import io.matriarch.agent.backup.Copies;
-import io.matriarch.agent.backup.RestoreOrder;
-import io.matriarch.agent.backup.Restores;
-import io.matriarch.core.backup.BackupTool.Use;
 import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.backup.RestoreTarget;
 import io.matriarch.core.config.UnknownSettings;
@@ -12,6 +7,11 @@ import io.matriarch.core.config.Values;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
+import io.matriarch.operations.internal.backup.BackupService;
+import io.matriarch.operations.internal.backup.BackupTool.Use;
+import io.matriarch.operations.internal.backup.Copies;
+import io.matriarch.operations.internal.backup.RestoreOrder;
+import io.matriarch.operations.internal.backup.Restores;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -1,20 +1,20 @@
 package io.matriarch.agent.rest;
 
-import io.matriarch.agent.backup.BackupService;
-import io.matriarch.agent.backup.Restores;
 import io.matriarch.agent.client.internal.peers.Peers;
 import io.matriarch.agent.client.internal.peers.Roster;
 import io.matriarch.agent.client.internal.signing.Signer;
 import io.matriarch.agent.client.internal.signing.Verifier;
-import io.matriarch.agent.upgrade.Upgrades;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.net.OwnThread;
+import io.matriarch.operations.internal.backup.BackupService;
+import io.matriarch.operations.internal.backup.Restores;
 import io.matriarch.operations.internal.dashboard.MemberSurvey;
 import io.matriarch.operations.internal.driver.Driver;
 import io.matriarch.operations.internal.driver.OwnNode;
 import io.matriarch.operations.internal.restart.RollingService;
+import io.matriarch.operations.internal.upgrade.Upgrades;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,12 +1,12 @@
 package io.matriarch.agent.rest;
 
 import io.matriarch.agent.client.internal.peers.Causes;
-import io.matriarch.agent.upgrade.Upgrades;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.config.UnknownSettings;
 import io.matriarch.core.config.Values;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.upgrade.UpgradeRequest;
+import io.matriarch.operations.internal.upgrade.Upgrades;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -3,10 +3,10 @@ package io.matriarch.agent.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.api.SystemTicker;
-import io.matriarch.core.backup.BackupTool;
-import io.matriarch.core.backup.Catalog;
-import io.matriarch.core.operations.BackupSteps;
 import io.matriarch.core.resource.TaskCancelled;
+import io.matriarch.operations.internal.backup.BackupSteps;
+import io.matriarch.operations.internal.backup.BackupTool;
+import io.matriarch.operations.internal.backup.Catalog;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.matriarch.agent.client;
 
 import io.matriarch.agent.client.LongOperations.AfterUnknown;
-import io.matriarch.core.backup.Job;
+import io.matriarch.agent.client.internal.backup.Job;
 import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.Values;

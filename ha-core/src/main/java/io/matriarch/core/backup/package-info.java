@@ -1,5 +1,5 @@
 /**
- * What the agent and a resource share about backups: the schedule, what can be restored, and the
- * tool. A restore of the whole cluster is a run of {@code core.upgrade}.
+ * What the state machine and the controller know of backups: the schedule, and the point to which a
+ * restore leads. A restore of the whole cluster is a run of {@code core.upgrade}.
  */
 package io.matriarch.core.backup;

@@ -1,5 +1,2 @@
-/**
- * Decides which long operation may begin beside which, and when backups and drills are due. Pure;
- * the agent gathers the facts and does the work.
- */
+/** Decides which long operation may begin while another is running. Pure. */
 package io.matriarch.core.operations;

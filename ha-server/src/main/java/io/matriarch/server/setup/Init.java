@@ -8,7 +8,7 @@ import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.settings.Section;
-import io.matriarch.postgres.backup.FirstRestore;
+import io.matriarch.operations.internal.backup.pgbackrest.FirstRestore;
 import io.matriarch.server.store.Disk;
 import io.matriarch.server.store.Keys;
 import io.matriarch.server.store.LocalNode;

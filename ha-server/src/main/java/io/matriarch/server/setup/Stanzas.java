@@ -2,7 +2,7 @@ package io.matriarch.server.setup;
 
 import io.matriarch.core.config.Json;
 import io.matriarch.core.settings.Section;
-import io.matriarch.postgres.backup.InfoOutput;
+import io.matriarch.operations.internal.backup.pgbackrest.InfoOutput;
 import io.matriarch.server.store.Refusal;
 import java.io.IOException;
 import java.util.ArrayList;

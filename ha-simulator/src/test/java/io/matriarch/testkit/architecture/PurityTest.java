@@ -65,6 +65,12 @@ class PurityTest {
                       "io\\.matriarch\\.operations\\.internal\\."
                           + "(restart\\.(?!RollingService|MemberCommands)|backup\\.BackupPlanner).*"));
 
+  private static final DescribedPredicate<JavaClass> DOCUMENTS_OF_BACKUPS =
+      describe(
+          "the documents about backups",
+          type ->
+              type.getName().matches(".*\\.internal\\.backup\\.(Catalog|BackupTool|Job)(\\$.*)?"));
+
   private static final DescribedPredicate<JavaClass> PURE_CODE =
       resideInAnyPackage(PURE).or(PURE_OPERATIONS);
 
@@ -102,7 +108,10 @@ class PurityTest {
           .resideOutsideOfPackages(CORE + "wire..", CORE + "config..", CORE + "model..")
           .should()
           .onlyDependOnClassesThat(
-              HARMLESS.or(resideInAnyPackage("io.matriarch.core..")).or(PURE_OPERATIONS));
+              HARMLESS
+                  .or(resideInAnyPackage("io.matriarch.core.."))
+                  .or(PURE_OPERATIONS)
+                  .or(DOCUMENTS_OF_BACKUPS));
 
   @ArchTest
   static final ArchRule MODEL_KNOWS_ADDRESSES_BESIDES =

@@ -2,7 +2,7 @@ package io.matriarch.system.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.matriarch.core.backup.Job;
+import io.matriarch.agent.client.internal.backup.Job;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.system.cluster.BuiltInStore;

@@ -4,7 +4,7 @@ import static io.matriarch.system.agent.BackedUpCluster.SOON;
 import static io.matriarch.system.agent.BackedUpCluster.page;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.matriarch.core.backup.Job;
+import io.matriarch.agent.client.internal.backup.Job;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.system.cluster.DemoCluster;

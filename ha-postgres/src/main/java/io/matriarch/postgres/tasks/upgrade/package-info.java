@@ -1,8 +1,5 @@
 /**
- * One member's part in a major upgrade. Not API.
- *
- * <p>The data directory is only read until the upgrade is committed: {@code pg_upgrade} works on a
- * shadow of it, and the new copy is built in folders of its own. Nothing but those folders is ever
- * deleted.
+ * The mark and the folders of a major upgrade or a restore. {@code ha-operations} performs the
+ * steps. These classes are here because a member must refuse to start held data even without it.
  */
 package io.matriarch.postgres.tasks.upgrade;

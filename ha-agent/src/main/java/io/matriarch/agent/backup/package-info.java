@@ -1,2 +1,0 @@
-/** Chooses the member that drills or restores, and performs what {@code BackupPlanner} decides. */
-package io.matriarch.agent.backup;

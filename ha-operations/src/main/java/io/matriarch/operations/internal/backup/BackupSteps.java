@@ -1,0 +1,9 @@
+package io.matriarch.operations.internal.backup;
+
+import io.matriarch.core.upgrade.RestoreSteps;
+
+/** The steps of a resource that also takes backups. The state machine never calls the tool. */
+public interface BackupSteps extends RestoreSteps {
+  /** Does not block. */
+  BackupTool backups();
+}

@@ -1,0 +1,33 @@
+package io.matriarch.operations.internal.backup;
+
+import io.matriarch.core.config.Json;
+import io.matriarch.core.config.Values;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * The repositories that hold the cluster's backups, by their marks. The leader notes them, and each
+ * member keeps a copy, so that a leader without its mount begins no second repository.
+ *
+ * @param since when the leader noted them, in milliseconds since 1970
+ */
+record OwnRepositories(long since, Set<String> marks) {
+  private static final String KEY = "repositories";
+
+  static OwnRepositories in(Map<String, Object> document) {
+    Map<String, Object> json = Json.asObject(document.get(KEY)).orElse(Map.of());
+    return new OwnRepositories(
+        Values.integer(json.get("since"), "").orElse(0),
+        Json.asArray(json.get("marks")).orElse(List.of()).stream()
+            .map(String::valueOf)
+            .collect(Collectors.toSet()));
+  }
+
+  void addTo(Map<String, Object> document) {
+    if (!marks.isEmpty()) {
+      document.put(KEY, Map.of("since", since, "marks", marks.stream().sorted().toList()));
+    }
+  }
+}

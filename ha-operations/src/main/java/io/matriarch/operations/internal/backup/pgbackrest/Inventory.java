@@ -1,0 +1,321 @@
+package io.matriarch.operations.internal.backup.pgbackrest;
+
+import io.matriarch.core.backup.RestorePoint;
+import io.matriarch.core.model.Lsn;
+import io.matriarch.core.model.Position;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.operations.internal.backup.Catalog;
+import io.matriarch.postgres.wal.Lineage;
+import io.matriarch.postgres.wal.Segments;
+import io.matriarch.postgres.wal.TimelineHistory;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.LongStream;
+
+/** Finds what backups and archived segments can restore on one lineage. One thread at a time. */
+final class Inventory {
+  private static final Pattern ROLLBACK =
+      Pattern.compile("restored to (\\d\\S+Z) from timeline (\\d{1,10})");
+
+  /**
+   * A backup with the LSN of its start.
+   *
+   * @param unreadable the WAL segment at which its drill has failed
+   */
+  record Entry(Catalog.Backup backup, String lastSegment, long start, Optional<String> unreadable) {
+    long timeline() {
+      return Segments.timeline(lastSegment);
+    }
+
+    boolean isOn(Lineage lineage) {
+      return timeline() == lineage.timeline()
+          || lineage.continues(new Position(timeline(), backup.stopLsn()));
+    }
+
+    /** The size that gives its last segment that name; PostgreSQL's default if several do. */
+    long segmentBytes() {
+      return LongStream.concat(LongStream.of(24), LongStream.rangeClosed(20, 30))
+          .map(bits -> 1L << bits)
+          .filter(
+              bytes ->
+                  new Segments("", bytes)
+                      .name(timeline(), backup.stopLsn() - 1)
+                      .equals(lastSegment))
+          .findFirst()
+          .orElse(1L << 24);
+    }
+  }
+
+  /**
+   * @param rivalry see {@link Catalog#rivalry}
+   */
+  record Choice(Lineage lineage, Optional<String> rivalry) {}
+
+  /** A lineage with the name of its last segment, and the time at which that was archived. */
+  private record Archived(Lineage lineage, String last, Instant at) {
+    /** The step by which this lineage leaves the other; empty if it is the other's ancestor. */
+    Optional<TimelineHistory.Branch> leaves(Archived other) {
+      int shared = lineage.shared(other.lineage).size();
+      return lineage.history().branches().stream().skip(Math.max(0, shared - 1)).findFirst();
+    }
+
+    String text() {
+      return "timeline "
+          + lineage.timeline()
+          + (at.equals(Instant.MIN) ? "" : " (last archived at " + RestorePoint.text(at) + ")");
+    }
+  }
+
+  interface Times {
+    Optional<Instant> archivedAt(String file)
+        throws IOException, ResourceException, InterruptedException;
+  }
+
+  interface Lineages {
+    Lineage of(long timeline) throws IOException, ResourceException, InterruptedException;
+  }
+
+  private final Segments segments;
+  private final Lineage lineage;
+  private final List<Lineage.Span> timelines;
+  private final BitSet present = new BitSet();
+
+  Inventory(Segments segments, Lineage lineage) {
+    this.segments = segments;
+    this.lineage = lineage;
+    this.timelines = lineage.spans();
+  }
+
+  /**
+   * The history file of a restored timeline. PostgreSQL names the timeline that recovery headed for
+   * as the parent, even if it stopped before that one began.
+   */
+  static String history(TimelineHistory written, Instant time, long timeline) {
+    Lsn fork = written.branches().get(written.branches().size() - 1).end();
+    StringBuilder text = new StringBuilder();
+    for (TimelineHistory.Branch branch : written.branches()) {
+      if (branch.end().compareTo(fork) >= 0) {
+        text.append(
+            "%s\t%s\trestored to %s from timeline %s\n"
+                .formatted(branch.timeline(), fork, time, timeline));
+        break;
+      }
+      text.append(branch.stamp().isEmpty() ? "" : TimelineHistory.STAMP + branch.stamp() + "\n");
+      text.append("%s\t%s\t%s\n".formatted(branch.timeline(), branch.end(), branch.reason()));
+    }
+    return text.toString();
+  }
+
+  /**
+   * The cluster's lineage, where no primary tells it. The highest number may be that of a stray
+   * promotion, or of a restore that was taken back. The newest backup counts more than the times of
+   * files, which are new in a copy of the repository.
+   *
+   * @param lastSegments of each timeline, the highest first
+   * @param entries the oldest first; not empty
+   */
+  static Choice lastArchived(
+      Segments segments,
+      List<String> lastSegments,
+      List<Entry> entries,
+      Set<Position> takenBack,
+      Lineages lineages,
+      Times times)
+      throws IOException, ResourceException, InterruptedException {
+    List<Entry> backups = new ArrayList<>(entries);
+    List<Archived> candidates = new ArrayList<>();
+    Optional<Archived> found = Optional.empty();
+    Instant latest = Instant.MIN;
+    for (String name : lastSegments) {
+      long timeline = Segments.timeline(name);
+      Optional<Entry> newest = backups.stream().reduce((older, newer) -> newer);
+      if (newest.filter(it -> it.timeline() > timeline).isPresent()) {
+        break;
+      }
+      Lineage lineage = lineages.of(timeline);
+      if (lineage.spans().stream()
+          .anyMatch(it -> takenBack.contains(new Position(it.timeline(), it.begin().bytes())))) {
+        backups.removeIf(it -> it.timeline() == timeline);
+        continue;
+      }
+      Instant at = times.archivedAt(name).orElse(Instant.MIN);
+      if (newest.filter(it -> !it.isOn(lineage) && at.isBefore(it.backup().start())).isPresent()) {
+        continue;
+      }
+      Archived candidate = new Archived(lineage, name, at);
+      candidates.add(candidate);
+      // A former primary may archive its last segments after its successor has begun.
+      if (at.isAfter(latest) && found.filter(it -> succeeds(it.lineage(), timeline)).isEmpty()) {
+        latest = at;
+        found = Optional.of(candidate);
+      }
+    }
+    if (found.isEmpty()) {
+      return new Choice(lineages.of(entries.get(entries.size() - 1).timeline()), Optional.empty());
+    }
+    Archived chosen = found.get();
+    List<String> rivals =
+        candidates.stream()
+            .filter(other -> !other.equals(chosen) && isRival(other, chosen, segments))
+            .map(Archived::text)
+            .toList();
+    return new Choice(
+        chosen.lineage(),
+        rivals.isEmpty()
+            ? Optional.empty()
+            : Optional.of(
+                "the archive has histories that have diverged, as after a restore by hand, and each could be the cluster's: %s and %s"
+                    .formatted(String.join(", ", rivals), chosen.text())));
+  }
+
+  /** Whether the other lineage could be the cluster's, and the chosen one that of a copy. */
+  private static boolean isRival(Archived other, Archived chosen, Segments segments) {
+    Optional<TimelineHistory.Branch> ours = chosen.leaves(other);
+    Optional<TimelineHistory.Branch> theirs = other.leaves(chosen);
+    if (ours.isEmpty()) {
+      // The chosen timeline has gone on after the other one began.
+      return theirs.isPresent();
+    }
+    if (isByAgent(ours.get())) {
+      return false;
+    }
+    // A failover abandons at most the rest of one segment, and has no recovery target.
+    long fork = ours.get().end().bytes();
+    long last = segments.start(other.last());
+    boolean wentOn =
+        last >= fork
+            || (last + segments.bytes() > fork
+                && !ours.get().reason().startsWith("no recovery target"));
+    boolean clusterStamps =
+        other.lineage().history().stamp().filter(it -> !it.isEmpty()).isPresent();
+    return theirs.isPresent() || wentOn || clusterStamps;
+  }
+
+  /** An agent marks a restore, and in a synchronous mode also a promotion. */
+  private static boolean isByAgent(TimelineHistory.Branch step) {
+    return !step.stamp().isEmpty() || ROLLBACK.matcher(step.reason()).matches();
+  }
+
+  /** Whether the lineage has grown from this timeline by failovers and switchovers alone. */
+  private static boolean succeeds(Lineage later, long timeline) {
+    return later.history().endOf(timeline).isPresent()
+        && later.history().branches().stream()
+            .noneMatch(it -> it.timeline() >= timeline && ROLLBACK.matcher(it.reason()).matches());
+  }
+
+  void add(String segment) {
+    long start = segments.start(segment);
+    if (Segments.timeline(segment) == timelineOf(start)) {
+      present.set(index(start));
+    }
+  }
+
+  /** The segment in which a timeline begins bears that timeline's name. */
+  private long timelineOf(long segment) {
+    int i = timelines.size() - 1;
+    while (segments.start(timelines.get(i).begin().bytes()) > segment) {
+      i--;
+    }
+    return timelines.get(i).timeline();
+  }
+
+  /** The lineage's segment that begins at this LSN. */
+  String name(long segment) {
+    return segments.name(timelineOf(segment), segment);
+  }
+
+  private int index(long lsn) {
+    return Math.toIntExact(lsn / segments.bytes());
+  }
+
+  /**
+   * @param entries of all repositories, the oldest first
+   * @param repositories how many of those there are
+   * @param archived WAL before this LSN should be there
+   */
+  Catalog catalog(List<Entry> entries, int repositories, long archived, Times times)
+      throws IOException, ResourceException, InterruptedException {
+    List<Entry> whole =
+        entries.stream()
+            .filter(entry -> entry.isOn(lineage) && end(entry) >= entry.backup().stopLsn())
+            .toList();
+    int length = present.length();
+    whole.forEach(
+        entry -> entry.unreadable().ifPresent(name -> present.clear(index(segments.start(name)))));
+    List<Catalog.Backup> backups = new ArrayList<>();
+    List<Catalog.Span> spans = new ArrayList<>();
+    long reached = 0;
+    for (Entry entry : whole) {
+      long end = end(entry);
+      boolean usable = !entry.backup().hasFailed();
+      if (usable && end < entry.backup().stopLsn()) {
+        continue;
+      }
+      backups.add(entry.backup());
+      if (usable && end != reached) {
+        long last = end - segments.bytes();
+        Instant from = entry.backup().stop();
+        spans.add(
+            new Catalog.Span(
+                from, times.archivedAt(name(last)).filter(from::isBefore).orElse(from), last, end));
+        reached = end;
+      }
+    }
+    Map<Integer, Catalog.Backup> newest = new TreeMap<>();
+    entries.forEach(entry -> newest.put(entry.backup().repository(), entry.backup()));
+    // The catalog itself decides when a backup that has failed is replaced.
+    boolean failed = newest.values().stream().anyMatch(Catalog.Backup::hasFailed);
+    return new Catalog(
+        lineage.timeline(),
+        backups,
+        entries.stream()
+            .map(Entry::backup)
+            .filter(backup -> backup.type().equals("full"))
+            .min(
+                Comparator.comparingInt(Catalog.Backup::repository)
+                    .thenComparing(Catalog.Backup::start, Comparator.reverseOrder()))
+            .map(Catalog.Backup::start),
+        spans,
+        spans.isEmpty()
+            ? List.of()
+            : rollbacks(whole.get(0).timeline(), spans.get(0).from(), times),
+        !(failed && spans.isEmpty())
+            && (archived > 0 ? reached < segments.start(archived) : index(reached) < length),
+        newest.size() < repositories || !backups.containsAll(newest.values()));
+  }
+
+  /** Where the WAL ends that follows the backup's start without a gap. */
+  private long end(Entry entry) {
+    return present.nextClearBit(index(entry.start())) * segments.bytes();
+  }
+
+  /** A history file may have been archived long after its timeline began, and before any backup. */
+  private List<Catalog.Rollback> rollbacks(long firstTimeline, Instant since, Times times)
+      throws IOException, ResourceException, InterruptedException {
+    List<Catalog.Rollback> found = new ArrayList<>();
+    for (int i = 1; i < timelines.size(); i++) {
+      Matcher reason = ROLLBACK.matcher(lineage.history().branches().get(i - 1).reason());
+      if (reason.matches() && timelines.get(i).timeline() > firstTimeline) {
+        times
+            .archivedAt(Segments.history(timelines.get(i).timeline()))
+            .filter(since::isBefore)
+            .ifPresent(
+                at ->
+                    found.add(
+                        new Catalog.Rollback(
+                            Instant.parse(reason.group(1)), at, Long.parseLong(reason.group(2)))));
+      }
+    }
+    return found;
+  }
+}

@@ -1,0 +1,160 @@
+package io.matriarch.operations.internal.upgrade.postgres;
+
+import io.matriarch.core.backup.RestorePoint;
+import io.matriarch.core.resource.ResourceException;
+import io.matriarch.operations.internal.backup.pgbackrest.Repository;
+import io.matriarch.postgres.control.DataPlace;
+import io.matriarch.postgres.control.Disk;
+import io.matriarch.postgres.control.WorkMark;
+import io.matriarch.postgres.instance.Instance;
+import io.matriarch.postgres.tasks.data.Directories;
+import io.matriarch.postgres.tasks.data.LinkedDirectories;
+import io.matriarch.postgres.tasks.data.Replacement;
+import io.matriarch.postgres.tasks.upgrade.Trees;
+import io.matriarch.postgres.tasks.upgrade.Workspace;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The data that a member sets aside while it restores alone. They move by renames, and keep their
+ * tablespaces and an external WAL directory. One task at a time; each step may be repeated after a
+ * crash.
+ *
+ * <p>While the folder {@code moving} exists, the entries in the data directory are former ones too.
+ * While {@code kept} exists, they are restored ones. One of the two exists for as long as the mark.
+ */
+final class FormerData {
+
+  private static final String VERSION = "PG_VERSION";
+
+  /** Stands for the work mark of data that a rewind or a clone had spoiled. */
+  private static final String SPOILED = "matriarch.spoiled";
+
+  private static final String FILES =
+      Workspace.NOTES + "|(standby|recovery)\\.signal|backup_label|tablespace_map";
+
+  private final Instance instance;
+  private final Replacement place;
+  private final Path data;
+  private final Path kept;
+  private final Path moving;
+
+  FormerData(Instance instance) throws IOException, ResourceException {
+    this.instance = instance;
+    this.place = Replacement.of(instance);
+    this.data = place.directory();
+    this.kept = DataPlace.of(data).name("matriarch-former");
+    this.moving = DataPlace.of(data).name("matriarch-former.moving");
+  }
+
+  boolean exists() {
+    return Files.exists(kept) || Files.exists(moving);
+  }
+
+  /** Before the mark is written: notes whether the data are to be kept. */
+  void begin(boolean keep) throws IOException {
+    if (Files.exists(kept)) {
+      throw new IOException(kept + " holds data from before an earlier restore; move it away");
+    }
+    end();
+    if (keep) {
+      DataPlace.of(data).prepare();
+      instance.data().create(moving);
+      Disk.sync(moving.getParent());
+    }
+  }
+
+  /** After the mark is removed. */
+  void end() throws IOException {
+    Files.deleteIfExists(moving);
+  }
+
+  void setAside() throws IOException, ResourceException {
+    if (Files.exists(moving)) {
+      // The file stays too, because it chooses the programs.
+      if (Files.exists(data.resolve(VERSION))) {
+        instance
+            .data()
+            .writeForServer(moving.resolve(VERSION), Files.readAllBytes(data.resolve(VERSION)));
+      }
+      if (instance.workMark().forbidsUse()) {
+        instance.data().write(moving.resolve(SPOILED), "");
+      }
+      for (String name : entries(data)) {
+        Disk.move(data.resolve(name), moving.resolve(name));
+      }
+      Disk.sync(data);
+      Disk.move(moving, kept);
+    }
+  }
+
+  /** Gives the copy directories of its own wherever the former data have a link. */
+  void link(Path copy, RestorePoint point)
+      throws IOException, ResourceException, InterruptedException {
+    new Repository(instance).requireTablespaces(point, kept);
+    instance.data().create(copy.resolve(Workspace.TABLESPACES));
+    for (Map.Entry<String, Path> tablespace : Repository.tablespaces(kept).entrySet()) {
+      link(copy.resolve(Workspace.TABLESPACES).resolve(tablespace.getKey()), tablespace.getValue());
+    }
+    if (Files.isSymbolicLink(kept.resolve(Workspace.WAL))) {
+      link(copy.resolve(Workspace.WAL), Files.readSymbolicLink(kept.resolve(Workspace.WAL)));
+    }
+  }
+
+  private void link(Path link, Path former) throws IOException {
+    if (Files.notExists(link, LinkOption.NOFOLLOW_LINKS)) {
+      Path free = new LinkedDirectories(instance.config()).free(former);
+      instance.data().create(free);
+      instance.user().own(Files.createSymbolicLink(link, free));
+    }
+  }
+
+  /**
+   * Deletes the restored data, and puts the former ones back.
+   *
+   * @param copy where the restored data are until they are activated
+   */
+  void putBack(Path copy) throws IOException, ResourceException {
+    if (Files.exists(kept)) {
+      instance.data().create(copy.getParent());
+      instance.data().create(copy);
+      for (String name : entries(data)) {
+        Directories.delete(copy.resolve(name));
+        Disk.move(data.resolve(name), copy.resolve(name));
+      }
+      LinkedDirectories.delete(copy, kept);
+      if (Trees.names(kept).isEmpty()) {
+        place.clear();
+      }
+      Disk.move(kept, moving);
+    }
+    if (Files.exists(moving.resolve(SPOILED))) {
+      instance.workMark().set(WorkMark.Work.CHANGING);
+      Files.delete(moving.resolve(SPOILED));
+    }
+    for (String name :
+        Trees.names(moving).stream().sorted(Comparator.comparing("global"::equals)).toList()) {
+      Disk.move(moving.resolve(name), data.resolve(name));
+    }
+    Disk.sync(moving);
+  }
+
+  void delete() throws IOException {
+    if (Files.exists(kept)) {
+      LinkedDirectories.delete(kept, data);
+    }
+  }
+
+  /** Without the first, no server starts. */
+  private static List<String> entries(Path directory) throws IOException {
+    return Trees.names(directory).stream()
+        .filter(name -> InPlaceRestore.MOVED.contains(name) || name.matches(FILES))
+        .sorted(Comparator.comparing(name -> !name.equals("global")))
+        .toList();
+  }
+}

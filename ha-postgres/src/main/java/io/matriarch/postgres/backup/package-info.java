@@ -1,5 +1,0 @@
-/**
- * Backups with pgBackRest, and the private servers on which they are restored. Only {@code
- * PgBackRest} calls that program.
- */
-package io.matriarch.postgres.backup;
