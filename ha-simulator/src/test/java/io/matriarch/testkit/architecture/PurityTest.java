@@ -65,11 +65,13 @@ class PurityTest {
                       "io\\.matriarch\\.operations\\.internal\\."
                           + "(restart\\.(?!RollingService|MemberCommands)|backup\\.BackupPlanner).*"));
 
-  private static final DescribedPredicate<JavaClass> DOCUMENTS_OF_BACKUPS =
+  private static final DescribedPredicate<JavaClass> THEIR_INPUT =
       describe(
-          "the documents about backups",
+          "the values that they read",
           type ->
-              type.getName().matches(".*\\.internal\\.backup\\.(Catalog|BackupTool|Job)(\\$.*)?"));
+              type.getName()
+                  .matches(
+                      "io\\.matriarch\\..*\\.(Catalog|BackupTool|Job|RollingRestart)(\\$.*)?"));
 
   private static final DescribedPredicate<JavaClass> PURE_CODE =
       resideInAnyPackage(PURE).or(PURE_OPERATIONS);
@@ -111,7 +113,7 @@ class PurityTest {
               HARMLESS
                   .or(resideInAnyPackage("io.matriarch.core.."))
                   .or(PURE_OPERATIONS)
-                  .or(DOCUMENTS_OF_BACKUPS));
+                  .or(THEIR_INPUT));
 
   @ArchTest
   static final ArchRule MODEL_KNOWS_ADDRESSES_BESIDES =

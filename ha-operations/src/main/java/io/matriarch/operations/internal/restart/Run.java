@@ -1,5 +1,6 @@
 package io.matriarch.operations.internal.restart;
 
+import io.matriarch.agent.client.RollingRestart;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.NodeName;
@@ -60,11 +61,7 @@ public record Run(
      * @throws IllegalArgumentException the timeout is not between a second and a day
      */
     public Request {
-      members = Set.copyOf(members);
-      if (timeout.toSeconds() < 1 || timeout.compareTo(Duration.ofDays(1)) > 0) {
-        throw new IllegalArgumentException(
-            "timeout: %d s is out of range; give 1 to 86400".formatted(timeout.toSeconds()));
-      }
+      members = new RollingRestart.Request(members, onlyPending, timeout).members();
     }
 
     boolean covers(NodeName member) {
