@@ -16,6 +16,7 @@
   <properties>
     <module.name>io.matriarch.operations</module.name>
     <test.classes.at.once>3</test.classes.at.once>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
     <internal.packages>io.matriarch.operations.internal.*</internal.packages>
   </properties>
 
@@ -83,4 +84,31 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- Maven Central requires a Javadoc jar, but Javadoc refuses a module without a public package. -->
+    <profile>
+      <id>publish</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-jar-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>javadoc</id>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+                <configuration>
+                  <classifier>javadoc</classifier>
+                  <classesDirectory>${project.basedir}/src/main/javadoc</classesDirectory>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>
