@@ -22,6 +22,7 @@ class CommonPoolTest {
                     "io.matriarch.core",
                     "io.matriarch.dcs",
                     "io.matriarch.postgres",
+                    "io.matriarch.operations",
                     "io.matriarch.agent")
                 .stream()
                 .flatMap(type -> type.getMethodCallsFromSelf().stream())
