@@ -1,7 +1,7 @@
 # A cluster of init and join on loopback addresses, which ends with the trial that sources this.
 # shellcheck shell=bash
 
-bin=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../../ha-server/target/matriarch/bin")
+bin=$(realpath -m "$(dirname "${BASH_SOURCE[0]}")/../../ha-server/target/matriarch/bin")
 programs=${MATRIARCH_POSTGRES_BIN:?name the folder of the PostgreSQL programs}
 work=$(mktemp -d "${MATRIARCH_WORK_DIR:-/tmp}/$(basename "$0").XXXXXX")
 chmod 755 "$work"
