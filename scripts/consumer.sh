@@ -228,9 +228,9 @@ start_store() {
 
 # as_module CLASS ARGUMENT...: replaces this shell with the program, on the module path as docs/java.md describes it.
 as_module() {
-  local split_packages='/org/apache/zookeeper/|/jsr305/'
-  exec timeout -k 300 "$consumer_seconds" "$java" "${brief_jvm[@]}" -cp "$(jars_like "$consumer/path" "$split_packages")" \
-    --module-path "$(jars_like "$consumer/path" "$split_packages" -v):$consumer/clone/examples/consumer/target/classes" \
+  local split_packages='/org/apache/zookeeper/|/jsr305/' path=${consumer_path:-$consumer/path}
+  exec timeout -k 300 "$consumer_seconds" "$java" "${brief_jvm[@]}" -cp "$(jars_like "$path" "$split_packages")" \
+    --module-path "$(jars_like "$path" "$split_packages" -v):${consumer_classes:-$consumer/clone/examples/consumer/target/classes}" \
     --add-modules ALL-MODULE-PATH,ALL-DEFAULT --module "com.example/com.example.$1" "${@:2}" </dev/null
 }
 
@@ -351,6 +351,7 @@ run_programs() (
     service_step "Spring Boot ${row%:*}" "${row%:*}" "${row#*:}" \
       -cp "$service/target/classes:$(<"$consumer/boot/${row%:*}/target/path")" com.example.ReportService
   done
+  run_released_examples
 )
 
 # What users get, used as they use it.

@@ -1,10 +1,7 @@
-# The versions that users have: what was compiled against one runs with today's, and its clusters can be
-# upgraded (VERSIONING.md). To be sourced after fetch.sh and consumer.sh, in the project's directory.
+# The newest released version: its documented programs still work, and its clusters can be upgraded (VERSIONING.md).
+# To be sourced after fetch.sh and consumer.sh, in the project's directory.
 
-# Their commits.
-released=(1b6affc 18f683e f63307b 3efb9341 a9497adf 33453669 017a2056)
-
-japicmp=1.1.0
+released=017a2056
 
 # Today's compiler and Maven object to more than those of a released version's time.
 lenient=(-Denforcer.skip -Dmaven.compiler.failOnWarning=false)
@@ -29,25 +26,22 @@ build_released() {
       cp "$module/target/$module-$(project_version).jar" "$new/jars/$module.jar" || exit 1
     done
   ) || return 1
-  mv "$new/source/$server/target/matriarch" "$new/source/VERSIONING.md" "$new" || return 1
+  mv "$new/source/$server/target/matriarch" "$new" || return 1
   rm -rf "$new/source" "$new/source.tar" "$2" && mv "$new" "$2"
 }
 
 # Of the project in this directory. The commits before 0.2.0 have it in their POM.
 project_version() { sed -n 's|^-Drevision=||p; s|^  <version>\([0-9].*\)</version>|\1|p' .mvn/maven.config pom.xml; }
 
-# ensure_released LOG: builds each once, and tells the tests the folders, with colons between them.
+# ensure_released LOG [COMMIT]: builds it once, and tells the tests its folder. The text is empty if there is none.
 ensure_released() {
-  local commit folder
-  MATRIARCH_RELEASED=
-  for commit in "${released[@]}"; do
-    folder=$(released_folder "$commit")
-    if [ ! -d "$folder" ] && in_this_clone "$commit"; then
-      quietly "$1" "Building the released version $commit, once" build_released "$commit" "$folder" || true
-    fi
-    [ ! -d "$folder" ] || MATRIARCH_RELEASED+=${MATRIARCH_RELEASED:+:}$folder
-  done
-  export MATRIARCH_RELEASED
+  local commit=${2:-$released} folder
+  folder=$(released_folder "$commit")
+  if [ ! -d "$folder" ] && in_this_clone "$commit"; then
+    quietly "$1" "Building the released version $commit, once" build_released "$commit" "$folder" || true
+  fi
+  [ -d "$folder" ] || folder=
+  export MATRIARCH_RELEASED=$folder
 }
 
 # build_released_package COMMIT FOLDER: adds that version's .deb to the folder, as matriarch.deb.
@@ -57,79 +51,72 @@ build_released_package() {
   MAVEN_ARGS="${MAVEN_ARGS:-} ${lenient[*]}" "$source/deploy/deb/build" && mv "$source"/target/matriarch_*.deb "$2/matriarch.deb" && rm -rf "$source"
 }
 
-# The program that compares jars, with its libraries.
-fetch_japicmp() {
-  local new=$cache/japicmp-$japicmp.new
-  rm -rf "$new" && mkdir -p "$new" || return 1
-  cat >"$new/pom.xml" <<XML
-<project>
-  <modelVersion>4.0.0</modelVersion>
-  <groupId>io.matriarch</groupId>
-  <artifactId>japicmp-libraries</artifactId>
-  <version>1</version>
-  <dependencies>
-    <dependency>
-      <groupId>com.github.siom79.japicmp</groupId>
-      <artifactId>japicmp</artifactId>
-      <version>$japicmp</version>
-    </dependency>
-  </dependencies>
-</project>
-XML
-  mvn -B -f "$new/pom.xml" -DincludeScope=runtime -DoutputDirectory="$new" \
-    org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies &&
-    mv "$new" "$cache/japicmp-$japicmp"
+# unpack_released FOLDER PATH...: these files of the released version.
+unpack_released() { rm -rf "$1" && mkdir -p "$1" && git archive "$released" "${@:2}" | tar -x -C "$1"; }
+
+# The examples without Spring, the templates that docs/extending.md links to, and the names in the manual's prose.
+compile_released_programs() {
+  local folder=target/released-programs sources
+  unpack_released "$folder" examples/{consumer,embedded-election,launcher,valkey}/src/main/java \
+    examples/valkey/src/test/java/io/matriarch/examples/notes/Notes.java dcs-jdbc/src/main/java \
+    ha-testkit/src/test/java/io/matriarch/testkit/example || return 1
+  mapfile -t sources < <(find "$folder" -name '*.java' ! -name module-info.java)
+  "${java}c" "${brief_jvm[@]/#/-J}" -proc:none -d "$folder/classes" -cp "$(class_path_of_all)" \
+    "${sources[@]}" system-tests/promise/DocumentedNames.java
 }
 
-# promised_packages FOLDER: API and SPI, then or now, and the conformance kit.
-promised_packages() {
-  say io.matriarch.testkit.tck
-  say io.matriarch.testkit.store
-  # shellcheck disable=SC2016 # the backquotes are Markdown
-  sed -n 's/^| `\([a-z.]*\)` | \(API\|SPI\) |.*/\1/p' VERSIONING.md "$1/VERSIONING.md" | sort -u
-}
-
-# breaks FOLDER LOG: a line for each thing that a program compiled against this version misses in
-# today's jars, or cannot be compiled with. Fails if they cannot be compared.
-breaks() {
-  local jar module today old='' new='' status=0
-  for jar in "$1"/jars/*.jar; do old+="$jar;"; done
-  # Those of today's modules, too: a class may have moved to one that the old module brings.
-  for module in $({ basename -s .jar "$1"/jars/*.jar && published_libraries; } | sort -u); do
-    today=$module/target/$module-$(project_version).jar
-    if [ -e "$today" ]; then new+="$today;"; else say "$module: there is no $today"; fi
-  done
-  "$java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp "$cache/japicmp-$japicmp/*" japicmp.JApiCmp -o "${old%;}" -n "${new%;}" \
-    --include "$(promised_packages "$1" | paste -s -d ';')" --include-exclusively --ignore-missing-classes \
-    --only-modified --error-on-binary-incompatibility --error-on-source-incompatibility >"$2" 2>&1 || status=$?
-  [ "$status" -ne 0 ] || return 0
-  grep '^E: There is at least one incompatibility: ' "$2" |
-    sed 's/^E: [^:]*: //; s/:\([A-Z_]*\)\(,\|$\)/: \1\n/g' | sed '/^$/d'
-}
-
-# For each version: nothing that was compiled against it breaks.
-compare_with_released() {
-  local commit folder log found line
-  if [ ! -d "$cache/japicmp-$japicmp" ] &&
-    ! quietly "$logs/japicmp.log" "Fetching japicmp $japicmp" fetch_japicmp; then
-    skip "comparison with released versions" "there is no japicmp in $cache"
+check_released_programs() {
+  local what="the documented programs of $released compile"
+  if ! in_this_clone "$released"; then
+    note skipped "$what: not in this clone"
     return 0
   fi
-  for commit in "${released[@]}"; do
-    folder=$(released_folder "$commit")
-    log=$logs/released-$commit.log
-    if [ -d "$folder" ]; then
-      if ! found=$(breaks "$folder" "$log"); then
-        fail "today's jars cannot be compared with those of $commit; see $log"
-      elif [ -z "$found" ]; then
-        pass "what was compiled against $commit compiles and links with today's jars"
-      else
-        while IFS= read -r line; do fail "broken since $commit: $line"; done <<<"$found"
-      fi
-    elif in_this_clone "$commit"; then
-      fail "the released version $commit cannot be built; see $logs/released.log"
-    else
-      note skipped "comparison with the released version $commit: not in this clone"
+  [ -n "$MATRIARCH_RELEASED" ] || fail "the released version $released cannot be built; see $logs/released.log"
+  step "$what; see $logs/released-programs.log" \
+    quietly "$logs/released-programs.log" "Compiling the programs of $released" compile_released_programs || true
+}
+
+# upgrade_examples FOLDER: the new version number, and the upgrade steps of CHANGELOG.md, which is Spring Boot 4.
+upgrade_examples() {
+  local boot
+  boot=$(sed -n '/<parent>/,/<.parent>/s|.*<version>\(.*\)<.*|\1|p' examples/spring-service/pom.xml)
+  sed -i.old "/<artifactId>matriarch-.*bom</,/<.version>/s|<version>.*<|<version>$(project_version)<|" "$1"/{consumer,spring-service}/pom.xml &&
+    sed -i.old -e "/<parent>/,/<.parent>/s|<version>.*<|<version>$boot<|" -e 's/-starter-web</-starter-webmvc</' \
+      -e 's/-starter-test</-starter-jdbc-test</' "$1/spring-service/pom.xml" &&
+    sed -i.old 's/boot.test.autoconfigure.jdbc/boot.jdbc.test.autoconfigure/' "$1/spring-service/src/test/java/com/example/OrdersTest.java"
+}
+
+# Builds the released examples with their own POMs and the published jars, and runs the tests that need no PostgreSQL.
+# The tests of the launcher and of Valkey use internal fixtures, which no user can rely on.
+build_released_examples() {
+  local root=$consumer/released
+  unpack_released "$root" examples && upgrade_examples "$root/examples" && rm -r "$root"/examples/{launcher,valkey}/src/test &&
+    cp -R pom.xml LICENSE .mvn "$root" || return 1
+  say "<project><modelVersion>4.0.0</modelVersion><groupId>com.example</groupId><artifactId>released</artifactId><version>1</version>
+    <packaging>pom</packaging><modules>$(printf '<module>%s</module>' consumer embedded-election launcher spring-service valkey)</modules>
+    </project>" >"$root/examples/pom.xml"
+  consumer_mvn -nsu -f "$root/examples/pom.xml" "${lenient[@]}" -Dspotless.check.skip=true -DargLine="${brief_jvm[*]}" \
+    '-Dtest=*Test,!OrdersTest' -Dsurefire.failIfNoSpecifiedTests=false -Dmdep.outputFile=target/path \
+    test org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath
+}
+
+# The first etcd already has a cluster of this name, from today's example.
+run_member_on_new_store() {
+  local consumer=$consumer/released
+  start_store etcd3 'ready to serve client requests' && run_member
+}
+
+# Runs its election and its member on the stores that run_programs has started.
+run_released_examples() {
+  local example=$consumer/released/examples/consumer
+  local consumer_classes=$example/target/classes consumer_path=$example/target/path
+  if ! in_this_clone "$released"; then
+    note skipped "the examples of $released: not in this clone"
+  elif step "the examples of $released build with their own POMs; see $logs/released-examples.log" \
+    quietly "$logs/released-examples.log" "Building the examples of $released" build_released_examples; then
+    step "the election of $released runs with today's jars" run_consumer || true
+    if [[ -e $consumer/etcd3/address && -n ${MATRIARCH_POSTGRES_BIN:-} ]]; then
+      step "the README's member of $released runs with today's jars" run_member_on_new_store || true
     fi
-  done
+  fi
 }

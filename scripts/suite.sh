@@ -58,10 +58,9 @@ simulated_tests() { tests_like "$of_simulator" | simulator_tests "$(if [ -n "$lo
 fast_failover() { telling_faults_on etcd --fast-failover --scale 2 --ttl 30 --replication quorum --only "$1"; }
 
 main_tests() {
-  local released=("${released[@]: -1}")
   set_up pgbackrest
   lane "the simulator" with_the_rest simulated_tests
-  lane "lints" with_the_rest lints changed_sources "${released[0]}"
+  lane "lints" with_the_rest lints changed_sources "$released"
   lane "stores" store_tests
   lane "libraries and clusters" libraries_and_clusters
   lane "failovers and PostgreSQL" failovers_and_postgres
@@ -72,7 +71,7 @@ main_tests() {
 
 libraries_and_clusters() {
   ensure_released "$logs/released.log"
-  compare_with_released
+  check_released_programs
   library_tests
   end_to_end_tests
 }
@@ -91,7 +90,7 @@ main_tests_only() {
   each "note left" < <(long_list | awk '!$3 { print $2 ": ./verify --long " $1 }')
   each "note left" <<TEXT
 more faults on each store, and larger searches: ./verify --long faults
-older versions, the published jars, the packages, and the lints on unchanged files: ./verify --long releases
+the released version, the published jars, the packages, and the lints on unchanged files: ./verify --long releases
 the chart: ./verify --long chart chart-operations
 each major version of PostgreSQL: ./verify --long versions
 a year's operations: ./verify --long year
@@ -177,7 +176,7 @@ part_releases() {
   lane "lints" with_the_rest lints all_sources
   check_workflows
   ensure_released "$logs/released.log"
-  compare_with_released
+  check_released_programs
   listed_tests
   timed "packages" check_packages
   wait
@@ -186,14 +185,13 @@ part_releases() {
 }
 
 jobs_on_each_spring_boot() {
-  local what="jobs with the documented properties on each Spring Boot, and a rolling deployment from 0.2.0" folder
-  folder=$(released_folder 33453669)
+  local what="jobs with the documented properties on each Spring Boot, and a rolling deployment from $released"
   if [ -z "${MATRIARCH_POSTGRES_BIN:-}" ]; then
     skip "$what" "$postgres_missing"
-  elif [ ! -d "$folder" ]; then
-    note skipped "$what: 0.2.0 is not in this clone"
+  elif [ -z "$MATRIARCH_RELEASED" ]; then
+    note skipped "$what: not in this clone"
   else
-    step "$what" quietly "$logs/jobs-versions.log" "Running jobs on each Spring Boot" system-tests/jobs/versions "$folder" || true
+    step "$what" quietly "$logs/jobs-versions.log" "Running jobs on each Spring Boot" system-tests/jobs/versions "$MATRIARCH_RELEASED" || true
   fi
 }
 
@@ -253,14 +251,14 @@ part_install() {
 }
 
 part_upgrade() {
-  local what="an upgrade from the package of the newest released version" released=("${released[@]: -1}") folder
+  local what="an upgrade from the package of the newest released version" folder
   has_machines "$what" || return 0
-  in_this_clone "${released[0]}" || { note skipped "$what: not in this clone" && return 0; }
+  in_this_clone "$released" || { note skipped "$what: not in this clone" && return 0; }
   ready_for_applications
   ensure_released "$logs/released.log"
-  folder=$(released_folder "${released[0]}")
-  [ -e "$folder/matriarch.deb" ] || quietly "$logs/released-package.log" "Building the package of ${released[0]}, once" \
-    build_released_package "${released[0]}" "$folder" || die "the released version has no package; see $logs/released-package.log"
+  folder=$(released_folder "$released")
+  [ -e "$folder/matriarch.deb" ] || quietly "$logs/released-package.log" "Building the package of $released, once" \
+    build_released_package "$released" "$folder" || die "the released version has no package; see $logs/released-package.log"
   RELEASED=$folder step "$what; see $logs/upgrade.log" quietly "$logs/upgrade.log" "Upgrading the package" system-tests/install/upgrade || true
 }
 

@@ -58,12 +58,12 @@ ready_for_clusters() {
   ensure_store "$logs" "$@"
 }
 
-# with_released_agent COMMAND...: the commit of a released version after --agent stands for its program.
+# with_released_agent COMMAND...: the commit of an earlier version after --agent stands for its program.
 with_released_agent() {
   local word words=() previous=
   for word; do
-    if [[ $previous == --agent && " ${released[*]} " == *" $word "* ]]; then
-      ensure_released "$logs/released.log"
+    if [[ $previous == --agent && $word =~ ^[0-9a-f]{7,40}$ ]] && in_this_clone "$word"; then
+      ensure_released "$logs/released.log" "$word"
       word=$(released_folder "$word")/matriarch/bin/matriarch
     fi
     words+=("$word")
@@ -139,13 +139,11 @@ ready_for_load() {
 # Copies the newest released version to $compared, and trains its class archives and ours in the same way.
 # The main tests leave archives from another training, so ours are never reused.
 ready_for_released_load() {
-  local commit=${released[-1]}
-  released=("$commit")
   ensure_released "$logs/released.log"
   rm -rf "$compared" "$distribution"/*.jsa
   train_class_archives
   [ -n "$MATRIARCH_RELEASED" ] || return 0 # The part released-load then fails, and says why.
-  cp -a "$(released_folder "$commit")/matriarch" "$compared"
+  cp -a "$MATRIARCH_RELEASED/matriarch" "$compared"
   rm -f "$compared"/*.jsa
   logs=$logs/compared distribution=$compared train_class_archives
   [[ -e $compared/matriarch.jsa && -e $distribution/matriarch.jsa || ! -e $compared/matriarch.jsa && ! -e $distribution/matriarch.jsa ]] ||
@@ -154,6 +152,7 @@ ready_for_released_load() {
 
 # only_figures [PATTERN [OPTION...]]
 only_figures() {
+  local released=("$released") # scripts/figures.sh reads it as a list.
   [[ ${1:-} != -* ]] || bad_option "--figures takes a pattern before '$1', such as load"
   if [[ ${1:-} == outage* ]]; then
     ready_for_clusters --dcs etcd # The class archives are trained on etcd too.

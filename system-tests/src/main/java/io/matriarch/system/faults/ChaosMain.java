@@ -220,12 +220,12 @@ public final class ChaosMain {
     if (!plan.has(ChaosStep.Kind.UPGRADE_AGENT)) {
       return nodes.program();
     }
-    String releases = System.getenv().getOrDefault("MATRIARCH_RELEASED", "");
-    if (releases.isEmpty() || nodes.agent().isPresent()) {
+    String released = System.getenv().getOrDefault("MATRIARCH_RELEASED", "");
+    if (released.isEmpty() || nodes.agent().isPresent()) {
       log("  the upgrade only restarts the agents, as the same version");
       return nodes.program();
     }
-    Path last = Path.of(releases.substring(releases.lastIndexOf(':') + 1));
+    Path last = Path.of(released);
     log("  the agents begin as " + last.getFileName());
     return new AgentProgram(List.of(last.resolve("matriarch/bin/matriarch").toString()));
   }

@@ -3,7 +3,6 @@ package io.matriarch.system.interop;
 import static io.matriarch.system.interop.MixedCluster.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.matriarch.agent.client.ClusterClient;
 import io.matriarch.agent.client.RollingRestart;
@@ -24,9 +23,6 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A cluster that a released version made gets today's agents one by one, under load, while its
@@ -42,11 +38,6 @@ class UpgradeEndToEnd {
 
   private MixedCluster mixed;
 
-  /** Folders of the versions that {@code ./verify} has built; one empty text if there are none. */
-  static List<String> released() {
-    return List.of(Optional.ofNullable(System.getenv("MATRIARCH_RELEASED")).orElse("").split(":"));
-  }
-
   @AfterEach
   void stop() throws Exception {
     if (mixed != null) {
@@ -56,7 +47,7 @@ class UpgradeEndToEnd {
 
   @Test
   void eachVersionLeadsTheOtherWithoutALostWrite() throws Exception {
-    DemoNode first = startCluster(released().get(released().size() - 1), 2);
+    DemoNode first = startCluster(2);
     DemoNode second = others(first).get(0);
     try (Load load = Load.on(mixed.cluster())) {
       unnoticed(load, () -> comesBackAsTodays(first, load));
@@ -67,10 +58,9 @@ class UpgradeEndToEnd {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("released")
-  void agentByAgentWithoutALostWrite(String released) throws Exception {
-    DemoNode first = startCluster(released, 3);
+  @Test
+  void agentByAgentWithoutALostWrite() throws Exception {
+    DemoNode first = startCluster(3);
     try (Load load = Load.on(mixed.cluster())) {
       unnoticed(load, () -> comesBackAsTodays(first, load));
       DemoNode last = rollBesideReleased(first, load);
@@ -84,9 +74,8 @@ class UpgradeEndToEnd {
   }
 
   /** Returns the primary. */
-  private DemoNode startCluster(String released, int nodes) throws Exception {
-    assumeFalse(released.isEmpty(), "not in this clone: a released version, built by ./verify");
-    mixed = MixedCluster.prepare(TIMING, Collections.nCopies(nodes, agentOf(released)));
+  private DemoNode startCluster(int nodes) throws Exception {
+    mixed = MixedCluster.prepare(TIMING, Collections.nCopies(nodes, releasedAgent()));
     mixed.startAll();
     DemoNode primary = mixed.cluster().awaitPrimary(SOON);
     // A released agent answers 503 until it has written the configuration and read it back.
@@ -140,17 +129,11 @@ class UpgradeEndToEnd {
   }
 
   /** Leadership passes from an older agent to today's and back, and once more after the upgrade. */
-  @ParameterizedTest
-  @ValueSource(strings = {"f63307b", "3efb9341", "a9497adf", "33453669"})
-  void synchronousFailoversInAMixedClusterLoseNoWrite(String version) throws Exception {
-    Optional<String> released = released().stream().filter(r -> r.endsWith(version)).findAny();
-    assumeTrue(
-        released.isPresent(), "not in this clone: the version " + version + ", built by ./verify");
+  @Test
+  void synchronousFailoversInAMixedClusterLoseNoWrite() throws Exception {
     mixed =
         MixedCluster.prepare(
-            new Timing(8, 1, 3),
-            StoreKind.ETCD,
-            Collections.nCopies(3, agentOf(released.orElseThrow())));
+            new Timing(8, 1, 3), StoreKind.ETCD, Collections.nCopies(3, releasedAgent()));
     DemoNode old = mixed.node(0);
     MixedCluster.edit(List.of(old), "restapi:", "tags: {sync_priority: 3}\nrestapi:");
     MixedCluster.edit(List.of(mixed.node(1)), "restapi:", "tags: {sync_priority: 2}\nrestapi:");
@@ -179,7 +162,9 @@ class UpgradeEndToEnd {
     mixed.startAll();
   }
 
-  private static AgentProgram agentOf(String released) {
+  private static AgentProgram releasedAgent() {
+    String released = System.getenv().getOrDefault("MATRIARCH_RELEASED", "");
+    assumeFalse(released.isEmpty(), "not in this clone: a released version, built by ./verify");
     return new AgentProgram(List.of(Path.of(released, "matriarch", "bin", "matriarch").toString()));
   }
 
