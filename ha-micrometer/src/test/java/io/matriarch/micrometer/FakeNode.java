@@ -1,5 +1,6 @@
 package io.matriarch.micrometer;
 
+import io.matriarch.core.api.Durability;
 import io.matriarch.core.api.Explanation;
 import io.matriarch.core.api.HaCounters;
 import io.matriarch.core.api.HaNode;
@@ -19,7 +20,7 @@ import java.util.Optional;
 
 /** A node that only has a status and counters. */
 final class FakeNode {
-  static final HaCounters COUNTED = new HaCounters(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11);
+  static final HaCounters COUNTED = new HaCounters(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 0);
 
   private FakeNode() {}
 
@@ -58,7 +59,10 @@ final class FakeNode {
         false,
         Optional.empty(),
         new Explanation(
-            "", "", "", List.of(), List.of(), List.of(), Optional.empty(), List.of(), at, at));
+            "", "", "", List.of(), List.of(), List.of(), Optional.empty(), List.of(), at, at),
+        false,
+        Durability.UNKNOWN,
+        Optional.of("this member has not looked at its server"));
   }
 
   private static ResourceReport running(Position position) {

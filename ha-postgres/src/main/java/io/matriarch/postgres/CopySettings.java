@@ -46,33 +46,6 @@ public record CopySettings(
     rewind = List.copyOf(rewind);
   }
 
-  /**
-   * Settings without further methods.
-   *
-   * @param methods as there
-   * @param basebackup as there
-   * @param rewind as there
-   * @param removeOnRewindFailure as there
-   * @param removeOnDivergedTimelines as there
-   * @param patience as there
-   */
-  public CopySettings(
-      List<ReplicaMethod> methods,
-      List<String> basebackup,
-      List<String> rewind,
-      boolean removeOnRewindFailure,
-      boolean removeOnDivergedTimelines,
-      Duration patience) {
-    this(
-        methods,
-        basebackup,
-        rewind,
-        removeOnRewindFailure,
-        removeOnDivergedTimelines,
-        patience,
-        List.of());
-  }
-
   /** {@return the methods that need nobody to copy from} */
   public List<ReplicaMethod> withoutLeader() {
     return methods.stream().filter(method -> method.noLeader() && !method.isBaseBackup()).toList();
@@ -114,7 +87,8 @@ public record CopySettings(
         rewind.isEmpty() ? clusterOptions(postgresql, REWIND) : rewind,
         removeOnRewindFailure,
         removeOnDivergedTimelines,
-        patience);
+        patience,
+        List.of());
   }
 
   /** Stored configurations may have a single option as plain text, which a file may not. */

@@ -588,7 +588,7 @@ class ArchiveTest {
   /** Gives the replica what its leader publishes. */
   private static boolean hears(TestNode replica, TestNode leader) throws Exception {
     Set<Follower> followers =
-        Set.of(new Follower(NodeName.of(leader.name), OptionalLong.of(1L << 60)));
+        Set.of(new Follower(NodeName.of(leader.name), OptionalLong.of(1L << 60), false, false));
     replica.look();
     replica.resource.retainFor(
         new Retention(followers, leader.look().slots(), List.of(leader.asSource()), Set.of()),

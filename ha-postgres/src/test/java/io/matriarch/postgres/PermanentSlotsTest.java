@@ -282,7 +282,7 @@ class PermanentSlotsTest {
     b.resource.configure(
         "{\"slots\": {\"archive\": null, \"mine\": null}}", false, TestNode.call());
     b.sql("SELECT pg_create_physical_replication_slot('mine', true)");
-    Follower c = new Follower(NodeName.of("c"), OptionalLong.empty());
+    Follower c = new Follower(NodeName.of("c"), OptionalLong.empty(), false, false);
     b.retainFor("a", "c", "away");
     b.resource.retainFor(Set.of(c), Map.of("archive", 1L), TestNode.call());
     assertThat(slots(b)).isEqualTo("a,archive,away,c,mine");
@@ -358,7 +358,7 @@ class PermanentSlotsTest {
   }
 
   private static Set<Follower> follower(TestNode node) {
-    return Set.of(new Follower(NodeName.of(node.name), OptionalLong.empty()));
+    return Set.of(new Follower(NodeName.of(node.name), OptionalLong.empty(), false, false));
   }
 
   private static String consume(TestNode node) throws Exception {

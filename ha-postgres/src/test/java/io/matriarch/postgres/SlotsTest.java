@@ -121,13 +121,14 @@ class SlotsTest {
     a.sql("CREATE TABLE t AS SELECT generate_series(1, 1000) AS x");
     long end = a.look().position().orElseThrow().offset();
 
-    Follower c = new Follower(NodeName.of("c"), OptionalLong.of(end), true);
+    Follower c = new Follower(NodeName.of("c"), OptionalLong.of(end), true, false);
     a.resource.retainFor(Set.of(c), TestNode.call());
 
     assertThat(a.look().slots().get("c")).isEqualTo(end);
   }
 
   private static void retain(TestNode node, OptionalLong position) throws Exception {
-    node.resource.retainFor(Set.of(new Follower(NodeName.of("c"), position)), TestNode.call());
+    node.resource.retainFor(
+        Set.of(new Follower(NodeName.of("c"), position, false, false)), TestNode.call());
   }
 }

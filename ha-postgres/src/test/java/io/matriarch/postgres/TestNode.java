@@ -155,7 +155,7 @@ final class TestNode {
   void retainFor(String... members) throws Exception {
     Set<Follower> followers =
         Stream.of(members)
-            .map(m -> new Follower(NodeName.of(m), OptionalLong.empty()))
+            .map(m -> new Follower(NodeName.of(m), OptionalLong.empty(), false, false))
             .collect(Collectors.toSet());
     resource.retainFor(followers, call());
   }

@@ -5,6 +5,7 @@ import io.matriarch.agent.rest.NodeView;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.ConfigHistory;
+import io.matriarch.core.api.Durability;
 import io.matriarch.core.api.Explanation;
 import io.matriarch.core.api.FailsafeAnswer;
 import io.matriarch.core.api.HaNode;
@@ -226,6 +227,9 @@ final class NodeProxy implements NodeView {
             Optional.empty(),
             List.of("first read of the store"),
             MonoTime.MIN,
-            MonoTime.MAX));
+            MonoTime.MAX),
+        false,
+        Durability.UNKNOWN,
+        Optional.of("this member has not looked at its server"));
   }
 }

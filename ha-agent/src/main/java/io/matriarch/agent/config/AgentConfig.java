@@ -35,21 +35,6 @@ public record AgentConfig(
     Optional<String> site,
     List<String> warnings) {
 
-  /** A node without a site. */
-  public AgentConfig(
-      ClusterId cluster,
-      NodeName name,
-      RestSection rest,
-      CtlSection ctl,
-      StoreSection store,
-      Tags tags,
-      LeashMode leash,
-      WatchdogSection watchdog,
-      LogSection log,
-      List<String> warnings) {
-    this(cluster, name, rest, ctl, store, tags, leash, watchdog, log, Optional.empty(), warnings);
-  }
-
   public AgentConfig {
     warnings = List.copyOf(warnings);
   }

@@ -179,7 +179,9 @@ class CommandRoutesTest {
   void aChangeCanBeForcedAndItsWarningsComeInAHeader() throws Exception {
     List<String> notes = List.of("a: has no effect; remove it (n\u00fc)", "x".repeat(5000), "b");
     node.result =
-        () -> CompletableFuture.completedFuture(new CommandResult(Outcome.DONE, "{}", notes));
+        () ->
+            CompletableFuture.completedFuture(
+                new CommandResult(Outcome.DONE, "{}", notes, CommandResult.Cause.NONE, List.of()));
 
     HttpResponse<String> answer = http.send("PATCH", "/config?force=true", "{\"a\":1}");
     http.send("PUT", "/config?force=true", "{\"a\":1}");

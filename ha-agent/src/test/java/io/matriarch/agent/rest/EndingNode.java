@@ -54,7 +54,7 @@ record EndingNode(FixedNode answers, CompletableFuture<ExitReason> ended) implem
 
   @Override
   public HaCounters counters() {
-    return new HaCounters(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
+    return new HaCounters(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
   }
 
   @Override

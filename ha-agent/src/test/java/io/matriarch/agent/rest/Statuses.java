@@ -1,5 +1,6 @@
 package io.matriarch.agent.rest;
 
+import io.matriarch.core.api.Durability;
 import io.matriarch.core.api.Explanation;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.config.ClusterConfig;
@@ -117,7 +118,10 @@ final class Statuses {
             Optional.empty(),
             List.of("lease renewal"),
             writableUntil,
-            at.plus(Duration.ofSeconds(10))));
+            at.plus(Duration.ofSeconds(10))),
+        false,
+        Durability.UNKNOWN,
+        Optional.of("this member has not looked at its server"));
   }
 
   private ResourceReport report() {

@@ -22,29 +22,18 @@ public record CommandResult(
   }
 
   /**
-   * A result whose outcome tells all that is known of its cause.
-   *
-   * @param outcome what the caller knows now
-   * @param text one line for people, or the document asked for
-   * @param notes warnings about a change of the configuration
-   */
-  public CommandResult(Outcome outcome, String text, List<String> notes) {
-    this(
-        outcome,
-        text,
-        notes,
-        outcome == Outcome.UNKNOWN ? Cause.UNFINISHED : Cause.NONE,
-        List.of());
-  }
-
-  /**
    * A result without warnings.
    *
    * @param outcome what the caller knows now
    * @param text one line for people, or the document asked for
    */
   public CommandResult(Outcome outcome, String text) {
-    this(outcome, text, List.of());
+    this(
+        outcome,
+        text,
+        List.of(),
+        outcome == Outcome.UNKNOWN ? Cause.UNFINISHED : Cause.NONE,
+        List.of());
   }
 
   /** What the caller knows now; every one but {@link #UNKNOWN} is definite. */

@@ -66,17 +66,6 @@ public final class ConfigHistory {
       takenBack = Collections.unmodifiableMap(new TreeMap<>(takenBack));
     }
 
-    /**
-     * Creates a version that reverts no parameters.
-     *
-     * @param seenAt the time at which a member first read this version
-     * @param text the configuration as a JSON object, with secrets masked
-     * @param changedSecrets the dotted paths of the masked values that changed in this version
-     */
-    public Version(Instant seenAt, String text, List<String> changedSecrets) {
-      this(seenAt, text, changedSecrets, Map.of());
-    }
-
     /** {@return this version of the configuration, parsed into a new map} */
     public Map<String, Object> document() {
       return Json.object(text).orElse(Map.of());

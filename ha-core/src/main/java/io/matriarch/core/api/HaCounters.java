@@ -28,46 +28,4 @@ public record HaCounters(
     long listenerDropped,
     int waitingEvents,
     int waitingForListener,
-    long suspensions) {
-  /**
-   * The counters of a node without fast failover.
-   *
-   * @param steps as there
-   * @param decisions as there
-   * @param roleChanges as there
-   * @param leaseRenewals as there
-   * @param leaseRenewalsFailed as there
-   * @param leasesLost as there
-   * @param callsGivenUp as there
-   * @param listenerFailures as there
-   * @param listenerDropped as there
-   * @param waitingEvents as there
-   * @param waitingForListener as there
-   */
-  public HaCounters(
-      long steps,
-      long decisions,
-      long roleChanges,
-      long leaseRenewals,
-      long leaseRenewalsFailed,
-      long leasesLost,
-      long callsGivenUp,
-      long listenerFailures,
-      long listenerDropped,
-      int waitingEvents,
-      int waitingForListener) {
-    this(
-        steps,
-        decisions,
-        roleChanges,
-        leaseRenewals,
-        leaseRenewalsFailed,
-        leasesLost,
-        callsGivenUp,
-        listenerFailures,
-        listenerDropped,
-        waitingEvents,
-        waitingForListener,
-        0);
-  }
-}
+    long suspensions) {}

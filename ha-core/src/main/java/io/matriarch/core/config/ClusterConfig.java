@@ -36,44 +36,19 @@ public record ClusterConfig(
   /** What holds while no document was ever seen. */
   public static final ClusterConfig DEFAULT =
       new ClusterConfig(
-          "{}", false, Timing.DEFAULT, FailoverPolicy.DEFAULT, false, false, List.of(), List.of());
+          "{}",
+          false,
+          Timing.DEFAULT,
+          FailoverPolicy.DEFAULT,
+          false,
+          false,
+          SynchronousReplication.OFF,
+          Optional.empty(),
+          List.of(),
+          List.of());
 
   /** Characters; every member holds it several times over. */
   private static final int LONGEST = 256 << 10;
-
-  /**
-   * A configuration without synchronous replication, of a cluster that follows no other.
-   *
-   * @param text as there
-   * @param mixed as there
-   * @param timing as there
-   * @param failover as there
-   * @param paused as there
-   * @param failsafeMode as there
-   * @param unbuiltModes as there
-   * @param problems as there
-   */
-  public ClusterConfig(
-      String text,
-      boolean mixed,
-      Timing timing,
-      FailoverPolicy failover,
-      boolean paused,
-      boolean failsafeMode,
-      List<String> unbuiltModes,
-      List<ConfigProblem> problems) {
-    this(
-        text,
-        mixed,
-        timing,
-        failover,
-        paused,
-        failsafeMode,
-        SynchronousReplication.OFF,
-        Optional.empty(),
-        unbuiltModes,
-        problems);
-  }
 
   /** Keeps copies. */
   public ClusterConfig {

@@ -24,52 +24,8 @@ public record FailoverPolicy(
     int maxTimelinesHistory,
     Duration primaryHangTimeout,
     Optional<Duration> peerLease) {
-  /**
-   * A policy without fast failover.
-   *
-   * @param maximumLag how far a candidate may be behind, in bytes
-   * @param checkTimeline a candidate on an older timeline does not take over
-   * @param primaryStartTimeout how long a crashed primary may try to come back
-   * @param maxTimelinesHistory how many entries the history document keeps; 0: all
-   * @param primaryHangTimeout how long a leader's resource may make no progress; zero: for ever
-   */
-  public FailoverPolicy(
-      long maximumLag,
-      boolean checkTimeline,
-      Duration primaryStartTimeout,
-      int maxTimelinesHistory,
-      Duration primaryHangTimeout) {
-    this(
-        maximumLag,
-        checkTimeline,
-        primaryStartTimeout,
-        maxTimelinesHistory,
-        primaryHangTimeout,
-        Optional.empty());
-  }
-
   /** What holds unless the dynamic configuration says something else. */
   public static final FailoverPolicy DEFAULT =
-      new FailoverPolicy(1_048_576, false, Duration.ofSeconds(300), 0);
-
-  /**
-   * A policy with the default {@code primaryHangTimeout} of 18 s.
-   *
-   * @param maximumLag how far a candidate may be behind, in bytes
-   * @param checkTimeline a candidate on an older timeline does not take over
-   * @param primaryStartTimeout how long a crashed primary may try to come back
-   * @param maxTimelinesHistory how many entries the history document keeps; 0: all
-   */
-  public FailoverPolicy(
-      long maximumLag,
-      boolean checkTimeline,
-      Duration primaryStartTimeout,
-      int maxTimelinesHistory) {
-    this(
-        maximumLag,
-        checkTimeline,
-        primaryStartTimeout,
-        maxTimelinesHistory,
-        Duration.ofSeconds(18));
-  }
+      new FailoverPolicy(
+          1_048_576, false, Duration.ofSeconds(300), 0, Duration.ofSeconds(18), Optional.empty());
 }

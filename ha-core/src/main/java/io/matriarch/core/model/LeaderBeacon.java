@@ -53,64 +53,6 @@ public record LeaderBeacon(
   }
 
   /**
-   * A beacon that does not tell of failsafe mode.
-   *
-   * @param position as in the record
-   * @param slots as in the record
-   * @param retainSlots as in the record
-   * @param failsafe as in the record
-   * @param required as in the record
-   * @param streaming as in the record
-   * @param site as in the record
-   */
-  public LeaderBeacon(
-      long position,
-      SortedMap<String, Long> slots,
-      List<String> retainSlots,
-      Optional<SortedMap<NodeName, String>> failsafe,
-      Optional<Position> required,
-      List<String> streaming,
-      Optional<String> site) {
-    this(position, slots, retainSlots, failsafe, required, streaming, site, false);
-  }
-
-  /**
-   * A beacon of a leader without a site.
-   *
-   * @param position as in the record
-   * @param slots as in the record
-   * @param retainSlots as in the record
-   * @param failsafe as in the record
-   * @param required as in the record
-   * @param streaming as in the record
-   */
-  public LeaderBeacon(
-      long position,
-      SortedMap<String, Long> slots,
-      List<String> retainSlots,
-      Optional<SortedMap<NodeName, String>> failsafe,
-      Optional<Position> required,
-      List<String> streaming) {
-    this(position, slots, retainSlots, failsafe, required, streaming, Optional.empty());
-  }
-
-  /**
-   * A beacon that requires nothing of a candidate.
-   *
-   * @param position offset of the leader's last position; 0 if unknown
-   * @param slots position per replication slot, by slot name
-   * @param retainSlots slots that every node keeps although their member is away
-   * @param failsafe members and the addresses of their APIs; absent: what is published stays
-   */
-  public LeaderBeacon(
-      long position,
-      SortedMap<String, Long> slots,
-      List<String> retainSlots,
-      Optional<SortedMap<NodeName, String>> failsafe) {
-    this(position, slots, retainSlots, failsafe, Optional.empty(), List.of());
-  }
-
-  /**
    * A beacon that leaves the published failsafe topology as it is.
    *
    * @param position offset of the leader's last position; 0 if unknown
@@ -118,7 +60,15 @@ public record LeaderBeacon(
    * @param retainSlots slots that every node keeps although their member is away
    */
   public LeaderBeacon(long position, Map<String, Long> slots, Collection<String> retainSlots) {
-    this(position, new TreeMap<>(slots), List.copyOf(retainSlots), Optional.empty());
+    this(
+        position,
+        new TreeMap<>(slots),
+        List.copyOf(retainSlots),
+        Optional.empty(),
+        Optional.empty(),
+        List.of(),
+        Optional.empty(),
+        false);
   }
 
   /**

@@ -44,36 +44,6 @@ public record Confirmations(
   }
 
   /**
-   * Creates an instance for a resource that cannot tell whether a commit is waiting.
-   *
-   * @param standbys the standbys that the node set with {@link SynchronousResource#waitFor}
-   * @param confirmed the offset that each streaming replica has confirmed
-   * @param reached an offset that each replica's own reported position has reached
-   * @param prompt whether a healthy replica confirms the report's position without further writes
-   */
-  public Confirmations(
-      Optional<SyncStandbys> standbys,
-      SortedMap<String, Long> confirmed,
-      SortedMap<String, Long> reached,
-      boolean prompt) {
-    this(standbys, confirmed, reached, prompt, true);
-  }
-
-  /**
-   * Creates an instance for a resource whose replicas confirm all data as soon as they receive it.
-   *
-   * @param standbys the standbys that the node set with {@link SynchronousResource#waitFor}
-   * @param confirmed the offset that each streaming replica has confirmed
-   * @param reached an offset that each replica's own reported position has reached
-   */
-  public Confirmations(
-      Optional<SyncStandbys> standbys,
-      SortedMap<String, Long> confirmed,
-      SortedMap<String, Long> reached) {
-    this(standbys, confirmed, reached, true);
-  }
-
-  /**
    * Creates an instance for a resource whose replicas confirm promptly, and confirm only whole log
    * records.
    *
@@ -81,7 +51,7 @@ public record Confirmations(
    * @param confirmed the offset that each streaming replica has confirmed
    */
   public Confirmations(Optional<SyncStandbys> standbys, SortedMap<String, Long> confirmed) {
-    this(standbys, confirmed, confirmed);
+    this(standbys, confirmed, confirmed, true, true);
   }
 
   private static SortedMap<String, Long> copy(SortedMap<String, Long> offsets) {

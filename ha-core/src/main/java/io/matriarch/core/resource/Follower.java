@@ -15,27 +15,6 @@ import java.util.OptionalLong;
 public record Follower(NodeName name, OptionalLong position, boolean cascading, boolean foreign)
     implements Comparable<Follower> {
 
-  /**
-   * A node that runs this implementation.
-   *
-   * @param name the node
-   * @param position how far it is known to have come; empty if unknown
-   * @param cascading another replica serves it
-   */
-  public Follower(NodeName name, OptionalLong position, boolean cascading) {
-    this(name, position, cascading, false);
-  }
-
-  /**
-   * A node that the leader serves.
-   *
-   * @param name the node
-   * @param position how far it is known to have come; empty if unknown
-   */
-  public Follower(NodeName name, OptionalLong position) {
-    this(name, position, false);
-  }
-
   @Override
   public int compareTo(Follower other) {
     return name.compareTo(other.name);

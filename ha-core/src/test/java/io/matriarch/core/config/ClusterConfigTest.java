@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -104,7 +105,14 @@ class ClusterConfigTest {
     assertThat(ClusterConfig.parse("{}")).isEqualTo(ClusterConfig.DEFAULT);
     assertThat(ClusterConfig.DEFAULT.timing()).isEqualTo(timing(30, 10, 10));
     assertThat(ClusterConfig.DEFAULT.failover())
-        .isEqualTo(new FailoverPolicy(1_048_576, false, Duration.ofMinutes(5), 0));
+        .isEqualTo(
+            new FailoverPolicy(
+                1_048_576,
+                false,
+                Duration.ofMinutes(5),
+                0,
+                Duration.ofSeconds(18),
+                Optional.empty()));
   }
 
   @Test
@@ -116,7 +124,10 @@ class ClusterConfigTest {
 
     ClusterConfig config = ClusterConfig.parse(json);
 
-    assertThat(config.failover()).isEqualTo(new FailoverPolicy(2_097_152, true, Duration.ZERO, 5));
+    assertThat(config.failover())
+        .isEqualTo(
+            new FailoverPolicy(
+                2_097_152, true, Duration.ZERO, 5, Duration.ofSeconds(18), Optional.empty()));
     assertThat(config.paused()).isTrue();
     assertThat(config.failsafeMode()).isTrue();
     assertThat(config.problems()).isEmpty();

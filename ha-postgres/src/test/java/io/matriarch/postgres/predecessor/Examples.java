@@ -1,5 +1,6 @@
 package io.matriarch.postgres.predecessor;
 
+import io.matriarch.core.api.Durability;
 import io.matriarch.core.api.Explanation;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.config.ClusterConfig;
@@ -72,6 +73,9 @@ final class Examples {
             Optional.empty(),
             List.of(),
             MonoTime.MIN,
-            MonoTime.MAX));
+            MonoTime.MAX),
+        false,
+        Durability.UNKNOWN,
+        Optional.of("this member has not looked at its server"));
   }
 }

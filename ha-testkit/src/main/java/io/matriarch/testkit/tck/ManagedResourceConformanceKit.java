@@ -518,7 +518,7 @@ public abstract class ManagedResourceConformanceKit<
   }
 
   private void retain(ResourceNode<R> source, String follower) throws Exception {
-    Follower next = new Follower(NodeName.of(follower), OptionalLong.empty());
+    Follower next = new Follower(NodeName.of(follower), OptionalLong.empty(), false, false);
     source.resource().retainFor(Set.of(next), call());
   }
 

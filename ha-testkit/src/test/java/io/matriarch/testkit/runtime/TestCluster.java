@@ -8,6 +8,7 @@ import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.api.SystemTicker;
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.FailoverPolicy;
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.config.Timing;
 import io.matriarch.core.internal.runtime.NodeRuntime;
 import io.matriarch.core.internal.runtime.Plugins;
@@ -121,7 +122,16 @@ final class TestCluster implements AutoCloseable {
             false);
     ClusterConfig config =
         new ClusterConfig(
-            "{}", false, timing, FailoverPolicy.DEFAULT, false, false, List.of(), List.of());
+            "{}",
+            false,
+            timing,
+            FailoverPolicy.DEFAULT,
+            false,
+            false,
+            SynchronousReplication.OFF,
+            Optional.empty(),
+            List.of(),
+            List.of());
     return new NodeRuntime(
         settings,
         config,

@@ -9,6 +9,7 @@ import io.matriarch.agent.rest.NodeView;
 import io.matriarch.agent.rest.RestServer;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
+import io.matriarch.core.api.Durability;
 import io.matriarch.core.api.Explanation;
 import io.matriarch.core.api.FailsafeAnswer;
 import io.matriarch.core.api.JournalEntry;
@@ -354,7 +355,10 @@ class PageShapesEndToEnd {
             Optional.empty(),
             List.of(),
             now,
-            now));
+            now),
+        false,
+        Durability.UNKNOWN,
+        Optional.of("this member has not looked at its server"));
   }
 
   /** A node that never changes, and accepts every command. */

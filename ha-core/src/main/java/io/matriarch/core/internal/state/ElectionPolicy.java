@@ -2,11 +2,13 @@ package io.matriarch.core.internal.state;
 
 import io.matriarch.core.config.ClusterConfig;
 import io.matriarch.core.config.FailoverPolicy;
+import io.matriarch.core.config.SynchronousReplication;
 import io.matriarch.core.config.Timing;
 import io.matriarch.core.store.StoreTraits;
 import io.matriarch.core.store.StoreTraits.ExpirySide;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * What a participant of an election without data goes by. Its own code says it, not the dynamic
@@ -46,6 +48,8 @@ public record ElectionPolicy(Timing timing, Duration minimumBetween) {
         FailoverPolicy.DEFAULT,
         read.paused(),
         false,
+        SynchronousReplication.OFF,
+        Optional.empty(),
         List.of(),
         List.of());
   }

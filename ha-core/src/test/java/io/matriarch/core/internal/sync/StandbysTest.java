@@ -92,7 +92,7 @@ class StandbysTest {
     MonoTime at = new MonoTime(0).plus(Duration.ofSeconds(second));
     TreeMap<String, Long> offsets = new TreeMap<>(Map.of("b", confirmed));
     return before.seen(
-        new Confirmations(Optional.empty(), offsets, offsets, prompt), new Lsn(100), at, at);
+        new Confirmations(Optional.empty(), offsets, offsets, prompt, true), new Lsn(100), at, at);
   }
 
   @Test
