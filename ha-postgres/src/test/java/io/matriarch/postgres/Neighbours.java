@@ -65,7 +65,7 @@ final class Neighbours implements ReviewGateway {
     HaNode node = nodes.get(member);
     return node == null
         ? CompletableFuture.completedFuture(vote(member, false, "gone"))
-        : node.failsafePing(ping.leader(), Optional.of(ping.ttl()))
+        : node.failsafePing(ping.leader(), Optional.of(ping.ttl()), Map.of())
             .handle(
                 (answer, failure) ->
                     vote(

@@ -123,7 +123,7 @@ public interface NodeView {
 
       @Override
       public CompletionStage<FailsafeAnswer> failsafePing(NodeName leader, Optional<Duration> ttl) {
-        return node.failsafePing(leader, ttl);
+        return node.failsafePing(leader, ttl, Map.of());
       }
 
       @Override

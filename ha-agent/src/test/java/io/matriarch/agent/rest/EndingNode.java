@@ -2,6 +2,7 @@ package io.matriarch.agent.rest;
 
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
+import io.matriarch.core.api.ConfigHistory;
 import io.matriarch.core.api.ExitReason;
 import io.matriarch.core.api.FailsafeAnswer;
 import io.matriarch.core.api.HaCounters;
@@ -11,8 +12,12 @@ import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.api.SystemTicker;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.resource.UpgradableResource;
+import io.matriarch.core.store.StoreServers;
+import io.matriarch.core.tls.ClusterKey;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -63,8 +68,54 @@ record EndingNode(FixedNode answers, CompletableFuture<ExitReason> ended) implem
   }
 
   @Override
-  public CompletionStage<FailsafeAnswer> failsafePing(NodeName leader, Optional<Duration> ttl) {
-    return answers.failsafePing(leader, ttl);
+  public CompletionStage<FailsafeAnswer> failsafePing(
+      NodeName leader, Optional<Duration> ttl, Map<String, Long> slots) {
+    return answers.failsafePing(leader, ttl, slots);
+  }
+
+  @Override
+  public CompletionStage<String> answerPeerLease(String message) {
+    return answers.answerPeerLease(message);
+  }
+
+  @Override
+  public CompletionStage<Void> nextConfigChange() {
+    return answers.nextConfigChange();
+  }
+
+  @Override
+  public CompletionStage<Void> nextStatusChange() {
+    return answers.nextStatusChange();
+  }
+
+  @Override
+  public List<String> recording() {
+    return answers.recording();
+  }
+
+  @Override
+  public ConfigHistory configHistory() {
+    return answers.configHistory();
+  }
+
+  @Override
+  public Optional<ClusterKey> clusterKey() {
+    return answers.clusterKey();
+  }
+
+  @Override
+  public Map<String, Object> inspect(Duration within) {
+    return answers.inspect(within);
+  }
+
+  @Override
+  public Optional<StoreServers> storeServers(Duration within) {
+    return answers.storeServers(within);
+  }
+
+  @Override
+  public Optional<UpgradableResource.Steps> upgradeSteps() {
+    return answers.upgradeSteps();
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.matriarch.core.api;
 
-import io.matriarch.core.internal.runtime.NodeRuntime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.resource.UpgradableResource;
 import io.matriarch.core.store.StoreServers;
@@ -47,24 +46,20 @@ public interface HaNode extends AutoCloseable {
 
   /**
    * Waits for the node to read another dynamic configuration from the store than the last one. The
-   * stage has no deadline and never fails. By default it never completes.
+   * stage has no deadline and never fails.
    *
    * @return completed on a thread of the node's, once {@link #status} shows the change
    */
-  default CompletionStage<Void> nextConfigChange() {
-    return NodeRuntime.never();
-  }
+  CompletionStage<Void> nextConfigChange();
 
   /**
    * Waits for the node to publish its next {@link #status}, which need not differ from the last one
    * in more than its time. Ask before you read the status, so that you miss no change. Does not
-   * block. The stage has no deadline and never fails. By default it completes after a second.
+   * block. The stage has no deadline and never fails.
    *
    * @return completed on a thread of the node's, once {@link #status} shows the new snapshot
    */
-  default CompletionStage<Void> nextStatusChange() {
-    return NodeRuntime.inASecond();
-  }
+  CompletionStage<Void> nextStatusChange();
 
   /**
    * Asks for something. The stage completes in bounded time and never fails: whatever goes wrong is
@@ -86,52 +81,37 @@ public interface HaNode extends AutoCloseable {
    * @return the lines, without their ends; written at the call, on the caller's thread. None before
    *     the first step, and of a node that keeps no recording
    */
-  default List<String> recording() {
-    return List.of();
-  }
+  List<String> recording();
 
-  /**
-   * {@return the last versions of the dynamic configuration that this node has seen; cheap} By
-   * default there are none.
-   */
-  default ConfigHistory configHistory() {
-    return ConfigHistory.empty();
-  }
+  /** {@return the last versions of the dynamic configuration that this node has seen; cheap} */
+  ConfigHistory configHistory();
 
   /**
    * {@return the key with which the members sign their requests while their REST API has no
    * credentials} A PostgreSQL member derives it from the replication password. Does not block.
    */
-  default Optional<ClusterKey> clusterKey() {
-    return Optional.empty();
-  }
+  Optional<ClusterKey> clusterKey();
 
   /**
    * Gathers this node's facts for {@code matriarchctl check}. Blocks the calling thread, and none
-   * of the node's. Never fails: what cannot be found out is left out. By default there are none.
+   * of the node's. Never fails: what cannot be found out is left out.
    *
    * @param within how long to block at most
    * @return under {@code guarded} whether a watchdog would fence the resource, and under {@code
    *     resource} the answer of {@link io.matriarch.core.resource.ManagedResource#inspect}
    */
-  default Map<String, Object> inspect(Duration within) {
-    return Map.of();
-  }
+  Map<String, Object> inspect(Duration within);
 
   /**
    * Asks the store about its own servers. Blocks the calling thread, and none of the node's.
    *
    * @param within how long to block at most
-   * @return empty if the store did not answer; by default {@link StoreServers#UNTOLD}
+   * @return empty if the store did not answer
    */
-  default Optional<StoreServers> storeServers(Duration within) {
-    return Optional.of(StoreServers.UNTOLD);
-  }
+  Optional<StoreServers> storeServers(Duration within);
 
-  /** {@return the resource's part in a major upgrade; cheap} By default it has none. */
-  default Optional<UpgradableResource.Steps> upgradeSteps() {
-    return Optional.empty();
-  }
+  /** {@return the resource's part in a major upgrade; cheap} */
+  Optional<UpgradableResource.Steps> upgradeSteps();
 
   /** {@return what this node has counted so far; never null, cheap} */
   HaCounters counters();
@@ -143,37 +123,23 @@ public interface HaNode extends AutoCloseable {
    * @param leader who asks
    * @param ttl for how long it counts on an acceptance; absent if it does not say so. Refused, not
    *     shortened, if it is above ten minutes and above every ttl that this node has worked with
+   * @param slots the LSN of each of the leader's slots, in bytes, to which this node advances its
+   *     copies of them
    * @return this node's answer; completed on a thread of the node's
    */
-  CompletionStage<FailsafeAnswer> failsafePing(NodeName leader, Optional<Duration> ttl);
-
-  /**
-   * The same from a leader that sends its slots, by which this node advances its copies. By default
-   * the slots are ignored.
-   *
-   * @param leader who asks
-   * @param ttl for how long it counts on an acceptance, if it says so
-   * @param slots the LSN of each slot, in bytes
-   * @return this node's answer
-   */
-  default CompletionStage<FailsafeAnswer> failsafePing(
-      NodeName leader, Optional<Duration> ttl, Map<String, Long> slots) {
-    return failsafePing(leader, ttl);
-  }
+  CompletionStage<FailsafeAnswer> failsafePing(
+      NodeName leader, Optional<Duration> ttl, Map<String, Long> slots);
 
   /**
    * Answers a message of fast failover, which another member's {@link
    * io.matriarch.core.peer.PeerLeaseGateway} has sent. Only members may be let through. The stage
    * fails with {@link IllegalStateException} if the node has ended or is overloaded, and with
-   * {@link IllegalArgumentException} if the text is no such message. By default the node takes no
-   * part.
+   * {@link IllegalArgumentException} if the text is no such message.
    *
    * @param message as it was sent
    * @return the answer, a JSON object; already complete, or completed on a thread of the node's
    */
-  default CompletionStage<String> answerPeerLease(String message) {
-    return NodeRuntime.noPartInFastFailover();
-  }
+  CompletionStage<String> answerPeerLease(String message);
 
   /**
    * Asks the node to stop its resource in an orderly way, to hand leadership over and to end. While

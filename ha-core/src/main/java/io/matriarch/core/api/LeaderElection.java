@@ -1,6 +1,5 @@
 package io.matriarch.core.api;
 
-import io.matriarch.core.internal.runtime.leadership.ElectionRun;
 import io.matriarch.core.store.StoreConnection;
 import io.matriarch.core.store.StoreException;
 import java.time.Duration;
@@ -51,18 +50,10 @@ public interface LeaderElection extends AutoCloseable {
    * @throws InterruptedException the thread was interrupted
    * @throws IllegalStateException this participant has ended; the message says why
    */
-  default Optional<LeadershipPermit> awaitLeadership(Duration timeout) throws InterruptedException {
-    return ElectionRun.pollLeadership(this, timeout);
-  }
+  Optional<LeadershipPermit> awaitLeadership(Duration timeout) throws InterruptedException;
 
-  /**
-   * {@return the name of this participant, as {@link ElectionStatus#leader} would show it}
-   *
-   * @throws UnsupportedOperationException by default, in an implementation of your own
-   */
-  default String participant() {
-    throw new UnsupportedOperationException(getClass().getName() + " does not tell its name");
-  }
+  /** {@return the name of this participant, as {@link ElectionStatus#leader} would show it} */
+  String participant();
 
   /**
    * Reads from the store what the leaders have {@linkplain LeadershipPermit#note(String, String)
@@ -71,11 +62,8 @@ public interface LeaderElection extends AutoCloseable {
    *
    * @return the notes by key; empty if there are none
    * @throws StoreException the store did not answer
-   * @throws UnsupportedOperationException by default, in an implementation of your own
    */
-  default Map<String, String> notes() throws StoreException {
-    throw new UnsupportedOperationException(getClass().getName() + " keeps no notes");
-  }
+  Map<String, String> notes() throws StoreException;
 
   /** {@return what is known now} Cheap. */
   ElectionStatus status();

@@ -71,11 +71,8 @@ public interface LeadershipPermit {
    * @throws NotLeadingException the leadership has ended, and nothing was written
    * @throws StoreException the subclass tells whether the note may have been written
    * @throws IllegalArgumentException key or value is too long, or contains the character 0
-   * @throws UnsupportedOperationException by default, in an implementation of your own
    */
-  default void note(String key, String value) throws StoreException {
-    throw new UnsupportedOperationException(getClass().getName() + " keeps no notes");
-  }
+  void note(String key, String value) throws StoreException;
 
   /**
    * {@linkplain #fence Fences} a transaction and writes a note in it, so that the note stands
@@ -86,14 +83,10 @@ public interface LeadershipPermit {
    * @param value as there
    * @throws SQLException as {@link #fence} does, like its other exceptions
    */
-  default void note(Connection transaction, String key, String value) throws SQLException {
-    throw new UnsupportedOperationException(getClass().getName() + " cannot fence");
-  }
+  void note(Connection transaction, String key, String value) throws SQLException;
 
   /** {@return whether the election is held in a database, so that {@link #fence} works} */
-  default boolean canFence() {
-    return false;
-  }
+  boolean canFence();
 
   /**
    * Makes a transaction commit before the next leader is elected, or not at all. Blocks as a
@@ -112,7 +105,5 @@ public interface LeadershipPermit {
    * @throws IllegalArgumentException the connection is in auto-commit mode
    * @throws UnsupportedOperationException {@link #canFence} is false
    */
-  default void fence(Connection transaction) throws SQLException {
-    throw new UnsupportedOperationException(getClass().getName() + " cannot fence");
-  }
+  void fence(Connection transaction) throws SQLException;
 }

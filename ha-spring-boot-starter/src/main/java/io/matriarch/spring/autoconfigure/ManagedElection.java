@@ -32,6 +32,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -89,6 +90,12 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
   private volatile Optional<LeadershipPermit> permit = Optional.empty();
   private volatile Optional<LeaderElection> election = Optional.empty();
   private final CompletableFuture<ExitReason> firstEnd = new CompletableFuture<>();
+  private volatile CompletableFuture<ExitReason> latestEnd = firstEnd;
+
+  /** Opens, and is replaced, when this process is elected or its election ends. */
+  private final AtomicReference<CountDownLatch> change =
+      new AtomicReference<>(new CountDownLatch(1));
+
   private volatile boolean running;
   private volatile boolean abstains;
   private volatile boolean closed;
@@ -188,7 +195,9 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
                     }
                   })
               .start();
-      joined.ended().thenAccept(firstEnd::complete);
+      latestEnd = joined.ended().toCompletableFuture();
+      latestEnd.thenAccept(firstEnd::complete);
+      latestEnd.thenRun(this::signalChange);
       joined.ended().thenRun(result.known::countDown);
       LOG.info("election {}: this process takes part as {}", name, participant);
       election = Optional.of(joined);
@@ -414,6 +423,31 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
     return permit.filter(LeadershipPermit::isValid);
   }
 
+  /** Also waits while Spring has not started the election yet. */
+  @Override
+  public Optional<LeadershipPermit> awaitLeadership(Duration timeout) throws InterruptedException {
+    long begun = System.nanoTime();
+    while (true) {
+      CountDownLatch next = change.get(); // Read first, so that no later change is missed.
+      Optional<LeadershipPermit> granted = permit();
+      if (granted.isPresent()) {
+        return granted;
+      }
+      ExitReason end = latestEnd.getNow(null);
+      if (end != null) {
+        throw new IllegalStateException("the participant has ended: " + end.message());
+      }
+      long left = TimeUnit.NANOSECONDS.convert(timeout.minusNanos(System.nanoTime() - begun));
+      if (!next.await(left, TimeUnit.NANOSECONDS)) {
+        return Optional.empty();
+      }
+    }
+  }
+
+  private void signalChange() {
+    change.getAndSet(new CountDownLatch(1)).countDown();
+  }
+
   @Override
   public Map<String, String> notes() throws StoreException {
     return election
@@ -489,6 +523,7 @@ final class ManagedElection implements LeaderElection, SmartLifecycle {
         permit = Optional.of(granted);
       }
       result.known.countDown();
+      signalChange();
       started.await(); // The end of the leadership interrupts this wait.
       wakeJobs();
       service.announce(granted);

@@ -208,7 +208,7 @@ final class TestCluster implements AutoCloseable {
       if (node == null || node.ended().toCompletableFuture().isDone()) {
         return CompletableFuture.completedFuture(vote(member, false, "gone"));
       }
-      return node.failsafePing(ping.leader(), Optional.of(ping.ttl()))
+      return node.failsafePing(ping.leader(), Optional.of(ping.ttl()), Map.of())
           .handle(
               (answer, failure) ->
                   vote(member, answer instanceof FailsafeAnswer.Accepted, String.valueOf(answer)));

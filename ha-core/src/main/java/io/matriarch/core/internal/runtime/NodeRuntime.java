@@ -54,7 +54,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -435,11 +434,6 @@ public final class NodeRuntime implements HaNode {
   }
 
   @Override
-  public CompletionStage<FailsafeAnswer> failsafePing(NodeName leader, Optional<Duration> ttl) {
-    return failsafePing(leader, ttl, Map.of());
-  }
-
-  @Override
   public CompletionStage<FailsafeAnswer> failsafePing(
       NodeName leader, Optional<Duration> ttl, Map<String, Long> slots) {
     return requests.failsafePing(leader, ttl, slots);
@@ -452,18 +446,8 @@ public final class NodeRuntime implements HaNode {
         .orElseGet(NodeRuntime::noPartInFastFailover);
   }
 
-  /** The stage of a node that tells of no changes. */
-  public static CompletionStage<Void> never() {
-    return new CompletableFuture<>();
-  }
-
-  /** The stage of a node whose status has to be polled. */
-  public static CompletionStage<Void> inASecond() {
-    return new CompletableFuture<Void>().completeOnTimeout(null, 1, TimeUnit.SECONDS);
-  }
-
   /** The answer of a node that does not vote. */
-  public static CompletionStage<String> noPartInFastFailover() {
+  private static CompletionStage<String> noPartInFastFailover() {
     return CompletableFuture.completedStage("{}");
   }
 

@@ -56,7 +56,6 @@ import java.util.stream.Stream;
 public final class ElectionRun implements LeaderElection {
   private static final Duration LONGEST_PATIENCE = Duration.ofSeconds(1);
   private static final int MOST_DOUBLINGS = 5;
-  private static final Duration POLL = Duration.ofMillis(20);
 
   private final ClusterId election;
   private final NodeName self;
@@ -212,24 +211,12 @@ public final class ElectionRun implements LeaderElection {
 
   @Override
   public Optional<LeadershipPermit> awaitLeadership(Duration timeout) throws InterruptedException {
-    return await(this, timeout, change::get, Long.MAX_VALUE);
-  }
-
-  /** The same wait for another implementation, which gives no sign of a change. */
-  public static Optional<LeadershipPermit> pollLeadership(LeaderElection election, Duration timeout)
-      throws InterruptedException {
-    return await(election, timeout, () -> new CountDownLatch(1), POLL.toNanos());
-  }
-
-  private static Optional<LeadershipPermit> await(
-      LeaderElection election, Duration timeout, Supplier<CountDownLatch> changes, long napNanos)
-      throws InterruptedException {
     Objects.requireNonNull(timeout, "timeout");
     long begun = System.nanoTime();
-    CompletableFuture<ExitReason> ended = election.ended().toCompletableFuture();
+    CompletableFuture<ExitReason> ended = ended().toCompletableFuture();
     while (true) {
-      CountDownLatch next = changes.get(); // Before the look, so that no change is missed.
-      Optional<LeadershipPermit> permit = election.permit();
+      CountDownLatch next = change.get(); // Before the look, so that no change is missed.
+      Optional<LeadershipPermit> permit = permit();
       if (permit.isPresent()) {
         return permit;
       }
@@ -240,7 +227,7 @@ public final class ElectionRun implements LeaderElection {
       if (left <= 0) {
         return Optional.empty();
       }
-      boolean unused = next.await(Math.min(left, napNanos), TimeUnit.NANOSECONDS);
+      boolean unused = next.await(left, TimeUnit.NANOSECONDS);
     }
   }
 
