@@ -18,7 +18,6 @@ import io.matriarch.core.resource.ConfigurableResource;
 import io.matriarch.core.resource.Divergence;
 import io.matriarch.core.resource.EpochResource;
 import io.matriarch.core.resource.FollowRequest;
-import io.matriarch.core.resource.Follower;
 import io.matriarch.core.resource.Registration;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.ResourceListener;
@@ -71,7 +70,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -374,17 +372,6 @@ public final class PostgresResource
     return found == Divergence.IN_LINE && reconnector.isToClone(source)
         ? Divergence.DIVERGED
         : found;
-  }
-
-  @Override
-  public void retainFor(Set<Follower> followers, Call call) throws ResourceException {
-    retainFor(followers, Map.of(), call);
-  }
-
-  @Override
-  public void retainFor(Set<Follower> followers, Map<String, Long> leaderSlots, Call call)
-      throws ResourceException {
-    retainFor(new Retention(followers, leaderSlots, List.of(), Set.of()), call);
   }
 
   @Override

@@ -448,7 +448,7 @@ class ArchiveTest {
     until(
         () ->
             "waits for restore_command".equals(b.look().attributes().get(ResourceReport.RECOVERY)));
-    b.resource.retainFor(Set.of(), Map.of("a", 1L), TestNode.call());
+    b.retainFor(Set.of(), Map.of("a", 1L));
     b.promote();
 
     assertThat(b.look().position().orElseThrow().epoch()).isEqualTo(3);

@@ -69,7 +69,7 @@ class LogicalConsumersTest {
     Map<String, Long> published = a.look().slots();
     a.stop(StopMode.IMMEDIATE);
     b.startFollowing(a);
-    b.resource.retainFor(follower(a, false), published, TestNode.call());
+    b.retainFor(follower(a, false), published);
 
     b.promote();
     emit(b, "new");
@@ -135,7 +135,7 @@ class LogicalConsumersTest {
     b.resource.configure(cluster(true, "feed", "beside_patroni"), false, TestNode.call());
     until(
         () -> {
-          b.resource.retainFor(follower(a, true), Map.of(), TestNode.call());
+          b.retainFor(follower(a, true), Map.of());
           return b.look().slots().containsKey("beside_patroni");
         });
     assertThat(b.ask(FAILOVER_SLOTS)).isEqualTo("feed");
@@ -177,7 +177,7 @@ class LogicalConsumersTest {
   private void restartForCopy(Runnable... meanwhile) throws Exception {
     until(
         () -> {
-          b.resource.retainFor(follower(a, false), Map.of("old", 0L), TestNode.call());
+          b.retainFor(follower(a, false), Map.of("old", 0L));
           Stream.of(meanwhile).forEach(Runnable::run);
           return b.look().restartNeeded();
         });
@@ -222,7 +222,7 @@ class LogicalConsumersTest {
         });
     LogSequenceNumber created = end(a);
     until(() -> b.look().replayed().orElseThrow() >= created.asLong());
-    b.resource.retainFor(follower(a, false), a.look().slots(), TestNode.call());
+    b.retainFor(follower(a, false), a.look().slots());
     until(() -> b.look().restartNeeded());
     b.resource.restart(
         new StartRequest(Optional.empty(), Optional.of(a.asSource()), b.cluster), new TestTask());

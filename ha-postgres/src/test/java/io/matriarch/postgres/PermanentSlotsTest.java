@@ -284,7 +284,7 @@ class PermanentSlotsTest {
     b.sql("SELECT pg_create_physical_replication_slot('mine', true)");
     Follower c = new Follower(NodeName.of("c"), OptionalLong.empty(), false, false);
     b.retainFor("a", "c", "away");
-    b.resource.retainFor(Set.of(c), Map.of("archive", 1L), TestNode.call());
+    b.retainFor(Set.of(c), Map.of("archive", 1L));
     assertThat(slots(b)).isEqualTo("a,archive,away,c,mine");
 
     b.resource.retainFor(
@@ -351,8 +351,8 @@ class PermanentSlotsTest {
                 return true;
               }
               Map<String, Long> published = primary.look().slots();
-              primary.resource.retainFor(follower(replica), published, TestNode.call());
-              replica.resource.retainFor(follower(primary), published, TestNode.call());
+              primary.retainFor(follower(replica), published);
+              replica.retainFor(follower(primary), published);
               return false;
             });
   }

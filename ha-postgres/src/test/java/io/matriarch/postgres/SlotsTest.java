@@ -7,6 +7,7 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.resource.Follower;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -122,13 +123,12 @@ class SlotsTest {
     long end = a.look().position().orElseThrow().offset();
 
     Follower c = new Follower(NodeName.of("c"), OptionalLong.of(end), true, false);
-    a.resource.retainFor(Set.of(c), TestNode.call());
+    a.retainFor(Set.of(c), Map.of());
 
     assertThat(a.look().slots().get("c")).isEqualTo(end);
   }
 
   private static void retain(TestNode node, OptionalLong position) throws Exception {
-    node.resource.retainFor(
-        Set.of(new Follower(NodeName.of("c"), position, false, false)), TestNode.call());
+    node.retainFor(Set.of(new Follower(NodeName.of("c"), position, false, false)), Map.of());
   }
 }

@@ -14,6 +14,7 @@ import io.matriarch.core.resource.FollowRequest;
 import io.matriarch.core.resource.Follower;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.Retention;
 import io.matriarch.core.resource.StartRequest;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.postgres.os.CommandResult;
@@ -157,7 +158,11 @@ final class TestNode {
         Stream.of(members)
             .map(m -> new Follower(NodeName.of(m), OptionalLong.empty(), false, false))
             .collect(Collectors.toSet());
-    resource.retainFor(followers, call());
+    retainFor(followers, Map.of());
+  }
+
+  void retainFor(Set<Follower> followers, Map<String, Long> leaderSlots) throws ResourceException {
+    resource.retainFor(new Retention(followers, leaderSlots, List.of(), Set.of()), call());
   }
 
   void rebuildFrom(TestNode source) throws Exception {

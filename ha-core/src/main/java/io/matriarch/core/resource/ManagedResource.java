@@ -28,16 +28,6 @@ public interface ManagedResource extends AutoCloseable {
   ResourceReport observe(Call call);
 
   /**
-   * As {@link #observe}. The node does not call it.
-   *
-   * @param call until when
-   * @return what was found
-   */
-  default ResourceReport observeWithSource(Call call) {
-    return observe(call);
-  }
-
-  /**
    * Starts the resource, as a replica or, with a permit, as a primary. Task lane; returns when it
    * accepts work or, as a replica, when it has reached a consistent state and answers queries.
    *

@@ -2,9 +2,7 @@ package io.matriarch.core.resource;
 
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ReplicationSource;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * A resource with copies that follow each other: lag-aware failover. Eight methods have to be
@@ -108,42 +106,16 @@ public interface ReplicatedResource extends ManagedResource {
   }
 
   /**
-   * Keeps what each of these followers still needs, and lets go of what nobody needs any more.
-   * Maintenance lane; blocks until the deadline at most; idempotent; failing is not fatal and is
-   * repeated. By default nothing is done, for a resource that keeps all of its history.
+   * Keeps what each follower still needs, and lets go of what nobody needs any more. Also called in
+   * failsafe mode. Maintenance lane; blocks until the deadline at most; idempotent; failing is not
+   * fatal and is repeated. By default nothing is done, for a resource that keeps all of its
+   * history.
    *
-   * @param followers all that there are
+   * @param retention the followers, and the slots of consumers outside of the cluster
    * @param call until when
    * @throws ResourceException not, or not for all of them; it will be asked for again
    */
-  default void retainFor(Set<Follower> followers, Call call) throws ResourceException {}
-
-  /**
-   * The same for a resource that also keeps history for consumers outside of the cluster. By
-   * default it calls {@link #retainFor(Set, Call)}.
-   *
-   * @param followers all that there are
-   * @param leaderSlots the {@link ResourceReport#slots} that the leader has published; empty on a
-   *     node with the tag {@code nofailover} or {@code nostream}
-   * @param call until when
-   * @throws ResourceException not, or not for all of them; it will be asked for again
-   */
-  default void retainFor(Set<Follower> followers, Map<String, Long> leaderSlots, Call call)
-      throws ResourceException {
-    retainFor(followers, call);
-  }
-
-  /**
-   * The same with all that the node knows. The node calls this method, also in failsafe mode; by
-   * default it calls {@link #retainFor(Set, Map, Call)}.
-   *
-   * @param retention for whom history is kept
-   * @param call until when
-   * @throws ResourceException not, or not for all of them; it will be asked for again
-   */
-  default void retainFor(Retention retention, Call call) throws ResourceException {
-    retainFor(retention.followers(), retention.leaderSlots(), call);
-  }
+  default void retainFor(Retention retention, Call call) throws ResourceException {}
 
   /**
    * Removes what holds up this replica's replay, if a promotion would remove it anyway. The node

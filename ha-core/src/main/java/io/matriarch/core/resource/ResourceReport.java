@@ -120,9 +120,6 @@ public record ResourceReport(
    */
   public static final String NEEDS_CLONE = "needs_clone";
 
-  /** Name of an attribute that the node does not read. */
-  public static final String SOURCE_IS_NO_LEADER = "source_is_no_leader";
-
   /**
    * Name of the attribute of a replica that was told to become primary and will do so by itself. A
    * node that finds such a promotion without having begun it fences the resource, except in pause.

@@ -22,6 +22,7 @@ import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.DataState;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
+import io.matriarch.core.resource.Retention;
 import io.matriarch.core.resource.StartRequest;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.SynchronousResource;
@@ -29,6 +30,7 @@ import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskStage;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -519,7 +521,7 @@ public abstract class ManagedResourceConformanceKit<
 
   private void retain(ResourceNode<R> source, String follower) throws Exception {
     Follower next = new Follower(NodeName.of(follower), OptionalLong.empty(), false, false);
-    source.resource().retainFor(Set.of(next), call());
+    source.resource().retainFor(new Retention(Set.of(next), Map.of(), List.of(), Set.of()), call());
   }
 
   private void assertLooksInTime() {
