@@ -30,7 +30,7 @@ public final class EpochsCodec {
     return fields;
   }
 
-  static List<Long> encode(Opening opening) {
+  private static List<Long> encode(Opening opening) {
     return List.of(opening.epoch(), opening.start().epoch(), opening.start().offset());
   }
 
@@ -50,7 +50,7 @@ public final class EpochsCodec {
                     opening(fields.get("joined"))));
   }
 
-  static Optional<Opening> opening(Object field) {
+  private static Optional<Opening> opening(Object field) {
     return Json.asArray(field)
         .filter(parts -> parts.size() == 3)
         .map(
@@ -62,18 +62,5 @@ public final class EpochsCodec {
 
   private static long number(Object field) {
     return Fields.number(field, 0).orElse(0);
-  }
-
-  /**
-   * {@return the rank of a copy that a JSON value represents; empty if the value is not an array of
-   * two numbers}
-   *
-   * @param value an array of the epoch in which a leader began to write, and an offset
-   */
-  public static Optional<Position> rank(Object value) {
-    List<?> parts = Json.asArray(value).orElse(List.of());
-    return parts.size() == 2 && parts.get(0) instanceof Number e && parts.get(1) instanceof Number o
-        ? Optional.of(new Position(Math.max(0, e.longValue()), Math.max(0, o.longValue())))
-        : Optional.empty();
   }
 }

@@ -3,9 +3,7 @@ package io.matriarch.core.wire;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.config.SynchronousReplication.CrossSite;
 import io.matriarch.core.config.Values;
-import io.matriarch.core.model.Epochs.Opening;
 import io.matriarch.core.model.NodeName;
-import io.matriarch.core.model.Position;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -41,11 +39,6 @@ public final class SyncCodec {
     /** {@return the number of its epoch; 0 if it has none} */
     public long number() {
       return epoch.map(Epoch::number).orElse(0L);
-    }
-
-    /** {@return where the last leader began to write, if an older agent has noted that} */
-    public Optional<Opening> opening() {
-      return epoch.flatMap(Epoch::opening);
     }
 
     /**
@@ -87,25 +80,16 @@ public final class SyncCodec {
    * What a leader that knows of epochs adds to the state.
    *
    * @param number rises with each change of the state
-   * @param opening only older agents write it
-   * @param open only older agents write it
    * @param copies the copy of the leader and of each standby, by the member's name; an empty text
    *     for a member that knows nothing of epochs
-   * @param elected only older agents write it
-   * @param forced only older agents write it
-   * @param led only older agents write it
-   * @param series what the stamps of this cluster's timelines begin with; empty from an older agent
+   * @param series what the stamps of this cluster's timelines begin with; empty until the leader
+   *     knows its timeline, and in a document of the builds of 0.1.0 up to {@code 3efb9341}
    * @param adopted the cluster's timelines that have no such stamp, each with its epoch
    * @param end timeline and LSN at which the leader's WAL ended before its promotion; or empty
    */
   public record Epoch(
       long number,
-      Optional<Opening> opening,
-      boolean open,
       SortedMap<String, String> copies,
-      Optional<Position> elected,
-      Optional<Position> forced,
-      Optional<Position> led,
       String series,
       Map<String, Long> adopted,
       String end) {
@@ -116,11 +100,11 @@ public final class SyncCodec {
      * @param text as {@code end} in the record
      */
     public Epoch withEnd(String text) {
-      return new Epoch(number, opening, open, copies, elected, forced, led, series, adopted, text);
+      return new Epoch(number, copies, series, adopted, text);
     }
 
     /**
-     * An epoch as this version writes it.
+     * An epoch without an end.
      *
      * @param number as in the record
      * @param copies as in the record
@@ -129,52 +113,7 @@ public final class SyncCodec {
      */
     public Epoch(
         long number, SortedMap<String, String> copies, String series, Map<String, Long> adopted) {
-      this(
-          number,
-          Optional.empty(),
-          false,
-          copies,
-          Optional.empty(),
-          Optional.empty(),
-          Optional.empty(),
-          series,
-          adopted,
-          "");
-    }
-
-    /**
-     * An epoch without a series.
-     *
-     * @param number as in the record
-     * @param opening as in the record
-     * @param open as in the record
-     * @param copies as in the record
-     * @param elected as in the record
-     * @param forced as in the record
-     * @param led as in the record
-     */
-    public Epoch(
-        long number,
-        Optional<Opening> opening,
-        boolean open,
-        SortedMap<String, String> copies,
-        Optional<Position> elected,
-        Optional<Position> forced,
-        Optional<Position> led) {
-      this(number, opening, open, copies, elected, forced, led, "", Map.of(), "");
-    }
-
-    /**
-     * An epoch that tells of no election.
-     *
-     * @param number rises with each change of the state
-     * @param opening where the last leader that has published it began to write
-     * @param open that is the present leader
-     * @param copies the copy of the leader and of each standby
-     */
-    public Epoch(
-        long number, Optional<Opening> opening, boolean open, SortedMap<String, String> copies) {
-      this(number, opening, open, copies, Optional.empty(), Optional.empty(), Optional.empty());
+      this(number, copies, series, adopted, "");
     }
 
     /** Keeps a copy that does not tell the names' case apart. */
@@ -220,19 +159,13 @@ public final class SyncCodec {
     fields.put("leader", leader);
     fields.put("number", epoch.number());
     fields.put("copies", epoch.copies());
-    if (epoch.series().isEmpty()) {
-      fields.put("open", epoch.open());
-    } else {
+    if (!epoch.series().isEmpty()) {
       fields.put("series", epoch.series());
       fields.put("adopted", epoch.adopted());
     }
     if (!epoch.end().isEmpty()) {
       fields.put("end", epoch.end());
     }
-    epoch.elected().ifPresent(rank -> fields.put("elected", List.of(rank.epoch(), rank.offset())));
-    epoch.forced().ifPresent(end -> fields.put("forced", List.of(end.epoch(), end.offset())));
-    epoch.led().ifPresent(end -> fields.put("led", List.of(end.epoch(), end.offset())));
-    epoch.opening().ifPresent(opening -> fields.put("opening", EpochsCodec.encode(opening)));
     return fields;
   }
 
@@ -273,12 +206,7 @@ public final class SyncCodec {
     Epoch epoch =
         new Epoch(
             Fields.number(fields.get("number"), 0).orElse(0),
-            EpochsCodec.opening(fields.get("opening")),
-            Boolean.TRUE.equals(fields.get("open")),
             copies,
-            EpochsCodec.rank(fields.get("elected")),
-            EpochsCodec.rank(fields.get("forced")),
-            EpochsCodec.rank(fields.get("led")),
             Fields.text(fields.get("series")),
             adopted,
             Fields.text(fields.get("end")));

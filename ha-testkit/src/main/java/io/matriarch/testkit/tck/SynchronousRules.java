@@ -106,7 +106,8 @@ interface SynchronousRules {
     SynchronousStore a = trial.synchronous("a");
     SynchronousStore b = trial.synchronous("b");
     Optional<Opening> opening = Optional.of(new Opening(6, new Position(2, 5_000_000_000L)));
-    Epoch epoch = new Epoch(7, opening, true, new TreeMap<>(Map.of("a", "0a1b", "z", "")));
+    Epoch epoch =
+        new Epoch(7, new TreeMap<>(Map.of("a", "0a1b", "z", "")), "0a1b-1", Map.of("1/0/", 1L));
 
     for (Optional<Epoch> field : List.of(Optional.of(epoch), Optional.<Epoch>empty())) {
       Sync state = new Sync("a", List.of("z"), 0, field);

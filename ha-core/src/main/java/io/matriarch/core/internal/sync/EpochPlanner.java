@@ -193,10 +193,7 @@ public final class EpochPlanner {
     return Optional.of(told).filter(any -> own.copy().isEmpty() || !own.and(told).equals(own));
   }
 
-  /**
-   * Returns the rank of this node's timeline, once the node writes or streams that timeline. A
-   * leader of an earlier Matriarch version publishes an {@link Opening} instead of a rank.
-   */
+  /** Returns the rank of this node's timeline, once the node writes or streams that timeline. */
   private static Optional<Opening> joined(Situation s) {
     boolean takesPart =
         s.running(Role.PRIMARY) ? s.lease().isPresent() : s.report().orElseThrow().streaming();
@@ -207,18 +204,7 @@ public final class EpochPlanner {
             own ->
                 s.epoch()
                     .flatMap(own::rank)
-                    .map(rank -> new Opening(rank, new Position(own.number(), own.fork() + 1)))
-                    .or(
-                        () ->
-                            s.epoch()
-                                .flatMap(Sync::opening)
-                                .filter(
-                                    at ->
-                                        at.start().epoch() == own.number()
-                                            && at.start().compareTo(s.position().orElseThrow()) <= 0
-                                            && s.otherLeader()
-                                                .filter(s::isInLineWith)
-                                                .isPresent())));
+                    .map(rank -> new Opening(rank, new Position(own.number(), own.fork() + 1))));
   }
 
   /**

@@ -3,8 +3,6 @@ package io.matriarch.core.internal.sync;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.matriarch.core.config.Json;
-import io.matriarch.core.model.Epochs.Opening;
-import io.matriarch.core.model.Position;
 import io.matriarch.core.wire.SyncCodec;
 import io.matriarch.core.wire.SyncCodec.Epoch;
 import io.matriarch.core.wire.SyncCodec.Sync;
@@ -17,29 +15,24 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class SyncCodecEpochTest {
-  private static final Sync OPEN =
-      sync(Optional.of(new Opening(5, new Position(3, 5_000_000_000L))), true);
+  private static final Sync RANKED = sync("1f-1", Map.of("1/0/", 1L), "1/0/@5000000000");
 
   @Test
   void anEpochIsReadAsItWasWritten() {
-    for (Sync sync : List.of(OPEN, sync(OPEN.opening(), false), sync(Optional.empty(), false))) {
+    for (Sync sync : List.of(RANKED, sync("1f-1", Map.of(), ""), sync("", Map.of(), ""))) {
       assertThat(SyncCodec.decode(SyncCodec.encode(sync))).contains(sync);
     }
   }
 
   @Test
-  void theElectedCopyIsReadAsItWasWritten() {
-    Epoch epoch =
-        new Epoch(
-            7,
-            OPEN.opening(),
-            false,
-            OPEN.epoch().orElseThrow().copies(),
-            Optional.of(new Position(5, 5_000_000_120L)),
-            Optional.of(new Position(3, 5_000_000_200L)),
-            Optional.of(new Position(3, 5_000_000_300L)));
-    Sync sync = new Sync("a", List.of("b", "c"), 1, Optional.of(epoch));
-    assertThat(SyncCodec.decode(SyncCodec.encode(sync))).contains(sync);
+  void theFieldsOfAnEarlyBuildAreIgnored() {
+    String stored =
+        """
+        {"leader": "a", "quorum": 1, "sync_standby": "b,c", "epoch": {
+          "leader": "a", "number": 7, "copies": {"a": "1f", "b": "2e", "c": ""}, "open": true,
+          "opening": [5, 3, 5000000000], "elected": [5, 120], "forced": [3, 200], "led": [3, 300]}}
+        """;
+    assertThat(SyncCodec.decode(stored)).contains(sync("", Map.of(), ""));
   }
 
   @Test
@@ -53,7 +46,7 @@ class SyncCodecEpochTest {
   void anEpochIsAlsoReadFromText() {
     Map<String, Object> fields = fields();
     fields.put("epoch", Json.compact(Json.asObject(fields.get("epoch")).orElseThrow()));
-    assertThat(SyncCodec.decode(Json.compact(fields))).contains(OPEN);
+    assertThat(SyncCodec.decode(Json.compact(fields))).contains(RANKED);
   }
 
   @ParameterizedTest
@@ -73,11 +66,12 @@ class SyncCodecEpochTest {
   }
 
   private static Map<String, Object> fields() {
-    return new TreeMap<>(Json.object(SyncCodec.encode(OPEN)).orElseThrow());
+    return new TreeMap<>(Json.object(SyncCodec.encode(RANKED)).orElseThrow());
   }
 
-  private static Sync sync(Optional<Opening> opening, boolean open) {
-    Epoch epoch = new Epoch(7, opening, open, new TreeMap<>(Map.of("a", "1f", "b", "2e", "c", "")));
+  private static Sync sync(String series, Map<String, Long> adopted, String end) {
+    Epoch epoch =
+        new Epoch(7, new TreeMap<>(Map.of("a", "1f", "b", "2e", "c", "")), series, adopted, end);
     return new Sync("a", List.of("b", "c"), 1, Optional.of(epoch));
   }
 }
