@@ -176,17 +176,6 @@ class MainTest {
   }
 
   @Test
-  void theFormerMainClassStartsTheAgent() throws Exception {
-    node.main = io.matriarch.examples.launcher.Main.class;
-    node.start(node.write(node.yaml()));
-
-    await().atMost(NodeProcess.PATIENCE).until(() -> node.code("GET", "/liveness") == 200);
-    node.signal("TERM");
-
-    assertThat(node.exitCode()).isZero();
-  }
-
-  @Test
   void withoutItsStoreItWaitsAnswersAndEndsInOrderWhenAsked() throws Exception {
     node.start(node.write(node.yaml()));
 

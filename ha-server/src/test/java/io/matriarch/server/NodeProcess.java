@@ -34,7 +34,6 @@ final class NodeProcess {
   final int storePort = freePort();
   private final Path errors;
   private final Path output;
-  Class<?> main = Main.class;
   private Process process;
 
   NodeProcess(Path folder) throws IOException {
@@ -100,7 +99,7 @@ final class NodeProcess {
             "-XX:+UseSerialGC",
             "-cp",
             System.getProperty("java.class.path"),
-            main.getName()));
+            Main.class.getName()));
     for (Object argument : arguments) {
       command.add(argument.toString());
     }

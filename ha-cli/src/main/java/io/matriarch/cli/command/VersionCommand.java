@@ -7,7 +7,6 @@ import io.matriarch.cli.cluster.Cluster;
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.MemberStatus;
 import io.matriarch.core.wire.Versions;
-import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -109,7 +108,6 @@ final class VersionCommand implements Runnable {
     }
   }
 
-  /** Only agents of the first version may lack the route. */
   private static String agent(Cluster cluster, Member member) {
     try {
       Map<String, Object> facts =
@@ -118,7 +116,7 @@ final class VersionCommand implements Runnable {
           String.valueOf(facts.getOrDefault("version", "unknown")),
           String.valueOf(facts.getOrDefault("commit", "")));
     } catch (ClusterException e) {
-      return e.httpStatus().orElse(0) == HttpURLConnection.HTTP_NOT_FOUND ? "0.1.0" : "unknown";
+      return "unknown";
     }
   }
 

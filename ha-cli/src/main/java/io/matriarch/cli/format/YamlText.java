@@ -17,7 +17,6 @@ import org.yaml.snakeyaml.DumperOptions.ScalarStyle;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.nodes.Tag;
 import org.yaml.snakeyaml.representer.Representer;
-import org.yaml.snakeyaml.resolver.Resolver;
 
 /** YAML 1.1 as operators' tools write it: sorted keys, block style, lists not indented. */
 public final class YamlText {
@@ -105,18 +104,6 @@ public final class YamlText {
                   text.toString().indexOf('\n') < 0
                       ? ScalarStyle.PLAIN
                       : ScalarStyle.SINGLE_QUOTED));
-    }
-  }
-
-  private static final class WithoutTimestamps extends Resolver {
-    @Override
-    protected void addImplicitResolvers() {
-      addImplicitResolver(Tag.BOOL, BOOL, "yYnNtTfFoO");
-      addImplicitResolver(Tag.INT, INT, "-+0123456789");
-      addImplicitResolver(Tag.FLOAT, FLOAT, "-+0123456789.");
-      addImplicitResolver(Tag.MERGE, MERGE, "<");
-      addImplicitResolver(Tag.NULL, NULL, "~nN\0");
-      addImplicitResolver(Tag.NULL, EMPTY, null);
     }
   }
 }

@@ -25,7 +25,7 @@ public record AccountReader(Cluster cluster) {
     try {
       Optional<Why> why = cluster.client().why(member);
       if (why.isEmpty()) {
-        return NodeAccount.silent(name, "gives no details, because its version is too old");
+        return NodeAccount.silent(name, "gives no details");
       }
       return NodeAccount.of(
           name,

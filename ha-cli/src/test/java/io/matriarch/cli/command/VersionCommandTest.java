@@ -40,7 +40,7 @@ class VersionCommandTest {
   }
 
   @Test
-  void ours_without_facts_are_of_the_first_version_and_silent_ones_none() {
+  void ours_without_facts_and_silent_ones_have_no_version() {
     batman.member("pg1", batman.replica(1, RecordedMembers.POSITION, ",\"matriarch\":\"0.1.0\""));
     batman.allAnswer("GET /ha/facts", 404, "");
     batman.api(2).close();
@@ -48,7 +48,8 @@ class VersionCommandTest {
     batman.run(terminal, "version", "batman", "pg1", "pg2");
 
     assertThat(terminal.printed())
-        .contains("\npg1: Matriarch 0.1.0 PostgreSQL 15.20\n", "\npg2: failed to get version: http")
+        .contains(
+            "\npg1: Matriarch unknown PostgreSQL 15.20\n", "\npg2: failed to get version: http")
         .doesNotContain("pg0");
   }
 

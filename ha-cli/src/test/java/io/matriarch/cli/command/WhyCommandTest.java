@@ -227,7 +227,7 @@ class WhyCommandTest {
 
     assertThat(terminal.printed())
         .containsPattern("pg1 cannot be asked: http://127.0.0.1:\\d+/patroni refuses connections")
-        .contains("pg2 gives no details, because its version is too old", "pg0 is primary");
+        .contains("pg2 gives no details", "pg0 is primary");
   }
 
   private static String failover(String node, String phases) {

@@ -170,11 +170,6 @@ final class Store implements Callable<Integer> {
             node.name()
                 + " is not connected to the store, and would not get the new keys; bring it back or remove it first");
       }
-      if (before.answers().get(node.number()).replacesKeys().isEmpty()) {
-        throw new Refusal(
-            node.name()
-                + " runs an older store; upgrade it, and run matriarch store restart there");
-      }
     }
     if (!before.isWhole()) {
       throw new Refusal(before.links().closed().get(0).text() + "; open the firewall first");

@@ -99,7 +99,7 @@ public record Survey(StoreStatus view, Links links, Optional<String> shutOut) {
 
   /** A replacement of the keys was interrupted. */
   boolean replacesKeys() {
-    return answers().values().stream().anyMatch(own -> own.replacesKeys().orElse(false));
+    return answers().values().stream().anyMatch(StoreStatus::replacesKeys);
   }
 
   /** By the servers' numbers. */

@@ -331,7 +331,7 @@ final class Peer extends QuorumPeerMain {
         leads && voters.getVotingMembers().size() >= 3 && text(keys.leader()).equals(self.name()),
         sinceGivingWay().compareTo(MOVE) < 0,
         Map.of(),
-        Optional.empty());
+        false);
   }
 
   /** A key's value in this server's copy; empty if it has none. */

@@ -190,7 +190,7 @@ public final class StoreServer {
     Links links = Links.among(nodes, store.keys());
     if (links.answers().size() == nodes.size()
         && links.areInOrder()
-        && links.answers().values().stream().noneMatch(it -> it.replacesKeys().orElse(true))
+        && links.answers().values().stream().noneMatch(StoreStatus::replacesKeys)
         && mayMove(peer, peer.status(keys))) {
       LOG.info("{} has the primary, so the store's leader moves to another node", node.name());
       peer.giveWay();

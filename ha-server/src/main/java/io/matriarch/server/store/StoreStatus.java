@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
  * @param besidePrimary it leads at least three voters, and its node has the primary
  * @param gaveWay it has given up the lead in the last seconds; see {@link LeaderMove}
  * @param attempts how its connections to the addresses in the request have ended; see {@link Links}
- * @param replacesKeys a {@link KeyReplacement} has not ended there; empty from an older server
+ * @param replacesKeys a {@link KeyReplacement} has not ended there
  */
 public record StoreStatus(
     long number,
@@ -36,7 +36,7 @@ public record StoreStatus(
     boolean besidePrimary,
     boolean gaveWay,
     Map<String, String> attempts,
-    Optional<Boolean> replacesKeys) {
+    boolean replacesKeys) {
   private static final Duration ANSWER = Duration.ofSeconds(5);
   static final Duration WITH_ATTEMPTS = Duration.ofSeconds(6);
 
@@ -53,7 +53,7 @@ public record StoreStatus(
           false,
           false,
           Map.of(),
-          Optional.empty());
+          false);
 
   /** Asks a server, and blocks for five seconds at most. Empty if it does not answer. */
   public static Optional<StoreStatus> of(HostPort server, Keys keys) {
@@ -103,7 +103,7 @@ public record StoreStatus(
         besidePrimary,
         gaveWay,
         made,
-        Optional.of(replaces));
+        replaces);
   }
 
   public static StoreStatus decode(Section json) {
@@ -118,7 +118,7 @@ public record StoreStatus(
         json.flag("beside_primary").orElse(false),
         json.flag("gave_way").orElse(false),
         json.texts("attempts"),
-        json.flag("replaces_keys"));
+        json.flag("replaces_keys").orElse(false));
   }
 
   Map<String, Object> encode() {
@@ -133,7 +133,7 @@ public record StoreStatus(
         entry("beside_primary", besidePrimary),
         entry("gave_way", gaveWay),
         entry("attempts", attempts),
-        entry("replaces_keys", replacesKeys.orElse(false)));
+        entry("replaces_keys", replacesKeys));
   }
 
   /** The server serves, and no removed node has a vote any more. */

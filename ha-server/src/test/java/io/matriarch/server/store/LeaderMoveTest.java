@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
@@ -102,8 +101,7 @@ class LeaderMoveTest {
         new HashMap<>(Map.of(KEYS.leader(), "a", KEYS.members() + "/a", record("running")));
     store.putAll(more);
     StoreStatus status =
-        new StoreStatus(
-            1, true, true, all, THREE, 1, List.of(), true, false, Map.of(), Optional.empty());
+        new StoreStatus(1, true, true, all, THREE, 1, List.of(), true, false, Map.of(), false);
     return LeaderMove.isHarmless(status, connected, key -> store.getOrDefault(key, ""), KEYS);
   }
 }
