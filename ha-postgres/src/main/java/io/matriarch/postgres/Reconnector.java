@@ -5,6 +5,7 @@ import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.ReplicationSource;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
@@ -127,7 +128,7 @@ final class Reconnector implements AutoCloseable {
 
   /** Watches the stream from one source. */
   private final class Watch {
-    private final Thread thread = new Thread(this::run, "postgres-receiver");
+    private final Thread thread = OwnThread.create("postgres-receiver", this::run);
     private final CountDownLatch ended = new CountDownLatch(1);
     private boolean hasStreamed;
     private int attempts;
@@ -141,7 +142,6 @@ final class Reconnector implements AutoCloseable {
 
     Watch(boolean streaming) {
       hasStreamed = streaming;
-      thread.setDaemon(true);
     }
 
     void end() {

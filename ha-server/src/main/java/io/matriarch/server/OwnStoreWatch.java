@@ -1,5 +1,6 @@
 package io.matriarch.server;
 
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.server.store.Keys;
 import io.matriarch.server.store.OwnStore;
 import java.util.List;
@@ -22,9 +23,7 @@ final class OwnStoreWatch {
   static void start(OwnStore store, Reloader reloader) {
     store.refuseIfRemoved();
     List<Long> first = times(store);
-    Thread thread = new Thread(() -> watch(store, reloader, first), "own-store");
-    thread.setDaemon(true);
-    thread.start();
+    OwnThread.start("own-store", () -> watch(store, reloader, first));
   }
 
   private static void watch(OwnStore store, Reloader reloader, List<Long> first) {

@@ -4,6 +4,7 @@ import io.matriarch.agent.config.ConfigException;
 import io.matriarch.agent.config.ConfigSource;
 import io.matriarch.agent.config.StoreSection;
 import io.matriarch.core.model.Tags;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.store.ClusterStore;
 import io.matriarch.server.config.ServerConfig;
 import io.matriarch.server.log.LogSetup;
@@ -15,7 +16,6 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -198,12 +198,7 @@ final class Reloader implements AutoCloseable {
             1,
             TimeUnit.SECONDS,
             new ArrayBlockingQueue<>(1),
-            work -> {
-              Thread made = Executors.defaultThreadFactory().newThread(work);
-              made.setName("reload");
-              made.setDaemon(true);
-              return made;
-            },
+            work -> OwnThread.create("reload", work),
             new ThreadPoolExecutor.DiscardPolicy());
     return thread;
   }

@@ -7,6 +7,7 @@ import io.matriarch.core.model.Call;
 import io.matriarch.core.model.Endpoint;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.net.HostNames;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.store.OutcomeUnknownException;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreRejectedException;
@@ -147,11 +148,7 @@ final class ConsulClient {
   }
 
   private static ThreadFactory daemons(String name) {
-    return task -> {
-      Thread thread = new Thread(task, name);
-      thread.setDaemon(true);
-      return thread;
-    };
+    return task -> OwnThread.create(name, task);
   }
 
   /** Later requests use the section's token and certificates; a wrong one changes nothing. */

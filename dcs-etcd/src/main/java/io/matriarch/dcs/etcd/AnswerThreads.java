@@ -5,6 +5,7 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.MethodDescriptor;
+import io.matriarch.core.net.OwnThread;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -24,9 +25,7 @@ final class AnswerThreads implements ClientInterceptor {
 
   /** {@link GrpcThreads} finds it by its name. */
   private static Thread daemon(Runnable work) {
-    Thread thread = new Thread(null, work, "grpc-matriarch-answers", 0, false);
-    thread.setDaemon(true);
-    return thread;
+    return OwnThread.create("grpc-matriarch-answers", work);
   }
 
   @Override

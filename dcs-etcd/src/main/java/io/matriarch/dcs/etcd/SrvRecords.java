@@ -2,6 +2,7 @@ package io.matriarch.dcs.etcd;
 
 import io.matriarch.core.config.Json;
 import io.matriarch.core.model.Endpoint;
+import io.matriarch.core.net.OwnThread;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -73,18 +74,15 @@ final class SrvRecords {
   /** Looks them up in a thread of its own: name servers may take their time. */
   CompletableFuture<List<Address>> find() {
     CompletableFuture<List<Address>> found = new CompletableFuture<>();
-    Thread thread =
-        new Thread(
-            () -> {
-              try {
-                found.complete(lookUp());
-              } catch (NamingException | RuntimeException failed) {
-                found.completeExceptionally(failed);
-              }
-            },
-            "matriarch-etcd-srv");
-    thread.setDaemon(true);
-    thread.start();
+    OwnThread.start(
+        "matriarch-etcd-srv",
+        () -> {
+          try {
+            found.complete(lookUp());
+          } catch (NamingException | RuntimeException failed) {
+            found.completeExceptionally(failed);
+          }
+        });
     return found;
   }
 

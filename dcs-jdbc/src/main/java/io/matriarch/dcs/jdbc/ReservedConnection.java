@@ -1,5 +1,6 @@
 package io.matriarch.dcs.jdbc;
 
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.store.OutcomeUnknownException;
 import io.matriarch.core.store.StoreException;
 import io.matriarch.core.store.StoreRejectedException;
@@ -64,12 +65,7 @@ final class ReservedConnection {
   private final BlockingQueue<Borrowed> idle = new ArrayBlockingQueue<>(1, true);
   private final Semaphore places = new Semaphore(MOST_CONNECTIONS);
   private final ExecutorService threads =
-      Executors.newCachedThreadPool(
-          work -> {
-            Thread thread = new Thread(work, "ha-jdbc");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newCachedThreadPool(work -> OwnThread.create("ha-jdbc", work));
   private volatile Failure lastFailure;
 
   ReservedConnection(DataSource source) {

@@ -1,6 +1,7 @@
 package io.matriarch.dcs.kubernetes;
 
 import io.matriarch.core.model.Endpoint;
+import io.matriarch.core.net.OwnThread;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.NoRouteToHostException;
@@ -123,8 +124,6 @@ final class SilentReplicas {
   }
 
   private static Thread thread(Runnable work) {
-    Thread thread = new Thread(work, "kubernetes-probe");
-    thread.setDaemon(true);
-    return thread;
+    return OwnThread.create("kubernetes-probe", work);
   }
 }

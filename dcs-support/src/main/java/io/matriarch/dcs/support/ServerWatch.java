@@ -1,5 +1,6 @@
 package io.matriarch.dcs.support;
 
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.store.StoreException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -79,8 +80,7 @@ public final class ServerWatch<T> {
     Subscription subscription = new Subscription(name, listener);
     subscribers.computeIfAbsent(name, any -> new ArrayList<>()).add(subscription);
     if (thread.isEmpty()) {
-      thread = Optional.of(new Thread(this::run, "matriarch-" + store + "-watch"));
-      thread.get().setDaemon(true);
+      thread = Optional.of(OwnThread.create("matriarch-" + store + "-watch", this::run));
       thread.get().start();
     } else if (live) {
       listener.accept(Optional.of(known.getOrDefault(name, absent)));

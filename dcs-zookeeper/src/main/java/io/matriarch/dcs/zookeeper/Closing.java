@@ -1,5 +1,6 @@
 package io.matriarch.dcs.zookeeper;
 
+import io.matriarch.core.net.OwnThread;
 import java.util.concurrent.CompletableFuture;
 
 /** Closes things that may block, each in a daemon thread of its own. */
@@ -15,19 +16,16 @@ final class Closing {
 
   static CompletableFuture<Void> start(Action action) {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    Thread thread =
-        new Thread(
-            () -> {
-              try {
-                action.run();
-                done.complete(null);
-              } catch (Exception failed) {
-                done.completeExceptionally(failed);
-              }
-            },
-            "matriarch-zookeeper-close");
-    thread.setDaemon(true);
-    thread.start();
+    OwnThread.start(
+        "matriarch-zookeeper-close",
+        () -> {
+          try {
+            action.run();
+            done.complete(null);
+          } catch (Exception failed) {
+            done.completeExceptionally(failed);
+          }
+        });
     return done;
   }
 }

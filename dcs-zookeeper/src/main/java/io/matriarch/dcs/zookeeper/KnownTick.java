@@ -1,5 +1,6 @@
 package io.matriarch.dcs.zookeeper;
 
+import io.matriarch.core.net.OwnThread;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -74,12 +75,8 @@ final class KnownTick {
     if (servers.isEmpty()) {
       return;
     }
-    Thread thread =
-        new Thread(
-            () -> servers.forEach(server -> ask(dialer, server, timeout)),
-            "matriarch-zookeeper-tick");
-    thread.setDaemon(true);
-    thread.start();
+    OwnThread.start(
+        "matriarch-zookeeper-tick", () -> servers.forEach(server -> ask(dialer, server, timeout)));
   }
 
   /** Asks one; blocks for as long as {@link ShortestSession} does. */

@@ -1,5 +1,6 @@
 package io.matriarch.dcs.zookeeper;
 
+import io.matriarch.core.net.OwnThread;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -113,19 +114,16 @@ final class TlsTunnel {
   }
 
   private void start(Closing.Action work) {
-    Thread thread =
-        new Thread(
-            () -> {
-              try {
-                work.run();
-              } catch (Exception ended) {
-                LOG.debug("the tunnel to {} has ended", server, ended);
-              } finally {
-                close();
-              }
-            },
-            "matriarch-zookeeper-tls");
-    thread.setDaemon(true);
-    thread.start();
+    OwnThread.start(
+        "matriarch-zookeeper-tls",
+        () -> {
+          try {
+            work.run();
+          } catch (Exception ended) {
+            LOG.debug("the tunnel to {} has ended", server, ended);
+          } finally {
+            close();
+          }
+        });
   }
 }

@@ -6,6 +6,7 @@ import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.net.JdkThreads;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.store.ClusterStore;
 import io.matriarch.core.store.StoreConnection;
 import io.matriarch.core.store.StoreUnavailableException;
@@ -245,11 +246,7 @@ final class ZooKeeperConnection implements StoreConnection {
   private static ScheduledExecutorService timer() {
     return new ScheduledThreadPoolExecutor(
         1,
-        task -> {
-          Thread thread = new Thread(task, "matriarch-zookeeper-silence");
-          thread.setDaemon(true);
-          return thread;
-        },
+        task -> OwnThread.create("matriarch-zookeeper-silence", task),
         new ThreadPoolExecutor.DiscardPolicy());
   }
 }

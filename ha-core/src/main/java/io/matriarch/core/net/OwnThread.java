@@ -53,4 +53,17 @@ public final class OwnThread {
   public static void start(String name, Runnable work) {
     ThreadPools.once(name, work);
   }
+
+  /**
+   * Creates a daemon thread without starting it, for an executor or for a caller that keeps the
+   * thread. Like all threads of this class, it inherits no thread-local values. This method can be
+   * called on any thread, and does not block.
+   *
+   * @param name the name of the new thread
+   * @param work what the thread runs
+   * @return the new thread
+   */
+  public static Thread create(String name, Runnable work) {
+    return ThreadPools.daemon(name, work);
+  }
 }

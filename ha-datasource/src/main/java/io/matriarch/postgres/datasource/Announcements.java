@@ -1,5 +1,6 @@
 package io.matriarch.postgres.datasource;
 
+import io.matriarch.core.net.OwnThread;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -55,9 +56,7 @@ final class Announcements implements PlannedChangeListener.Client, AutoCloseable
   }
 
   private static Thread daemon(Runnable work) {
-    Thread thread = new Thread(work);
-    thread.setDaemon(true);
-    return thread;
+    return OwnThread.create("ha-datasource-listener", work);
   }
 
   /** The connection to a former leader has ended with its tenure; this only cuts a pause short. */

@@ -2,6 +2,7 @@ package io.matriarch.postgres.datasource;
 
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.net.OwnThread;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collections;
@@ -63,9 +64,7 @@ final class Gate {
     Hold begun = new Hold();
     hold = begun;
     holds++;
-    Thread thread = new Thread(() -> drain(begun), "ha-datasource-drain");
-    thread.setDaemon(true);
-    thread.start();
+    OwnThread.start("ha-datasource-drain", () -> drain(begun));
     return begun.drained;
   }
 

@@ -2,6 +2,7 @@ package io.matriarch.postgres.datasource;
 
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.net.OwnThread;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -59,9 +60,7 @@ final class LsnProbe implements AutoCloseable {
     } else if (!silent && !retrying.get() && ticker.now().hasReached(askedAt.plus(OLD))) {
       ask(POSITION, () -> askedAt.isBefore(since));
     } else if (retrying.compareAndSet(false, true)) {
-      Thread retry = new Thread(this::retry, "ha-datasource-lsn");
-      retry.setDaemon(true);
-      retry.start();
+      OwnThread.start("ha-datasource-lsn", this::retry);
     }
     return lsn;
   }

@@ -2,6 +2,7 @@ package io.matriarch.postgres.datasource;
 
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.net.OwnThread;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -75,8 +76,7 @@ final class Watcher implements AutoCloseable {
     this.every = every.orElseGet(source::every);
     this.silence = silence;
     this.onUnknown = onUnknown;
-    this.thread = new Thread(this::run, "ha-datasource-" + source);
-    thread.setDaemon(true);
+    this.thread = OwnThread.create("ha-datasource-" + source, this::run);
   }
 
   void start() {

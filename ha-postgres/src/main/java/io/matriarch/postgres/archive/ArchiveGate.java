@@ -2,6 +2,7 @@ package io.matriarch.postgres.archive;
 
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
 import io.matriarch.postgres.control.Disk;
@@ -261,8 +262,7 @@ public final class ArchiveGate implements AutoCloseable {
     wake();
     if (watcher.isEmpty()
         && (isClosed() || promoting || closesForStream() || !streaming && restores())) {
-      Thread thread = new Thread(this::run, "postgres-restore");
-      thread.setDaemon(true);
+      Thread thread = OwnThread.create("postgres-restore", this::run);
       watcher = Optional.of(thread);
       thread.start();
     }

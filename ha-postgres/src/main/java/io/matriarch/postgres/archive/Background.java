@@ -1,5 +1,6 @@
 package io.matriarch.postgres.archive;
 
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.resource.ResourceException;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -29,8 +30,7 @@ public final class Background {
   /** Does nothing while earlier work goes on. */
   public synchronized void run(Work work) {
     if (!isBusy()) {
-      Thread fresh = new Thread(() -> attempt(work), name);
-      fresh.setDaemon(true);
+      Thread fresh = OwnThread.create(name, () -> attempt(work));
       thread = Optional.of(fresh);
       fresh.start();
     }

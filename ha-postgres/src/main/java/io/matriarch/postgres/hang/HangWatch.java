@@ -2,6 +2,7 @@ package io.matriarch.postgres.hang;
 
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Role;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.ResourceReport.DataState;
 import io.matriarch.core.resource.ResourceReport.RunPhase;
@@ -158,8 +159,7 @@ public final class HangWatch implements AutoCloseable {
     server = now;
     killed = killed && same;
     if (now.isPresent() && watcher == null && !closed) {
-      watcher = new Thread(this::watch, "postgres-hang-watch");
-      watcher.setDaemon(true);
+      watcher = OwnThread.create("postgres-hang-watch", this::watch);
       watcher.start();
     }
   }

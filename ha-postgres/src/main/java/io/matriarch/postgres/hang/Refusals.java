@@ -1,6 +1,7 @@
 package io.matriarch.postgres.hang;
 
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.sql.SqlFailure;
@@ -54,8 +55,7 @@ final class Refusals {
     if ((found.isPresent() || instance.ticker().now().hasReached(due))
         && (trial == null || !trial.isAlive())) {
       due = instance.in(PERIOD);
-      trial = new Thread(this::tryOut, "postgres-connection-trial");
-      trial.setDaemon(true);
+      trial = OwnThread.create("postgres-connection-trial", this::tryOut);
       trial.start();
     }
     return found;

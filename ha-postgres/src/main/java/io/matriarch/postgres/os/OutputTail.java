@@ -1,5 +1,6 @@
 package io.matriarch.postgres.os;
 
+import io.matriarch.core.net.OwnThread;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -32,10 +33,7 @@ final class OutputTail {
    */
   static OutputTail of(Process process, Consumer<String> lines) {
     OutputTail tail = new OutputTail(lines);
-    Thread reader =
-        new Thread(() -> tail.read(process.getInputStream()), "postgres-output-" + process.pid());
-    reader.setDaemon(true);
-    reader.start();
+    OwnThread.start("postgres-output-" + process.pid(), () -> tail.read(process.getInputStream()));
     return tail;
   }
 

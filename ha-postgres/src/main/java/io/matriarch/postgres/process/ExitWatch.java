@@ -3,6 +3,7 @@ package io.matriarch.postgres.process;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.net.JdkThreads;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.postgres.sql.Connections;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -50,8 +51,7 @@ public final class ExitWatch implements AutoCloseable {
     if (closed || watcher != null || ticker.now().isBefore(notBefore)) {
       return;
     }
-    watcher = new Thread(this::waitForEnd, "postgres-sentinel");
-    watcher.setDaemon(true);
+    watcher = OwnThread.create("postgres-sentinel", this::waitForEnd);
     watcher.start();
   }
 

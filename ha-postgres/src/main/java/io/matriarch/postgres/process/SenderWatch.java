@@ -1,5 +1,6 @@
 package io.matriarch.postgres.process;
 
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.postgres.version.ProcessKind;
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -53,8 +54,7 @@ public final class SenderWatch implements AutoCloseable {
     if (server == 0) {
       notifyAll();
     } else if (watcher == null) {
-      watcher = new Thread(this::run, "postgres-senders");
-      watcher.setDaemon(true);
+      watcher = OwnThread.create("postgres-senders", this::run);
       watcher.start();
     }
   }

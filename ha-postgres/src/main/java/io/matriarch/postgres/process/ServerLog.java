@@ -1,5 +1,6 @@
 package io.matriarch.postgres.process;
 
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.postgres.control.DataDirectory;
 import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.os.OsUser;
@@ -83,9 +84,7 @@ final class ServerLog {
   void shorten(OsUser user) {
     try {
       if (isLong() && shortening.compareAndSet(false, true)) {
-        Thread thread = new Thread(() -> cut(user), "postgres-log");
-        thread.setDaemon(true);
-        thread.start();
+        OwnThread.start("postgres-log", () -> cut(user));
       }
     } catch (IOException e) {
       LOG.debug("{}: {}", file, e.getMessage());

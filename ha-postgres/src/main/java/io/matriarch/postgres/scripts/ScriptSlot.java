@@ -1,5 +1,6 @@
 package io.matriarch.postgres.scripts;
 
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.postgres.os.ScriptProcess;
 import io.matriarch.postgres.os.Scripts;
@@ -36,11 +37,7 @@ final class ScriptSlot implements AutoCloseable {
             IDLE_SECONDS,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
-            work -> {
-              Thread thread = new Thread(work, threadName);
-              thread.setDaemon(true);
-              return thread;
-            });
+            work -> OwnThread.create(threadName, work));
     starter.allowCoreThreadTimeOut(true);
   }
 

@@ -3,6 +3,7 @@ package io.matriarch.postgres.slots;
 import io.matriarch.core.config.SynchronousReplication.Mode;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.ReplicationSource;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.resource.Follower;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.Retention;
@@ -116,8 +117,7 @@ public final class LogicalSlots implements AutoCloseable {
     if (!wanted.isEmpty()
         || instance.settings().serverSyncsSlots()
         || mayHaveSlots && !droppable.isEmpty()) {
-      worker = new Thread(() -> round(settings, wanted, droppable), "postgres-logical-slots");
-      worker.setDaemon(true);
+      worker = OwnThread.create("postgres-logical-slots", () -> round(settings, wanted, droppable));
       worker.start();
     } else {
       toInstall = Map.of();

@@ -4,6 +4,7 @@ import io.matriarch.agent.config.HostPort;
 import io.matriarch.core.model.Call;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.store.WatchHandle;
 import io.matriarch.postgres.datasource.PlannedChangeListener;
 import io.matriarch.postgres.sql.Dsn;
@@ -22,7 +23,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -368,9 +368,6 @@ public final class Follower implements AutoCloseable {
   }
 
   static Thread thread(String name, Runnable work) {
-    Thread thread = Executors.defaultThreadFactory().newThread(work);
-    thread.setName(name);
-    thread.setDaemon(true);
-    return thread;
+    return OwnThread.create(name, work);
   }
 }

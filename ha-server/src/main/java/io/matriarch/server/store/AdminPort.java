@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.matriarch.agent.config.HostPort;
 import io.matriarch.core.config.Json;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.settings.Section;
 import io.matriarch.core.tls.Certificates;
 import io.matriarch.core.tls.TlsContexts;
@@ -213,8 +214,6 @@ public final class AdminPort {
   }
 
   static void inBackground(Runnable work) {
-    Thread thread = new Thread(work, "store");
-    thread.setDaemon(true);
-    thread.start();
+    OwnThread.start("store", work);
   }
 }

@@ -159,9 +159,14 @@ public final class ThreadPools implements AutoCloseable {
 
   /** Runs short, rare work that belongs to no node on a daemon thread of its own. */
   public static void once(String name, Runnable work) {
+    daemon(name, work).start();
+  }
+
+  /** A daemon thread that has not been started. */
+  public static Thread daemon(String name, Runnable work) {
     Thread thread = daemon(work);
     thread.setName(name);
-    thread.start();
+    return thread;
   }
 
   private static Thread daemon(Runnable work) {

@@ -1,5 +1,6 @@
 package io.matriarch.postgres.tasks.data;
 
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.postgres.control.WorkMark;
@@ -59,9 +60,7 @@ public final class InterruptedWork {
     }
     settled = true;
     if (Files.exists(place.copy())) {
-      Thread thread = new Thread(() -> remove(place, place.copy()), "postgres-leftovers");
-      thread.setDaemon(true);
-      thread.start();
+      OwnThread.start("postgres-leftovers", () -> remove(place, place.copy()));
     }
   }
 

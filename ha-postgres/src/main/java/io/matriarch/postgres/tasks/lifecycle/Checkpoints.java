@@ -1,6 +1,7 @@
 package io.matriarch.postgres.tasks.lifecycle;
 
 import io.matriarch.core.model.MonoTime;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.resource.TaskContext;
@@ -43,19 +44,16 @@ public final class Checkpoints implements AutoCloseable {
       throws ResourceException, TaskCancelled, InterruptedException {
     // On a thread of its own, since the driver's waiting cannot be interrupted.
     CompletableFuture<Optional<SQLException>> end = new CompletableFuture<>();
-    Thread thread =
-        new Thread(
-            () -> {
-              try {
-                checkpoint(deadline);
-                end.complete(Optional.empty());
-              } catch (SQLException e) {
-                end.complete(Optional.of(e));
-              }
-            },
-            "postgres-checkpoint-before-stop");
-    thread.setDaemon(true);
-    thread.start();
+    OwnThread.start(
+        "postgres-checkpoint-before-stop",
+        () -> {
+          try {
+            checkpoint(deadline);
+            end.complete(Optional.empty());
+          } catch (SQLException e) {
+            end.complete(Optional.of(e));
+          }
+        });
     boolean ended =
         Poll.until(
             () -> {
@@ -72,8 +70,7 @@ public final class Checkpoints implements AutoCloseable {
 
   /** Makes a new primary one that others can realign with; returns at once; one at a time. */
   public void inBackground() {
-    Thread thread = new Thread(this::checkpointAfterPromotion, "postgres-checkpoint");
-    thread.setDaemon(true);
+    Thread thread = OwnThread.create("postgres-checkpoint", this::checkpointAfterPromotion);
     if (background.compareAndSet(null, thread)) {
       thread.start();
     }
