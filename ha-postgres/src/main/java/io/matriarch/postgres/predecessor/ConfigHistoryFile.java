@@ -3,13 +3,12 @@ package io.matriarch.postgres.predecessor;
 import io.matriarch.core.api.ConfigHistory;
 import io.matriarch.core.model.ClusterId;
 import io.matriarch.core.model.NodeName;
-import io.matriarch.postgres.control.Disk;
+import io.matriarch.postgres.control.AtomicFile;
 import io.matriarch.postgres.control.NodeFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,14 +49,8 @@ public final class ConfigHistoryFile {
       return;
     }
     kept = history.versions();
-    Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
     try {
-      Files.deleteIfExists(temporary);
-      Files.createFile(
-          temporary,
-          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-      Files.writeString(temporary, history.toJson());
-      Disk.replace(temporary, file);
+      AtomicFile.write(file, history.toJson(), AtomicFile.PRIVATE);
     } catch (IOException e) {
       LOG.warn(
           "{}: cannot be written, so the history of configuration changes is lost when this agent stops",

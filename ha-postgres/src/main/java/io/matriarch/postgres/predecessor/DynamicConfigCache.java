@@ -6,7 +6,7 @@ import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.resource.ResourceReport;
-import io.matriarch.postgres.control.Disk;
+import io.matriarch.postgres.control.AtomicFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -83,19 +83,17 @@ public final class DynamicConfigCache {
     PosixFileAttributes directory = Files.readAttributes(dataDir, PosixFileAttributes.class);
     boolean groupReads =
         PosixFilePermissions.toString(directory.permissions()).charAt("rwxr".length() - 1) == 'r';
-    Path temporary = Files.createTempFile(dataDir, "patroni.dynamic.", ".tmp");
-    try {
-      Files.writeString(temporary, text);
-      PosixFileAttributeView view =
-          Files.getFileAttributeView(temporary, PosixFileAttributeView.class);
-      view.setPermissions(PosixFilePermissions.fromString(groupReads ? "rw-r-----" : "rw-------"));
-      if (!view.readAttributes().owner().equals(directory.owner())) {
-        view.setOwner(directory.owner());
-        view.setGroup(directory.group());
-      }
-      Disk.replace(temporary, file);
-    } finally {
-      Files.deleteIfExists(temporary);
-    }
+    AtomicFile.write(
+        file,
+        text,
+        groupReads ? "rw-r-----" : AtomicFile.PRIVATE,
+        temporary -> {
+          PosixFileAttributeView view =
+              Files.getFileAttributeView(temporary, PosixFileAttributeView.class);
+          if (!view.readAttributes().owner().equals(directory.owner())) {
+            view.setOwner(directory.owner());
+            view.setGroup(directory.group());
+          }
+        });
   }
 }

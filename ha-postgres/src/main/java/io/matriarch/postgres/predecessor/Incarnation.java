@@ -7,11 +7,11 @@ import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.LeaderRecord;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Term;
+import io.matriarch.postgres.control.AtomicFile;
 import io.matriarch.postgres.control.NodeFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -118,11 +118,8 @@ public final class Incarnation {
   }
 
   private static void write(Path file, String term, ProcessMark self) {
-    Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
     try {
-      Files.writeString(temporary, term + " " + self.toLine() + "\n");
-      Files.move(
-          temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      AtomicFile.writeUnsynced(file, term + " " + self.toLine() + "\n", AtomicFile.PUBLIC);
     } catch (IOException e) {
       LOG.info(
           "{}: cannot be written, so after a crash the agent must wait for its leader key to expire",

@@ -1,9 +1,9 @@
 package io.matriarch.postgres.predecessor;
 
+import io.matriarch.postgres.control.AtomicFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,10 +36,7 @@ public final class PostmasterNote {
       return;
     }
     try {
-      Path temporary = Files.createTempFile(file.getParent(), file.getFileName().toString(), "");
-      Files.writeString(temporary, mark.get().toLine() + "\n");
-      Files.move(
-          temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      AtomicFile.writeUnsynced(file, mark.get().toLine() + "\n", AtomicFile.PRIVATE);
     } catch (IOException e) {
       LOG.debug("{}: cannot be written: {}", file, e.getMessage());
     }

@@ -1,10 +1,10 @@
 package io.matriarch.postgres.predecessor;
 
-import static java.nio.file.StandardOpenOption.CREATE_NEW;
 
 import io.matriarch.core.api.HaNode;
 import io.matriarch.core.model.ScheduledRestart;
 import io.matriarch.core.wire.MemberCodec;
+import io.matriarch.postgres.control.AtomicFile;
 import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.control.NodeFiles;
 import java.io.IOException;
@@ -52,10 +52,7 @@ public final class ScheduledRestartFile {
     kept = restart;
     try {
       if (restart.isPresent()) {
-        Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
-        Files.deleteIfExists(temporary);
-        Files.writeString(temporary, MemberCodec.encodeRestart(restart.get()), CREATE_NEW);
-        Disk.replace(temporary, file);
+        AtomicFile.write(file, MemberCodec.encodeRestart(restart.get()), AtomicFile.PUBLIC);
       } else {
         Files.deleteIfExists(file);
       }

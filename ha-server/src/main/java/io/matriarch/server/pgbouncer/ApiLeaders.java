@@ -10,6 +10,7 @@ import io.matriarch.core.settings.Section;
 import io.matriarch.core.store.WatchHandle;
 import io.matriarch.core.tls.ClientCertificates;
 import io.matriarch.core.wire.ClusterCodec;
+import io.matriarch.postgres.control.AtomicFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -348,7 +349,7 @@ public final class ApiLeaders implements Leaders {
     ask(all);
     try {
       if (memory.isPresent()) {
-        IncludeFile.replace(memory.get(), String.join("\n", members()) + "\n", "rw-r--r--");
+        AtomicFile.write(memory.get(), String.join("\n", members()) + "\n", AtomicFile.PUBLIC);
       }
     } catch (IOException e) {
       LOG.warn("the members are not kept for the next start: {}", e.toString());

@@ -2,6 +2,7 @@ package io.matriarch.server.pgbouncer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.matriarch.postgres.control.AtomicFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -92,7 +93,7 @@ final class AuthFile implements Poller.Task {
     next.forEach(
         (role, verifier) ->
             text.append("\"%s\" \"%s\"\n".formatted(role.replace("\"", "\"\""), verifier)));
-    IncludeFile.replace(path, text.toString(), "rw-------");
+    AtomicFile.write(path, text.toString(), AtomicFile.PRIVATE);
     written.putAll(next);
     return true;
   }

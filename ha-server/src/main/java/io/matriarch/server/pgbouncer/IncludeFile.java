@@ -1,15 +1,12 @@
 package io.matriarch.server.pgbouncer;
 
 import io.matriarch.agent.config.HostPort;
+import io.matriarch.postgres.control.AtomicFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -98,22 +95,9 @@ final class IncludeFile {
     state = newState;
   }
 
-  /** Replaces any file in one step. Nobody else can read it before it has these permissions. */
-  static void replace(Path file, String text, String permissions) throws IOException {
-    Path beside = file.resolveSibling(file.getFileName() + ".new");
-    // An agent that runs as root must not write through another user's link.
-    Files.deleteIfExists(beside);
-    Files.createFile(
-        beside, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-    Files.writeString(
-        beside, text, StandardOpenOption.WRITE, StandardOpenOption.SYNC, LinkOption.NOFOLLOW_LINKS);
-    Files.setPosixFilePermissions(beside, PosixFilePermissions.fromString(permissions));
-    Files.move(beside, file, StandardCopyOption.ATOMIC_MOVE);
-  }
-
   private void store(String fresh) throws IOException {
     try {
-      replace(path, fresh, "rw-r--r--");
+      AtomicFile.write(path, fresh, AtomicFile.PUBLIC);
     } catch (IOException e) {
       String remedy =
           e instanceof NoSuchFileException

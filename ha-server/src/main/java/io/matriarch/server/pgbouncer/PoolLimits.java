@@ -1,5 +1,6 @@
 package io.matriarch.server.pgbouncer;
 
+import io.matriarch.postgres.control.AtomicFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -119,8 +120,8 @@ final class PoolLimits {
       return;
     }
     try {
-      IncludeFile.replace(
-          file, HEADER + (limit == 0 ? "" : PER_ROLE + " = " + limit + "\n"), "rw-r--r--");
+      AtomicFile.write(
+          file, HEADER + (limit == 0 ? "" : PER_ROLE + " = " + limit + "\n"), AtomicFile.PUBLIC);
       stored = limit;
       storeFailed = false;
     } catch (IOException e) {

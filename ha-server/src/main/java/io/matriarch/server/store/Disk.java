@@ -2,6 +2,7 @@ package io.matriarch.server.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.matriarch.postgres.control.AtomicFile;
 import io.matriarch.postgres.os.OsUser;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -45,18 +46,8 @@ public final class Disk {
 
   /** Replaces the file in one step, unless it has this text. */
   public static void update(Path file, String text, String permissions) throws IOException {
-    if (read(file).equals(text)) {
-      return;
-    }
-    Path next = Files.createTempFile(file.getParent(), "." + file.getFileName(), "");
-    try {
-      Files.writeString(next, text);
-      Files.setPosixFilePermissions(next, PosixFilePermissions.fromString(permissions));
-      own(next);
-      sync(next);
-      move(next, file);
-    } finally {
-      Files.deleteIfExists(next);
+    if (!read(file).equals(text)) {
+      AtomicFile.write(file, text, permissions, Disk::own);
     }
   }
 
