@@ -122,14 +122,7 @@ public final class YamlFile {
     try {
       return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
     } catch (CharacterCodingException e) {
-      // In Latin-1 and Windows-1252 this byte alone is a no-break space.
-      boolean blank =
-          new String(bytes, StandardCharsets.ISO_8859_1).matches("(?s)(.*\\p{ASCII})?\u00a0.*");
-      throw new ConfigException(
-          place
-              + ": is not text in UTF-8"
-              + (blank ? " and has a no-break space (byte A0)" : "")
-              + "; convert it");
+      throw new ConfigException(place + ": is not text in UTF-8; convert it");
     }
   }
 
