@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +33,34 @@ class CiScriptsTest {
   void thePartThatAChangeCanBreakComesFirst(String path, String part) throws Exception {
     assertThat(bash("$PROJECT/.ci/run --plan " + path).get(0))
         .matches(part + " .* can break it: runs");
+  }
+
+  /** After a move, a stale pattern would keep its part from running, without a word. */
+  @Test
+  void everyAlternativeOfEveryPatternMatchesAFile() throws Exception {
+    List<String> files =
+        bash("cd $PROJECT; find . -name target -prune -o -name .git -prune -o -type f -print");
+    List<String> patterns =
+        Files.readAllLines(PROJECT.resolve("scripts/long-parts.txt")).stream()
+            .filter(line -> line.matches("[a-z].*"))
+            .flatMap(line -> Stream.of(line.split(" +")).skip(2))
+            .flatMap(CiScriptsTest::alternatives)
+            .toList();
+
+    assertThat(patterns).contains("ha-core/src/main");
+    assertThat(patterns)
+        .as("patterns in scripts/long-parts.txt that match no file")
+        .filteredOn(path -> files.stream().noneMatch(Pattern.compile("^\\./" + path).asPredicate()))
+        .isEmpty();
+  }
+
+  /** Turns {@code a(b|c)} into {@code ab} and {@code ac}. */
+  private static Stream<String> alternatives(String pattern) {
+    Matcher group = Pattern.compile("(.*)\\(([^()]*)\\)(.*)").matcher(pattern);
+    return group.matches()
+        ? Stream.of(group.group(2).split("\\|"))
+            .flatMap(choice -> alternatives(group.group(1) + choice + group.group(3)))
+        : Stream.of(pattern);
   }
 
   @Test
