@@ -727,7 +727,8 @@ public final class PostgresNodeBuilder {
               apiUrl,
               tags,
               mayBootstrap ? Optional.of(bootstrap) : Optional.empty(),
-              view.filter(incarnation::leftLeaderKey).isPresent());
+              view.filter(incarnation::leftLeaderKey).isPresent(),
+              Optional.empty());
       HaNodeBuilder node =
           new HaNodeBuilder(settings)
               .site(site)

@@ -671,6 +671,10 @@ class SuspensionTest {
         Optional.empty(),
         "",
         false,
-        true);
+        true,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        false);
   }
 }

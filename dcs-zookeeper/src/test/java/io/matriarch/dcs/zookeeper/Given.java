@@ -112,6 +112,10 @@ final class Given {
         Optional.empty(),
         "",
         false,
+        false,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
         false);
   }
 

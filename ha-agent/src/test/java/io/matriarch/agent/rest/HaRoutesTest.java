@@ -9,6 +9,7 @@ import java.net.http.HttpResponse;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -98,6 +99,15 @@ class HaRoutesTest {
 
   private static JournalEntry entry(
       String at, JournalEntry.Kind kind, String text, List<String> facts) {
-    return new JournalEntry(TestTicker.START, Instant.parse(at), kind, "700.90", text, facts);
+    return new JournalEntry(
+        TestTicker.START,
+        Instant.parse(at),
+        kind,
+        "700.90",
+        text,
+        facts,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty());
   }
 }

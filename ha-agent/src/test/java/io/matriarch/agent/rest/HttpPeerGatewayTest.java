@@ -257,6 +257,10 @@ class HttpPeerGatewayTest {
         Optional.empty(),
         "",
         false,
-        true);
+        true,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        false);
   }
 }

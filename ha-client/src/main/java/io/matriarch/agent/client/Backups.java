@@ -56,20 +56,7 @@ public final class Backups {
       long bytes,
       int repository,
       Optional<Boolean> passedDrill,
-      boolean damaged) {
-    /**
-     * Describes an untested, undamaged backup in the first repository.
-     *
-     * @param label the backup's name in the repository
-     * @param type {@code full}, {@code diff} or {@code incr}
-     * @param start the time at which the backup started
-     * @param stop the time at which the backup ended
-     * @param bytes the size of the restored data, in bytes
-     */
-    public Backup(String label, String type, Instant start, Instant stop, long bytes) {
-      this(label, type, start, stop, bytes, 1, Optional.empty(), false);
-    }
-  }
+      boolean damaged) {}
 
   /**
    * A period within which the cluster can be restored to any point in time.

@@ -54,45 +54,6 @@ public record JournalEntry(
   }
 
   /**
-   * An entry that tells of no former primary.
-   *
-   * @param at as there
-   * @param wallClock as there
-   * @param kind as there
-   * @param rule as there
-   * @param text as there
-   * @param facts as there
-   * @param phase as there
-   * @param leader as there
-   */
-  public JournalEntry(
-      MonoTime at,
-      Instant wallClock,
-      Kind kind,
-      String rule,
-      String text,
-      List<String> facts,
-      Optional<Phase> phase,
-      Optional<NodeName> leader) {
-    this(at, wallClock, kind, rule, text, facts, phase, leader, Optional.empty());
-  }
-
-  /**
-   * An entry without a phase.
-   *
-   * @param at on the node's monotonic clock
-   * @param wallClock the same instant for people
-   * @param kind what sort of thing
-   * @param rule the row that had decided last
-   * @param text one line
-   * @param facts the facts of a decision
-   */
-  public JournalEntry(
-      MonoTime at, Instant wallClock, Kind kind, String rule, String text, List<String> facts) {
-    this(at, wallClock, kind, rule, text, facts, Optional.empty(), Optional.empty());
-  }
-
-  /**
    * The steps of a switchover or failover. Some also occur without one: a replica stops, too. A
    * minor release may add phases.
    */

@@ -37,39 +37,6 @@ public record NodeSettings(
   }
 
   /**
-   * A node without a site.
-   *
-   * @param cluster as in the record
-   * @param name as in the record
-   * @param connUrl as in the record
-   * @param proxyUrl as in the record
-   * @param apiUrl as in the record
-   * @param tags as in the record
-   * @param bootstrapConfig as in the record
-   * @param adoptOwnRecord as in the record
-   */
-  public NodeSettings(
-      ClusterId cluster,
-      NodeName name,
-      String connUrl,
-      String proxyUrl,
-      String apiUrl,
-      Tags tags,
-      Optional<String> bootstrapConfig,
-      boolean adoptOwnRecord) {
-    this(
-        cluster,
-        name,
-        connUrl,
-        proxyUrl,
-        apiUrl,
-        tags,
-        bootstrapConfig,
-        adoptOwnRecord,
-        Optional.empty());
-  }
-
-  /**
    * {@return a member like most: without tags and pool, which may create the cluster and takes
    * nothing over from an earlier process}
    *
@@ -83,7 +50,15 @@ public record NodeSettings(
   public static NodeSettings of(
       ClusterId cluster, NodeName name, String connUrl, String apiUrl, String bootstrapConfig) {
     return new NodeSettings(
-        cluster, name, connUrl, "", apiUrl, Tags.NONE, Optional.of(bootstrapConfig), false);
+        cluster,
+        name,
+        connUrl,
+        "",
+        apiUrl,
+        Tags.NONE,
+        Optional.of(bootstrapConfig),
+        false,
+        Optional.empty());
   }
 
   /**

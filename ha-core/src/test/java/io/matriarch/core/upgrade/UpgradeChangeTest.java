@@ -382,6 +382,9 @@ class UpgradeChangeTest {
         "",
         false,
         matriarch,
-        Optional.empty());
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        false);
   }
 }

@@ -54,6 +54,10 @@ class MemberCodecTest {
                 Optional.empty(),
                 "",
                 false,
+                false,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
                 false));
   }
 
@@ -153,6 +157,10 @@ class MemberCodecTest {
                 Optional.empty(),
                 "",
                 false,
+                false,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
                 false));
   }
 
@@ -251,6 +259,10 @@ class MemberCodecTest {
                 Optional.empty(),
                 "",
                 false,
+                false,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
                 false));
     String tags = text.replace("{\"state\":\"unknown\",\"role\":\"replica\"", "");
     return tags.replaceFirst(",\"timeline\":7}$", "").replaceFirst("^,\"tags\":", "");

@@ -102,7 +102,15 @@ final class SamplePlans {
   private static NodeState state() {
     NodeSettings settings =
         new NodeSettings(
-            new ClusterId("service", "demo"), SELF, "", "", "", Tags.NONE, Optional.empty(), false);
+            new ClusterId("service", "demo"),
+            SELF,
+            "",
+            "",
+            "",
+            Tags.NONE,
+            Optional.empty(),
+            false,
+            Optional.empty());
     StoreTraits traits =
         new StoreTraits("sample", StoreTraits.ExpirySide.SERVER, Duration.ofSeconds(10));
     NodeState initial = NodeState.initial(settings, traits, ClusterConfig.DEFAULT, NOW);
@@ -169,6 +177,10 @@ final class SamplePlans {
         Optional.empty(),
         "",
         false,
-        true);
+        true,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        false);
   }
 }

@@ -63,7 +63,9 @@ final class MemberCommand implements Command {
             words.has("paused"),
             !words.has("foreign"),
             EpochCommand.epochs(words),
-            words.after("site")));
+            words.after("site"),
+            Optional.empty(),
+            false));
   }
 
   private static Role role(Words words) {

@@ -40,6 +40,9 @@ final class Records {
         "",
         false,
         false,
-        epochs);
+        epochs,
+        Optional.empty(),
+        Optional.empty(),
+        false);
   }
 }

@@ -154,7 +154,8 @@ class FastFailoverTest {
                 "http://" + name + ":8008/patroni",
                 Tags.NONE,
                 Optional.of(config),
-                false));
+                false,
+                Optional.empty()));
     suspender.ifPresent(builder::fastFailover);
     HaNode node =
         builder

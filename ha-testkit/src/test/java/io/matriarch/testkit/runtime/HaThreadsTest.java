@@ -65,7 +65,8 @@ class HaThreadsTest {
             "",
             Tags.NONE,
             Optional.of("{}"),
-            false);
+            false,
+            Optional.empty());
     return new HaNodeBuilder(settings)
         .ticker(ticker)
         .store(store.client(name))

@@ -119,7 +119,8 @@ final class TestCluster implements AutoCloseable {
             "http://" + node + ":8008/patroni",
             Tags.NONE,
             Optional.of("{}"),
-            false);
+            false,
+            Optional.empty());
     ClusterConfig config =
         new ClusterConfig(
             "{}",

@@ -10,6 +10,7 @@ import io.matriarch.core.model.MonoTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.LongStream;
@@ -44,7 +45,10 @@ class NotifierTest {
             JournalEntry.Kind.DECISION,
             "700.90",
             "",
-            List.of());
+            List.of(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty());
     notifier.tell(listener -> listener.recorded(entry));
   }
 

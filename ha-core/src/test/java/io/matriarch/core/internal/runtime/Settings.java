@@ -19,6 +19,7 @@ final class Settings {
         "",
         Tags.NONE,
         Optional.empty(),
-        false);
+        false,
+        Optional.empty());
   }
 }

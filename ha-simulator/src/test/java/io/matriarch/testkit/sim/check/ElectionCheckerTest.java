@@ -134,7 +134,15 @@ class ElectionCheckerTest {
       StoreTraits.ExpirySide expiry, Optional<LeaderRecord> leader, LeaderObservation observed) {
     NodeSettings settings =
         new NodeSettings(
-            new ClusterId("service", "demo"), A, "", "", "", Tags.NONE, Optional.empty(), true);
+            new ClusterId("service", "demo"),
+            A,
+            "",
+            "",
+            "",
+            Tags.NONE,
+            Optional.empty(),
+            true,
+            Optional.empty());
     StoreTraits traits = new StoreTraits("sample", expiry, Duration.ofSeconds(10));
     NodeState fresh = NodeState.initial(settings, traits, ClusterConfig.DEFAULT, NOW);
     return SampleStates.changed(fresh, seeing(leader), observed, fresh.tasks(), NOW);

@@ -246,7 +246,8 @@ class LossCheckerTest {
                 "",
                 Tags.NONE,
                 Optional.empty(),
-                false),
+                false,
+                Optional.empty()),
             store.flavour().traits(),
             ClusterConfig.DEFAULT,
             NOW);

@@ -199,7 +199,8 @@ class PauseCheckerTest {
             "",
             Tags.NONE,
             Optional.empty(),
-            false);
+            false,
+            Optional.empty());
     StoreTraits traits =
         new StoreTraits("sample", StoreTraits.ExpirySide.SERVER, Duration.ofSeconds(10));
     NodeState fresh = NodeState.initial(settings, traits, ClusterConfig.parse(config), NOW);

@@ -94,7 +94,8 @@ public final class ElectionRun implements LeaderElection {
     this.ticker = ticker;
     this.resource = new ElectionOnlyResource(this::leadership, this::reason, this::wake);
     NodeSettings settings =
-        new NodeSettings(election, self, "", "", "", Tags.NONE, Optional.empty(), false);
+        new NodeSettings(
+            election, self, "", "", "", Tags.NONE, Optional.empty(), false, Optional.empty());
     this.node =
         NodeRuntime.ofElection(
             settings, this.policy, store, resource, ticker, pools.get(), observer, permits);
