@@ -79,7 +79,9 @@ class AccessTrialsTest {
             () ->
                 assertThat(
                         Trial.decode(
-                            node.resource.inspect(view(node), TestNode.call()).get("trials")))
+                            node.resource
+                                .inspect(Optional.of(view(node)), TestNode.call())
+                                .get("trials")))
                     .filteredOn(trial -> trial.need() == need)
                     .extracting(Trial::outcome)
                     .containsOnly(outcome));

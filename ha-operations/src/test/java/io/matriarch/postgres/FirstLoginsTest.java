@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -72,6 +73,6 @@ class FirstLoginsTest {
   }
 
   private static Map<String, Object> facts(TestNode node) throws Exception {
-    return node.resource.inspect(TestNode.call());
+    return node.resource.inspect(Optional.empty(), TestNode.call());
   }
 }

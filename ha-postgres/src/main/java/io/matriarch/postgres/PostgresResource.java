@@ -486,13 +486,9 @@ public final class PostgresResource
   }
 
   @Override
-  public Map<String, Object> inspect(Call call) throws ResourceException {
-    return operations.inspect(Optional.empty(), call.deadline());
-  }
-
-  @Override
-  public Map<String, Object> inspect(ClusterView view, Call call) throws ResourceException {
-    return operations.inspect(Optional.of(view), call.deadline());
+  public Map<String, Object> inspect(Optional<ClusterView> view, Call call)
+      throws ResourceException {
+    return operations.inspect(view, call.deadline());
   }
 
   @Override

@@ -180,11 +180,6 @@ final class NodeProxy implements NodeView {
   }
 
   @Override
-  public CompletionStage<FailsafeAnswer> failsafePing(NodeName leader, Optional<Duration> ttl) {
-    return failsafePing(leader, ttl, Map.of());
-  }
-
-  @Override
   public CompletionStage<FailsafeAnswer> failsafePing(
       NodeName leader, Optional<Duration> ttl, Map<String, Long> slots) {
     return node.map(running -> running.failsafePing(leader, ttl, slots))

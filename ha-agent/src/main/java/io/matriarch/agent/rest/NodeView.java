@@ -16,9 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -122,11 +120,6 @@ public interface NodeView {
       }
 
       @Override
-      public CompletionStage<FailsafeAnswer> failsafePing(NodeName leader, Optional<Duration> ttl) {
-        return node.failsafePing(leader, ttl, Map.of());
-      }
-
-      @Override
       public CompletionStage<FailsafeAnswer> failsafePing(
           NodeName leader, Optional<Duration> ttl, Map<String, Long> slots) {
         return node.failsafePing(leader, ttl, slots);
@@ -157,24 +150,18 @@ public interface NodeView {
   CompletionStage<NodeStatus> reread();
 
   /**
-   * Tells of the next change; see {@link io.matriarch.core.api.HaNode#nextConfigChange}. By default
-   * it never does, and the node takes a rolling restart up only when it is asked about one.
+   * Tells of the next change; see {@link io.matriarch.core.api.HaNode#nextConfigChange}.
    *
    * @return the change to come
    */
-  default CompletionStage<Void> nextConfigChange() {
-    return new CompletableFuture<>();
-  }
+  CompletionStage<Void> nextConfigChange();
 
   /**
-   * Tells of the next snapshot; see {@link io.matriarch.core.api.HaNode#nextStatusChange}. By
-   * default it completes after a second, so the status is polled while an operation needs it.
+   * Tells of the next snapshot; see {@link io.matriarch.core.api.HaNode#nextStatusChange}.
    *
    * @return the change to come
    */
-  default CompletionStage<Void> nextStatusChange() {
-    return new CompletableFuture<Void>().completeOnTimeout(null, 1, TimeUnit.SECONDS);
-  }
+  CompletionStage<Void> nextStatusChange();
 
   /**
    * Asks the node for something; see {@link io.matriarch.core.api.HaNode#submit}.
@@ -192,23 +179,17 @@ public interface NodeView {
   /** {@return what it took up and decided; see {@link io.matriarch.core.api.HaNode#recording}} */
   List<String> recording();
 
-  /** {@return {@link io.matriarch.core.api.HaNode#configHistory}; by default an empty one} */
-  default ConfigHistory configHistory() {
-    return ConfigHistory.empty();
-  }
+  /** {@return {@link io.matriarch.core.api.HaNode#configHistory}} */
+  ConfigHistory configHistory();
 
   /**
    * {@return the key with which the members sign their requests while their REST API has no
    * credentials} A PostgreSQL member derives it from the replication password. Does not block.
    */
-  default Optional<ClusterKey> clusterKey() {
-    return Optional.empty();
-  }
+  Optional<ClusterKey> clusterKey();
 
-  /** {@return {@link io.matriarch.core.api.HaCounters#suspensions}; by default 0} */
-  default long suspensions() {
-    return 0;
-  }
+  /** {@return {@link io.matriarch.core.api.HaCounters#suspensions}} */
+  long suspensions();
 
   /**
    * Has the local configuration read again, soon.
@@ -222,54 +203,38 @@ public interface NodeView {
    *
    * @param leader who asks
    * @param ttl for how long it counts on an acceptance, if it says so
-   * @return the node's answer
-   */
-  CompletionStage<FailsafeAnswer> failsafePing(NodeName leader, Optional<Duration> ttl);
-
-  /**
-   * The same from a leader that sends its slots, by which this node advances its copies. By default
-   * the slots are ignored.
-   *
-   * @param leader who asks
-   * @param ttl for how long it counts on an acceptance, if it says so
    * @param slots the LSN of each slot, in bytes
    * @return this node's answer
    */
-  default CompletionStage<FailsafeAnswer> failsafePing(
-      NodeName leader, Optional<Duration> ttl, Map<String, Long> slots) {
-    return failsafePing(leader, ttl);
-  }
+  CompletionStage<FailsafeAnswer> failsafePing(
+      NodeName leader, Optional<Duration> ttl, Map<String, Long> slots);
 
   /**
    * Passes on a message of fast failover; see {@link io.matriarch.core.api.HaNode#answerPeerLease}.
-   * By default the node takes no part.
    *
    * @param message as it was sent
    * @return the node's answer
    */
-  default CompletionStage<String> answerPeerLease(String message) {
-    return CompletableFuture.completedStage("{}");
-  }
+  CompletionStage<String> answerPeerLease(String message);
 
   /**
    * See {@link io.matriarch.core.api.HaNode#inspect}. May block.
    *
    * @param within how long at most
-   * @return the node's facts; by default none
+   * @return the node's facts
    */
-  default Map<String, Object> inspect(Duration within) {
-    return Map.of();
-  }
+  Map<String, Object> inspect(Duration within);
 
   /**
    * See {@link io.matriarch.core.api.HaNode#storeServers}. May block.
    *
    * @param within how long at most
-   * @return empty if the store did not answer; by default {@link StoreServers#UNTOLD}
+   * @return empty if the store did not answer
    */
-  default Optional<StoreServers> storeServers(Duration within) {
-    return Optional.of(StoreServers.UNTOLD);
-  }
+  Optional<StoreServers> storeServers(Duration within);
+
+  /** {@return the resource's part in a major upgrade; see {@link HaNode#upgradeSteps}} */
+  Optional<UpgradableResource.Steps> upgradeSteps();
 
   /**
    * Asks the servers of the built-in store for its nodes, and for the ports that they reach. May
@@ -279,11 +244,6 @@ public interface NodeView {
    */
   default Optional<Map<String, Object>> builtInStore() {
     return Optional.of(Map.of());
-  }
-
-  /** {@return the resource's part in a major upgrade; see {@link HaNode#upgradeSteps}} */
-  default Optional<UpgradableResource.Steps> upgradeSteps() {
-    return Optional.empty();
   }
 
   /** {@return the certificates that the node shows as a client, by setting; by default none} */

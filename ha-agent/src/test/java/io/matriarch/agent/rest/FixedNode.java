@@ -20,7 +20,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** A node that says what a test wants it to. */
-final class FixedNode implements NodeView {
+final class FixedNode extends IdleNode {
   volatile NodeStatus status;
   volatile Supplier<CompletionStage<CommandResult>> result =
       () -> CompletableFuture.completedFuture(CommandResult.done("done"));
@@ -111,16 +111,11 @@ final class FixedNode implements NodeView {
   }
 
   @Override
-  public CompletionStage<FailsafeAnswer> failsafePing(NodeName leader, Optional<Duration> ttl) {
-    pingedFor = ttl;
-    return failsafe;
-  }
-
-  @Override
   public CompletionStage<FailsafeAnswer> failsafePing(
       NodeName leader, Optional<Duration> ttl, Map<String, Long> slots) {
     pingedSlots = slots;
-    return failsafePing(leader, ttl);
+    pingedFor = ttl;
+    return failsafe;
   }
 
   @Override

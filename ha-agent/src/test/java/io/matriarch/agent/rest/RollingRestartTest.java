@@ -13,7 +13,6 @@ import io.matriarch.agent.client.internal.status.StatusJson;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
 import io.matriarch.core.api.CommandResult.Cause;
-import io.matriarch.core.api.FailsafeAnswer;
 import io.matriarch.core.api.JournalEntry;
 import io.matriarch.core.api.NodeStatus;
 import io.matriarch.core.api.SystemTicker;
@@ -27,7 +26,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -199,7 +197,7 @@ class RollingRestartTest {
     return CommandResult.done("");
   }
 
-  private final class Node implements NodeView {
+  private final class Node extends IdleNode {
     private final String name;
     private final int port = Loopback.freePort().port();
     private RestServer server;
@@ -284,11 +282,6 @@ class RollingRestartTest {
     @Override
     public boolean reload() {
       return false;
-    }
-
-    @Override
-    public CompletionStage<FailsafeAnswer> failsafePing(NodeName asking, Optional<Duration> ttl) {
-      return new CompletableFuture<>();
     }
   }
 }

@@ -4,6 +4,7 @@ import io.matriarch.core.model.Call;
 import io.matriarch.core.model.ClusterView;
 import io.matriarch.core.model.Permit;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Anything with a writable role that at most one node of a cluster may have.
@@ -97,27 +98,17 @@ public interface ManagedResource extends AutoCloseable {
   /**
    * Gathers facts for {@code matriarchctl check} that are too costly for each look. No decision
    * rests on them. Any thread, concurrently with everything else; blocks until the deadline at
-   * most. By default there are none.
+   * most. By default there are none. A resource may also try here, without any effect, whether it
+   * could follow the other members.
    *
+   * @param view the store's keys, as last read; empty if the node has not read them
    * @param call until when
    * @return text, numbers, booleans, lists and maps by name; no secrets, since anybody may ask
    * @throws ResourceException the resource cannot be asked
    */
-  default Map<String, Object> inspect(Call call) throws ResourceException {
+  default Map<String, Object> inspect(Optional<ClusterView> view, Call call)
+      throws ResourceException {
     return Map.of();
-  }
-
-  /**
-   * As {@link #inspect(Call)}, which it calls by default. A resource may also try here, without any
-   * effect, whether it could follow the other members.
-   *
-   * @param view the store's keys, as last read
-   * @param call until when
-   * @return as there
-   * @throws ResourceException the resource cannot be asked
-   */
-  default Map<String, Object> inspect(ClusterView view, Call call) throws ResourceException {
-    return inspect(call);
   }
 
   /** Releases connections and threads in bounded time; does not stop the resource itself. */

@@ -9,6 +9,7 @@ import io.matriarch.agent.rest.NodeView;
 import io.matriarch.agent.rest.RestServer;
 import io.matriarch.core.api.Command;
 import io.matriarch.core.api.CommandResult;
+import io.matriarch.core.api.ConfigHistory;
 import io.matriarch.core.api.Durability;
 import io.matriarch.core.api.Explanation;
 import io.matriarch.core.api.FailsafeAnswer;
@@ -32,6 +33,9 @@ import io.matriarch.core.model.Term;
 import io.matriarch.core.model.Ticker;
 import io.matriarch.core.model.Versioned;
 import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.resource.UpgradableResource;
+import io.matriarch.core.store.StoreServers;
+import io.matriarch.core.tls.ClusterKey;
 import io.matriarch.core.wire.MemberCodec;
 import io.matriarch.system.cluster.Ports;
 import io.matriarch.system.cluster.WorkDirectory;
@@ -50,6 +54,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -395,8 +400,54 @@ class PageShapesEndToEnd {
     }
 
     @Override
-    public CompletionStage<FailsafeAnswer> failsafePing(NodeName leader, Optional<Duration> ttl) {
+    public CompletionStage<Void> nextConfigChange() {
       return new CompletableFuture<>();
+    }
+
+    @Override
+    public CompletionStage<Void> nextStatusChange() {
+      return new CompletableFuture<Void>().completeOnTimeout(null, 1, TimeUnit.SECONDS);
+    }
+
+    @Override
+    public ConfigHistory configHistory() {
+      return ConfigHistory.empty();
+    }
+
+    @Override
+    public Optional<ClusterKey> clusterKey() {
+      return Optional.empty();
+    }
+
+    @Override
+    public long suspensions() {
+      return 0;
+    }
+
+    @Override
+    public CompletionStage<FailsafeAnswer> failsafePing(
+        NodeName leader, Optional<Duration> ttl, Map<String, Long> slots) {
+      return new CompletableFuture<>();
+    }
+
+    @Override
+    public CompletionStage<String> answerPeerLease(String message) {
+      return CompletableFuture.completedStage("{}");
+    }
+
+    @Override
+    public Map<String, Object> inspect(Duration within) {
+      return Map.of();
+    }
+
+    @Override
+    public Optional<StoreServers> storeServers(Duration within) {
+      return Optional.of(StoreServers.UNTOLD);
+    }
+
+    @Override
+    public Optional<UpgradableResource.Steps> upgradeSteps() {
+      return Optional.empty();
     }
   }
 }

@@ -396,10 +396,7 @@ public final class NodeRuntime implements HaNode {
     boolean guarded = watchdog.need() != WatchdogState.Need.NONE && watchdog.problem().isEmpty();
     Optional<ClusterView> view = state.store().view();
     try {
-      Map<String, Object> resource =
-          view.isPresent()
-              ? plugins.resource().inspect(view.get(), call(within))
-              : plugins.resource().inspect(call(within));
+      Map<String, Object> resource = plugins.resource().inspect(view, call(within));
       return Map.of("guarded", guarded, "resource", resource);
     } catch (ResourceException e) {
       LOG.debug("the resource cannot be inspected: {}", e.getMessage());
