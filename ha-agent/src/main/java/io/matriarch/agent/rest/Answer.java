@@ -2,6 +2,7 @@ package io.matriarch.agent.rest;
 
 import io.matriarch.agent.client.internal.peers.Causes;
 import io.matriarch.core.api.CommandResult.Cause;
+import io.matriarch.core.config.Json;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -38,7 +39,7 @@ record Answer(int code, Map<String, String> headers, byte[] body, Optional<Sourc
   private static final Map<String, String> PAGE = Map.of("Content-Type", "text/html;charset=utf-8");
 
   static Answer json(Object document) {
-    return json(200, SpacedJson.bytes(document));
+    return json(200, Json.spaced(document).getBytes(StandardCharsets.UTF_8));
   }
 
   /** One that is written already. */

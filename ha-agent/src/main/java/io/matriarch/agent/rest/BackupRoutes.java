@@ -107,7 +107,8 @@ final class BackupRoutes {
       case "review" -> backups.copies().review(point(body), use(body.get("use")));
       case "ended" -> backups.orders().gather();
       case "ping" -> {
-        return Answer.json(Map.of(Restores.ALONE, true));
+        // An agent of 0.3.0 restores without a primary only if every member sends this field.
+        return Answer.json(Map.of("restores_alone", true));
       }
       default -> throw refused("action: write ping, review, drill, beside or ended");
     }

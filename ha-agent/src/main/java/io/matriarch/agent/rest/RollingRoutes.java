@@ -15,6 +15,7 @@ import io.matriarch.operations.internal.restart.Run;
 import io.matriarch.operations.internal.restart.Run.State;
 import io.matriarch.operations.internal.restart.StoredRun;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -169,7 +170,7 @@ final class RollingRoutes {
   }
 
   private static Answer accepted(Run run) {
-    return Answer.json(202, SpacedJson.bytes(run.progress("")));
+    return Answer.json(202, Json.spaced(run.progress("")).getBytes(StandardCharsets.UTF_8));
   }
 
   private static Run.Request read(Map<String, Object> body) {

@@ -238,7 +238,7 @@ class FailoverReportTest {
 
   @Test
   void withoutAChangeItIsADocumentOfNulls() {
-    String json = SpacedJson.text(FailoverReport.document(Statuses.replica().build(), List.of()));
+    String json = Json.spaced(FailoverReport.document(Statuses.replica().build(), List.of()));
 
     assertThat(json)
         .isEqualTo(

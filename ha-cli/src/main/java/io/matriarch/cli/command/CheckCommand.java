@@ -4,11 +4,11 @@ import io.matriarch.agent.client.Assessment;
 import io.matriarch.agent.client.Assessment.Finding;
 import io.matriarch.agent.client.Assessment.Status;
 import io.matriarch.agent.client.ClusterException;
-import io.matriarch.agent.rest.SpacedJson;
 import io.matriarch.cli.CtlException;
 import io.matriarch.cli.cluster.Cluster;
 import io.matriarch.cli.cluster.OwnAgent;
 import io.matriarch.cli.terminal.Terminal;
+import io.matriarch.core.config.Json;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -59,7 +59,7 @@ final class CheckCommand implements Callable<Integer> {
       Assessment report = check();
       session
           .terminal()
-          .line(output == Output.JSON ? SpacedJson.text(report.document()) : text(report));
+          .line(output == Output.JSON ? Json.spaced(report.document()) : text(report));
       return report.status().code();
     } catch (CtlException e) {
       if (output == Output.PRETTY) {
@@ -69,7 +69,7 @@ final class CheckCommand implements Callable<Integer> {
       json.put("status", Status.UNKNOWN.name());
       json.put("verdict", e.getMessage());
       json.put("findings", List.of());
-      session.terminal().line(SpacedJson.text(json));
+      session.terminal().line(Json.spaced(json));
       return Status.UNKNOWN.code();
     }
   }

@@ -1,7 +1,6 @@
 package io.matriarch.cli.command;
 
 import io.matriarch.agent.client.Member;
-import io.matriarch.agent.rest.SpacedJson;
 import io.matriarch.cli.CtlException;
 import io.matriarch.cli.cluster.Cluster;
 import io.matriarch.cli.format.Format;
@@ -10,6 +9,7 @@ import io.matriarch.cli.why.AccountReader;
 import io.matriarch.cli.why.AccountText;
 import io.matriarch.cli.why.FailoverStory;
 import io.matriarch.cli.why.NodeAccount;
+import io.matriarch.core.config.Json;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -88,7 +88,7 @@ final class WhyCommand implements Runnable {
     List<NodeAccount> accounts = chosen(cluster, names).stream().map(reader::read).toList();
     String text =
         switch (format) {
-          case JSON -> SpacedJson.text(document(cluster, accounts));
+          case JSON -> Json.spaced(document(cluster, accounts));
           case YAML, YML -> YamlText.block(document(cluster, accounts));
           case PRETTY, TOPOLOGY, TSV ->
               failover

@@ -1,6 +1,6 @@
 package io.matriarch.cli.format;
 
-import io.matriarch.agent.rest.SpacedJson;
+import io.matriarch.core.config.Json;
 import java.util.stream.Collectors;
 
 /** A table in any format, without the last line break. */
@@ -15,7 +15,7 @@ public final class TableText {
     return switch (format) {
       case PRETTY, TOPOLOGY -> PrettyTable.render(table, title);
       case TSV -> separated(table, delimiter);
-      case JSON -> SpacedJson.text(table.records(title.isEmpty()));
+      case JSON -> Json.spaced(table.records(title.isEmpty()));
       case YAML, YML -> YamlText.block(table.records(title.isEmpty()));
     };
   }

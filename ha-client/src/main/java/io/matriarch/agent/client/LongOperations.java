@@ -104,15 +104,10 @@ final class LongOperations {
     }
   }
 
-  /**
-   * Adds the members to a request's body. An empty list is left out, because older agents refuse
-   * the key.
-   */
+  /** Adds the members to a request's body. */
   static Map<String, Object> confirming(Map<String, Object> body, Set<NodeName> stopped) {
     Map<String, Object> all = new HashMap<>(body);
-    if (!stopped.isEmpty()) {
-      all.put("confirm_stopped", stopped.stream().map(NodeName::value).sorted().toList());
-    }
+    all.put("confirm_stopped", stopped.stream().map(NodeName::value).sorted().toList());
     return all;
   }
 }

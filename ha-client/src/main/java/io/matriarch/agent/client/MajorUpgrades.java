@@ -33,11 +33,9 @@ record MajorUpgrades(Route route) {
                 "version",
                 request.version(),
                 "no_way_back",
-                request.noWayBack()));
-    if (request.allowNoReplica()) {
-      // Older agents refuse the key.
-      body.put("allow_no_replica", true);
-    }
+                request.noWayBack(),
+                "allow_no_replica",
+                request.allowNoReplica()));
     request.spare().ifPresent(name -> body.put("spare", name.value()));
     return route
         .read()

@@ -35,9 +35,6 @@ import java.util.function.Function;
 public record Restores(BackupService backups, Upgrades runs, Roster roster, Ticker ticker) {
   public static final String ROUTE = "ha/restore";
 
-  /** In the answer to a ping: this agent knows of a member that restores alone. */
-  public static final String ALONE = "restores_alone";
-
   /** The stored run, and how far this member is with it. */
   public Map<String, Object> progress() {
     Map<String, Object> json = new TreeMap<>();
@@ -125,11 +122,7 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
     LocalMember self = backups.self();
     self.requireSchedule();
     for (MemberRecord member : view.members().values()) {
-      if (!self.call(member, Map.of("action", "ping")).containsKey(ALONE)) {
-        throw new ResourceException(
-            member.name()
-                + " runs an older agent, which needs a running primary and a replica for a restore; update it first");
-      }
+      self.call(member, Map.of("action", "ping"));
     }
     backups.orders().gather();
     int version =
