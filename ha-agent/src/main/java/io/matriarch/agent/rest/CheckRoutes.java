@@ -17,6 +17,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.settings.Secrets;
 import io.matriarch.core.store.StoreServers;
 import io.matriarch.core.tls.PemException;
@@ -406,9 +407,7 @@ final class CheckRoutes implements AutoCloseable {
   }
 
   private static Thread thread(Runnable work) {
-    Thread thread = new Thread(work, "check");
-    thread.setDaemon(true);
-    return thread;
+    return OwnThread.create("check", work);
   }
 
   @Override

@@ -1,7 +1,7 @@
 package io.matriarch.agent.rest;
 
+import io.matriarch.core.net.OwnThread;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedTransferQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -96,12 +96,7 @@ final class RestThreads {
         SECONDS_IDLE,
         TimeUnit.SECONDS,
         new FreeThreads(),
-        work -> {
-          Thread thread = Executors.defaultThreadFactory().newThread(work);
-          thread.setName(name + count.incrementAndGet());
-          thread.setDaemon(true);
-          return thread;
-        },
+        work -> OwnThread.create(name + count.incrementAndGet(), work),
         (work, pool) -> {
           if (pool.isShutdown() || pool.getQueue().size() >= queue) {
             throw new RejectedExecutionException();

@@ -7,6 +7,7 @@ import io.matriarch.agent.client.ClusterState;
 import io.matriarch.cli.CtlException;
 import io.matriarch.cli.config.RestAccess;
 import io.matriarch.core.api.SystemTicker;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.store.ClusterStore;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,8 +49,7 @@ public final class Clusters implements AutoCloseable {
     String path = group.isPresent() ? scope + "/" + group.getAsInt() : scope;
     ClusterClient client = clients.computeIfAbsent(path, this::open);
     FutureTask<ClusterState> read = new FutureTask<>(client::read);
-    Thread reader = new Thread(read, "read-store");
-    reader.setDaemon(true);
+    Thread reader = OwnThread.create("read-store", read);
     reader.start();
     try {
       reader.join(SLOW.toMillis());

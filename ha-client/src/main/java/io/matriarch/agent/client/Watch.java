@@ -1,5 +1,6 @@
 package io.matriarch.agent.client;
 
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.store.WatchHandle;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,9 +35,7 @@ final class Watch<E> implements WatchHandle {
   }
 
   void start() {
-    Thread thread = new Thread(this::run, "matriarch-cluster-watch");
-    thread.setDaemon(true);
-    thread.start();
+    OwnThread.start("matriarch-cluster-watch", this::run);
   }
 
   private void run() {

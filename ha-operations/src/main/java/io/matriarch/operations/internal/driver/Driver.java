@@ -2,6 +2,7 @@ package io.matriarch.operations.internal.driver;
 
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Ticker;
+import io.matriarch.core.net.OwnThread;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -158,9 +159,7 @@ public final class Driver implements AutoCloseable {
   }
 
   private static Thread daemon(String name, Runnable work) {
-    Thread thread = new Thread(work, name);
-    thread.setDaemon(true);
-    return thread;
+    return OwnThread.create(name, work);
   }
 
   public boolean isClosed() {

@@ -23,7 +23,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -295,12 +294,7 @@ public final class PeerClient implements AutoCloseable {
             10,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
-            work -> {
-              Thread thread = Executors.defaultThreadFactory().newThread(work);
-              thread.setName("peer-client");
-              thread.setDaemon(true);
-              return thread;
-            });
+            work -> OwnThread.create("peer-client", work));
     threads.allowCoreThreadTimeOut(true);
     return threads;
   }

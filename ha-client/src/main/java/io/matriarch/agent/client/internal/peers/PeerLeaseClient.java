@@ -5,6 +5,7 @@ import io.matriarch.agent.client.internal.signing.Signer;
 import io.matriarch.core.model.Endpoint;
 import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.net.HostNames;
+import io.matriarch.core.net.OwnThread;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -146,9 +147,7 @@ public final class PeerLeaseClient implements AutoCloseable {
   }
 
   private static Thread thread(Runnable work) {
-    Thread thread = new Thread(work, "peer-lease-client");
-    thread.setDaemon(true);
-    return thread;
+    return OwnThread.create("peer-lease-client", work);
   }
 
   /** The interrupt closes the connections that are in use. */

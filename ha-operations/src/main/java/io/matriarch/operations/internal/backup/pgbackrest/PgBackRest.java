@@ -5,6 +5,7 @@ import io.matriarch.core.config.Json;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.ReplicationSource;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
 import io.matriarch.core.settings.ValueText;
@@ -496,9 +497,7 @@ record PgBackRest(Instance instance, String stanza, Duration patience) {
     FutureTask<Answer<T>> answering = new FutureTask<>(() -> answer(process, reading));
     try {
       process.getOutputStream().close();
-      Thread reader = new Thread(answering, "postgres-pgbackrest");
-      reader.setDaemon(true);
-      reader.start();
+      OwnThread.start("postgres-pgbackrest", answering);
       Answer<T> answer = answering.get(within.toMillis(), TimeUnit.MILLISECONDS);
       require(arguments, answer.result());
       return answer.value();

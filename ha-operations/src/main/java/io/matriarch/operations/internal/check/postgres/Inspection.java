@@ -7,6 +7,7 @@ import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.RunState;
 import io.matriarch.core.model.SyncStandbys;
 import io.matriarch.core.model.Versioned;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.settings.Secrets;
 import io.matriarch.core.wire.Trial;
@@ -244,9 +245,7 @@ public final class Inspection {
   }
 
   private static Thread thread(Runnable work) {
-    Thread thread = new Thread(work, "postgres-check");
-    thread.setDaemon(true);
-    return thread;
+    return OwnThread.create("postgres-check", work);
   }
 
   private List<Map<String, Long>> disks() {

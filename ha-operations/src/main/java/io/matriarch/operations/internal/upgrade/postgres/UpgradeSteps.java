@@ -4,6 +4,7 @@ import io.matriarch.core.backup.RestorePoint;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.SyncStandbys;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.StopMode;
 import io.matriarch.core.resource.TaskCancelled;
@@ -118,18 +119,15 @@ public final class UpgradeSteps implements BackupSteps {
    */
   public void tidy() {
     if (tidied.compareAndSet(false, true)) {
-      Thread thread =
-          new Thread(
-              () -> {
-                try {
-                  locked(scratchLock, this::clearScratch);
-                } catch (ResourceException | TaskCancelled e) {
-                  LOG.debug("cannot look for a former rehearsal: {}", e.getMessage());
-                }
-              },
-              "postgres-leftovers");
-      thread.setDaemon(true);
-      thread.start();
+      OwnThread.start(
+          "postgres-leftovers",
+          () -> {
+            try {
+              locked(scratchLock, this::clearScratch);
+            } catch (ResourceException | TaskCancelled e) {
+              LOG.debug("cannot look for a former rehearsal: {}", e.getMessage());
+            }
+          });
     }
   }
 
