@@ -3,6 +3,7 @@ package io.matriarch.postgres;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
+import io.matriarch.core.settings.ValueText;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.os.Poll;
 import io.matriarch.postgres.process.ProcessSigns;
@@ -86,8 +87,8 @@ final class ReplayWatch {
     if (startup.waitsIn(WaitEvent.RECOVERY_APPLY_DELAY)) {
       // A promotion ends the delay.
       return Optional.of(
-              "recovery_min_apply_delay holds back %d MB, which a promotion would have to replay; to promote it anyway, remove that setting first"
-                  .formatted(backlog >> 20))
+              "recovery_min_apply_delay holds back %s, which a promotion would have to replay; to promote it anyway, remove that setting first"
+                  .formatted(ValueText.size(backlog)))
           .filter(any -> backlog > muchBytes);
     }
     return Optional.of(describe(deadline));

@@ -4,6 +4,7 @@ import io.matriarch.agent.client.Backups;
 import io.matriarch.agent.client.ClusterException;
 import io.matriarch.cli.cluster.Cluster;
 import io.matriarch.core.backup.RestorePoint;
+import io.matriarch.core.settings.ValueText;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Locale;
@@ -39,11 +40,11 @@ final class BackupsCommand extends BackupWork {
         .forEach(
             backup ->
                 say(
-                    "Backup: %s  %s  %s MB  %s  %s%s%s"
+                    "Backup: %s  %s  %s  %s  %s%s%s"
                         .formatted(
                             text(backup.stop()),
                             backup.type(),
-                            backup.bytes() >> 20,
+                            ValueText.size(backup.bytes()),
                             backup.label(),
                             several ? "repo" + backup.repository() + "  " : "",
                             backup

@@ -8,10 +8,10 @@ import io.matriarch.agent.client.Outcome;
 import io.matriarch.cli.CtlException;
 import io.matriarch.cli.cluster.Cluster;
 import io.matriarch.core.model.NodeName;
+import io.matriarch.core.settings.ValueText;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -171,10 +171,7 @@ final class UpgradeCommand implements Runnable {
     } else if (back) {
       String amount =
           last.bytesSince().stream()
-              .mapToObj(
-                  bytes ->
-                      String.format(
-                          Locale.ROOT, ": about %.1f MB of WAL so far", bytes / 1048576.0))
+              .mapToObj(bytes -> ": about " + ValueText.size(bytes) + " of WAL so far")
               .findFirst()
               .orElse("");
       if (last.state() == State.RUNNING && amount.isEmpty()) {

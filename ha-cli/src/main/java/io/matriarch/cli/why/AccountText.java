@@ -1,6 +1,7 @@
 package io.matriarch.cli.why;
 
 import io.matriarch.core.config.Json;
+import io.matriarch.core.settings.ValueText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -82,10 +83,10 @@ public final class AccountText {
   }
 
   private void abandoned(String slot, Object bytes) {
-    long megabytes = bytes instanceof Number n ? n.longValue() >> 20 : 0;
+    String size = ValueText.size(bytes instanceof Number n ? n.longValue() : 0);
     lines.add(
-        "  abandoned   slot %s keeps %d MB of WAL; drop it, or name it in ignore_slots"
-            .formatted(slot, megabytes));
+        "  abandoned   slot %s keeps %s of WAL; drop it, or name it in ignore_slots"
+            .formatted(slot, size));
   }
 
   private String lease() {

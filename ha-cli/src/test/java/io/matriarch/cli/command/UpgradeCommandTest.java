@@ -123,7 +123,7 @@ class UpgradeCommandTest {
     batman.api(0).answers(GET, 200, progress(OPEN));
 
     assertThat(run(1, "upgrade", "batman", "--back").printed())
-        .contains("about 3.0 MB of WAL", "[y/N]");
+        .contains("about 3072 kB of WAL", "[y/N]");
     assertThat(batman.api(0).requests()).containsOnly(GET);
   }
 

@@ -3,10 +3,13 @@ package io.matriarch.core.settings;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 /** How values of a configuration appear in messages and prints. */
 public final class ValueText {
+  private static final List<String> LARGE_UNITS = List.of("MB", "GB", "TB");
+
   /** Stands where a secret is not shown. */
   public static final String HIDDEN = "***";
 
@@ -54,5 +57,26 @@ public final class ValueText {
   public static String withoutPasswords(String text) {
     return text.replaceAll("(?<=://)[^/@\\s:]*:[^/@\\s]*(?=@)", HIDDEN)
         .replaceAll("(?i)(password\\s*=\\s*)('[^']*'|\\S+)", "$1" + HIDDEN);
+  }
+
+  /**
+   * Formats a size for a message, such as {@code 4 kB}, {@code 850 MB} or {@code 1.5 GB}. As in
+   * PostgreSQL, each unit is 1024 times the one before.
+   *
+   * @param bytes the size in bytes
+   * @return the number and its unit
+   */
+  public static String size(long bytes) {
+    if (bytes < 10 << 20) {
+      return bytes < 1024 ? bytes + " bytes" : (bytes >> 10) + " kB";
+    }
+    double value = bytes / (1024.0 * 1024);
+    int unit = 0;
+    while (value >= 1000 && unit < LARGE_UNITS.size() - 1) {
+      value /= 1024;
+      unit++;
+    }
+    return String.format(
+        Locale.ROOT, value < 10 ? "%.1f %s" : "%.0f %s", value, LARGE_UNITS.get(unit));
   }
 }

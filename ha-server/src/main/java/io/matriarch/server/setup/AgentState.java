@@ -6,6 +6,7 @@ import io.matriarch.core.config.Json;
 import io.matriarch.core.model.Endpoint;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.settings.Section;
+import io.matriarch.core.settings.ValueText;
 import io.matriarch.core.tls.ClientCertificates;
 import io.matriarch.server.store.LocalNode;
 import java.io.File;
@@ -60,8 +61,8 @@ final class AgentState {
         return Optional.of(
             state
                 + ", "
-                + (bytes(node.database().toFile()) >> 20)
-                + " MB of data"
+                + ValueText.size(bytes(node.database().toFile()))
+                + " of data"
                 + status
                     .section("xlog")
                     .text("replayed_location")

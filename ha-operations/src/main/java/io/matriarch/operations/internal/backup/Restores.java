@@ -13,6 +13,7 @@ import io.matriarch.core.model.Versioned;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.ResourceReport;
 import io.matriarch.core.resource.TaskCancelled;
+import io.matriarch.core.settings.ValueText;
 import io.matriarch.core.upgrade.Restore;
 import io.matriarch.core.upgrade.RestoreChange;
 import io.matriarch.core.upgrade.UpgradeChange;
@@ -211,8 +212,8 @@ public record Restores(BackupService backups, Upgrades runs, Roster roster, Tick
           "No primary runs, so the archive may lack the last commits. A failover to a replica may keep more; see matriarchctl check.");
     }
     lines.add(
-        "%s replaces its data with the backup %s (%s MB), replays, and pauses."
-            .formatted(member, point.backup(), point.bytes() >> 20));
+        "%s replaces its data with the backup %s (%s), replays, and pauses."
+            .formatted(member, point.backup(), ValueText.size(point.bytes())));
     if (point.target().kind() == RestoreTarget.Kind.NAME) {
       lines.add("Only that replay shows whether the restore point exists, so try --beside first.");
     }

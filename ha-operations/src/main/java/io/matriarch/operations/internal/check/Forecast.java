@@ -4,6 +4,7 @@ import io.matriarch.core.api.Succession;
 import io.matriarch.core.model.NodeName;
 import io.matriarch.core.model.Position;
 import io.matriarch.core.peer.PeerStatus;
+import io.matriarch.core.settings.ValueText;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -307,7 +308,7 @@ final class Forecast {
                     lag ->
                         seen.ownResource()
                             ? " (its offset is " + lag + " behind at present)"
-                            : " (" + Words.bytes(lag) + " of WAL at present)")
+                            : " (" + ValueText.size(lag) + " of WAL at present)")
                 .orElse("")
         : ", and no acknowledged commit is lost";
   }

@@ -3,6 +3,7 @@ package io.matriarch.operations.internal.check;
 import static io.matriarch.agent.client.Assessment.Status.CRITICAL;
 import static io.matriarch.agent.client.Assessment.Status.WARNING;
 
+import io.matriarch.core.settings.ValueText;
 import io.matriarch.operations.internal.check.MemberFacts.Slot;
 import java.util.List;
 
@@ -63,7 +64,7 @@ final class WalRisks extends Risks {
         m -> m.slots().stream().filter(slot -> holdsWal(m, slot)).map(Slot::name),
         (slot, on) ->
             "The slot %s holds %s of WAL on %s."
-                .formatted(slot, Words.bytes(walBytes(slot, on)), Words.names(on, "and")),
+                .formatted(slot, ValueText.size(walBytes(slot, on)), Words.names(on, "and")),
         "Let the slot's consumer catch up, or drop the slot. To limit the WAL that slots retain, set max_slot_wal_keep_size.");
     each(
         "slot-lost",

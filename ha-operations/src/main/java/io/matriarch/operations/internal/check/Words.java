@@ -4,7 +4,6 @@ import java.util.List;
 
 /** Lists and sizes inside sentences. */
 final class Words {
-  private static final List<String> UNITS = List.of("bytes", "kB", "MB", "GB", "TB");
 
   private Words() {}
 
@@ -18,16 +17,5 @@ final class Words {
     return last < 1
         ? String.join("", names)
         : String.join(", ", names.subList(0, last)) + " " + conjunction + " " + names.get(last);
-  }
-
-  /** In PostgreSQL's units, rounded down. */
-  static String bytes(long bytes) {
-    long number = bytes;
-    int unit = 0;
-    while (number >= 10 * 1024 && unit < UNITS.size() - 1) {
-      number /= 1024;
-      unit++;
-    }
-    return number + " " + UNITS.get(unit);
   }
 }

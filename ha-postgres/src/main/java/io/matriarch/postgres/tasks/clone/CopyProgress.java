@@ -2,7 +2,7 @@ package io.matriarch.postgres.tasks.clone;
 
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.model.Ticker;
-import io.matriarch.postgres.tasks.data.FreeSpace;
+import io.matriarch.core.settings.ValueText;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
@@ -34,6 +34,6 @@ final class CopyProgress {
   }
 
   private static String size(String kilobytes) {
-    return FreeSpace.text(Long.parseLong(kilobytes) * 1024);
+    return ValueText.size(Long.parseLong(kilobytes) * 1024);
   }
 }

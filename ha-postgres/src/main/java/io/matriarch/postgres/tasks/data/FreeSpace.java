@@ -1,11 +1,10 @@
 package io.matriarch.postgres.tasks.data;
 
+import io.matriarch.core.settings.ValueText;
 import io.matriarch.postgres.control.Disk;
 import io.matriarch.postgres.os.CommandResult;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -23,7 +22,6 @@ public record FreeSpace(Path place, long free, OptionalLong needed) {
   public static final String NONE = "no room: ";
 
   private static final long MORE = 16L << 20;
-  private static final List<String> UNITS = List.of("MB", "GB", "TB");
 
   public static FreeSpace at(Path place, OptionalLong needed) throws IOException {
     return new FreeSpace(place, Disk.freeBytes(place), needed);
@@ -47,9 +45,9 @@ public record FreeSpace(Path place, long free, OptionalLong needed) {
     if (ranOutWith.isPresent() && free < ranOutWith.getAsLong() + MORE) {
       return Optional.of(
           NONE
-              + text(ranOutWith.getAsLong())
+              + ValueText.size(ranOutWith.getAsLong())
               + " did not suffice, and "
-              + text(free)
+              + ValueText.size(free)
               + " are free at "
               + place
               + "; make room");
@@ -59,22 +57,10 @@ public record FreeSpace(Path place, long free, OptionalLong needed) {
 
   @Override
   public String toString() {
-    return (needed.isPresent() ? text(needed.getAsLong()) + " needed" : "size unknown")
+    return (needed.isPresent() ? ValueText.size(needed.getAsLong()) + " needed" : "size unknown")
         + ", "
-        + text(free)
+        + ValueText.size(free)
         + " free";
-  }
-
-  /** Bytes for people. */
-  public static String text(long bytes) {
-    double value = bytes / (1024.0 * 1024);
-    int unit = 0;
-    while (value >= 1000 && unit < UNITS.size() - 1) {
-      value /= 1024;
-      unit++;
-    }
-    return String.format(
-        Locale.ROOT, value < 10 && unit > 0 ? "%.1f %s" : "%.0f %s", value, UNITS.get(unit));
   }
 
   /** Whether a program says that there was not enough. */

@@ -3,10 +3,10 @@ package io.matriarch.postgres.tasks.lifecycle;
 import io.matriarch.core.model.Lsn;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.resource.ResourceReport;
+import io.matriarch.core.settings.ValueText;
 import io.matriarch.postgres.control.ControlFile;
 import io.matriarch.postgres.instance.Instance;
 import io.matriarch.postgres.process.RecoveryActivity;
-import io.matriarch.postgres.tasks.data.FreeSpace;
 import io.matriarch.postgres.wal.WalExtent;
 import java.time.Duration;
 import java.util.Map;
@@ -108,7 +108,6 @@ public final class RecoveryProgress {
     long left = Math.max(0, end.bytes() - at.bytes());
     return left < 1 << 10
         ? "at " + at
-        : "at %s, at least %s left"
-            .formatted(at, left < 10 << 20 ? (left >> 10) + " kB" : FreeSpace.text(left));
+        : "at %s, at least %s left".formatted(at, ValueText.size(left));
   }
 }

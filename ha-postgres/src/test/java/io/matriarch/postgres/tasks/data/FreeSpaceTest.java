@@ -2,6 +2,7 @@ package io.matriarch.postgres.tasks.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.matriarch.core.settings.ValueText;
 import java.nio.file.Path;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
@@ -17,8 +18,8 @@ class FreeSpaceTest {
   @Test
   void sizesAreForPeople() {
     assertThat(room(40 * 1024, 12 * 1024 + 103)).hasToString("12 GB needed, 40 GB free");
-    assertThat(room(850, 1)).hasToString("1 MB needed, 850 MB free");
-    assertThat(FreeSpace.text(3 * 1024 * 1024 * MB)).isEqualTo("3.0 TB");
+    assertThat(room(850, 1)).hasToString("1024 kB needed, 850 MB free");
+    assertThat(ValueText.size(3 * 1024 * 1024 * MB)).isEqualTo("3.0 TB");
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.matriarch.core.model.MemberRecord;
 import io.matriarch.core.model.MonoTime;
 import io.matriarch.core.resource.ResourceException;
 import io.matriarch.core.resource.TaskCancelled;
+import io.matriarch.core.settings.ValueText;
 import io.matriarch.operations.internal.backup.BackupTool;
 import io.matriarch.operations.internal.backup.Catalog;
 import io.matriarch.postgres.archive.ArchiveCommand;
@@ -518,7 +519,7 @@ public final class Repository implements BackupTool {
             return "restoring %s (%s) and replaying to %s took %s, and %s"
                 .formatted(
                     point.backup(),
-                    FreeSpace.text(point.bytes()),
+                    ValueText.size(point.bytes()),
                     RestorePoint.text(point.time().truncatedTo(ChronoUnit.SECONDS)),
                     ProgressMonitor.text(took),
                     copy.check(roomGuard(copy)));

@@ -213,7 +213,7 @@ final class MemberCheck {
       refusals.add(
           "replay is %s behind, and clients would wait for it; %s"
               .formatted(
-                  FreeSpace.text(unreplayed(received)),
+                  ValueText.size(unreplayed(received)),
                   ReplayConflicts.exist(instance.admin(), instance.in(CATCH_UP))
                       ? "end the queries that hold it up"
                       : "let it catch up first"));
@@ -411,7 +411,7 @@ final class MemberCheck {
     }
     if (copied > MUCH_BYTES && !instance.data().hasStandbySignal()) {
       notes.add(
-          FreeSpace.text(copied)
+          ValueText.size(copied)
               + " of catalogs and other files are copied during the stop, which the estimate leaves out");
     }
   }
