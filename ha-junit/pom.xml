@@ -36,12 +36,6 @@
     <dependency>
       <groupId>io.matriarch</groupId>
       <artifactId>ha-agent</artifactId>
-      <exclusions>
-        <exclusion>
-          <groupId>org.yaml</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.matriarch</groupId>

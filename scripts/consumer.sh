@@ -163,8 +163,8 @@ check_dependencies() {
   [ "$(below io.matriarch:ha-core)" = "$expected" ] ||
     complain "ha-core brings something else than slf4j-api and jackson-core" "$(below io.matriarch:ha-core)" || return 1
   [ -z "$(below io.matriarch:dcs-jdbc)" ] || complain "dcs-jdbc brings more than ha-core" "$(below io.matriarch:dcs-jdbc)" || return 1
-  bad=$(grep -E ':test$|logback|log4j|slf4j-(simple|nop|jdk14|reload4j)|junit|assertj|awaitility|archunit|testkit' "$consumer/tree" || true)
-  [ -z "$bad" ] || complain "test artifacts or logging backends" "$bad" || return 1
+  bad=$(grep -E ':test$|logback|log4j|slf4j-(simple|nop|jdk14|reload4j)|junit|assertj|awaitility|archunit|testkit|org.yaml:snakeyaml' "$consumer/tree" || true)
+  [ -z "$bad" ] || complain "test artifacts, logging backends or a YAML reader" "$bad" || return 1
   check_one_netty "$consumer/path"
 }
 
