@@ -11,6 +11,7 @@ import io.matriarch.core.api.RevocationReason;
 import io.matriarch.core.api.StepDownOutcome;
 import io.matriarch.core.api.SystemTicker;
 import io.matriarch.core.model.ClusterId;
+import io.matriarch.core.net.OwnThread;
 import io.matriarch.core.store.StoreConnection;
 import io.matriarch.spring.ElectedEvent;
 import io.matriarch.spring.LeaderOnly;
@@ -60,6 +61,25 @@ class ElectionsTest {
   @AfterEach
   void close() {
     store.close();
+  }
+
+  @Test
+  void awaitLeadershipEndsWithTheTimeoutTheElectionOrTheClose() {
+    application.run(
+        first -> {
+          LeaderElection leader = first.getBean(LeaderElection.class);
+          assertThat(leader.awaitLeadership(SOON)).isPresent();
+          application.run(
+              second -> {
+                LeaderElection other = second.getBean(LeaderElection.class);
+                assertThat(other.awaitLeadership(Duration.ofMillis(50))).isEmpty();
+
+                OwnThread.start("close", leader::close);
+                assertThat(other.awaitLeadership(SOON)).isPresent();
+                assertThatThrownBy(() -> leader.awaitLeadership(SOON))
+                    .hasMessageStartingWith("the participant has ended");
+              });
+        });
   }
 
   static class Job {
